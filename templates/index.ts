@@ -7,6 +7,7 @@ export {
   traefikSettings,
   withSettingsPassword,
 } from './applications.js';
+export { type CertificateUnits, certificateUnits } from './certificate-units.js';
 export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
 export { type InstalledFile, type InstallSteps, installGuide } from './install-guide.js';
@@ -39,6 +40,7 @@ export {
   type TlsSecret,
   tlsSecret,
 } from './kubernetes.js';
+export { type MemberUnit, memberUnit } from './member-unit.js';
 export { renderDashboard } from './monitoring/dashboard.js';
 export {
   alertRules,
@@ -48,6 +50,7 @@ export {
   prometheusConfiguration,
 } from './monitoring/prometheus.js';
 export type { PodFields } from './pod-fields.js';
+export { portalUnit } from './portal-unit.js';
 export {
   environmentFile,
   markdownCode,
@@ -62,14 +65,5 @@ export {
 export { completionScripts, completionSubcommand, shells } from './shell-completion.js';
 export { statefulSetManifests, statefulSetSecret } from './statefulset.js';
 export { type Directives, directiveValues, isSingleUnitLine, type UnitDirectives } from './unit-directives.js';
-export {
-  type CertificateUnits,
-  certificateUnits,
-  hostUpkeepUnits,
-  type MemberUnit,
-  memberUnit,
-  portalUnit,
-  type ServiceAccount,
-  type UpkeepUnits,
-  upkeepUnits,
-} from './units.js';
+export type { ServiceAccount } from './unit-parts.js';
+export { hostUpkeepUnits, type UpkeepUnits, upkeepUnits } from './upkeep-units.js';

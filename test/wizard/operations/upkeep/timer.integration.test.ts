@@ -3,7 +3,7 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { dayMs } from '#pki';
-import { upkeepUnits } from '../../../../templates/units.js';
+import { upkeepUnits } from '../../../../templates/upkeep-units.js';
 import { cronLine } from '../../../../wizard/operations/timer/timer.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { temporaryFolder } from '../../../support/folders.js';

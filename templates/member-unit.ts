@@ -1,0 +1,124 @@
+import { escapeUnitValue, quoteExecArgument } from './quoting.js';
+import { type ReadinessPorts, scriptChecks } from './unit-checks.js';
+import { directiveValues, type UnitDirectives, withDirectives } from './unit-directives.js';
+import { inlineChecks } from './unit-inline-checks.js';
+import { accountOrdering, header, type ServiceAccount, systemdSandboxDirectives } from './unit-parts.js';
+
+/** The differences between the units of the two engines. */
+export interface MemberUnit {
+  readonly description: string;
+  readonly documentation?: string;
+  /** The program and its arguments; systemd looks up a name without a path. */
+  readonly command: readonly [program: string, ...args: string[]];
+  /** The exit code after which systemd must not restart the member. Default: 0, that of a removed etcd. */
+  readonly finalExitCode?: number;
+  /** Whether the member listens on a port below 1024. */
+  readonly lowPort?: boolean;
+  readonly environmentFile: string;
+  /** The system user that runs the member. Its folder in /var/lib has the same name. */
+  readonly user: string;
+  /** Runs the member instead of `user`, which then only names its folders. */
+  readonly account?: ServiceAccount;
+  /** A data folder to use instead of the one in /var/lib. */
+  readonly dataFolder?: string;
+  /** Whether the member writes log files, to the folder with its user's name in /var/log. */
+  readonly writesLogs?: boolean;
+  /** The name prefix of its `certificateUnits`. Default: `quorate`. */
+  readonly prefix?: string;
+  /** A symbolic link to the member's data. While it exists and its target does not, the member does not start. */
+  readonly dataLink?: string;
+  /** With these, the unit counts as started only when the member listens. */
+  readonly readinessPorts?: ReadinessPorts;
+  /** The path of Quorate's start-checks.sh. Without it, `dataLink` and `readinessPorts` add shell code to the unit. */
+  readonly checksScript?: string;
+  /** Whether a child process of the member sends the notification for Type=notify. */
+  readonly notifiesFromChild?: boolean;
+  /** They override or extend the unit's own lines, as a drop-in would. */
+  readonly directives?: UnitDirectives;
+}
+
+function accountLines({ user, account = { user } }: MemberUnit): string {
+  const group = account.group === undefined ? [] : [`Group=${escapeUnitValue(account.group)}`];
+  return [`User=${escapeUnitValue(account.user)}`, ...group].join('\n');
+}
+
+function folderLines({ user, account = { user, group: user }, dataFolder, writesLogs }: MemberUnit): string {
+  const logs = writesLogs === true ? [`LogsDirectory=${escapeUnitValue(user)}`, 'LogsDirectoryMode=0750'] : [];
+  if (dataFolder === undefined) {
+    const name = escapeUnitValue(user);
+    return [`StateDirectory=${name}`, 'StateDirectoryMode=0700', `WorkingDirectory=/var/lib/${name}`, ...logs].join(
+      '\n',
+    );
+  }
+  const owner = ['-o', account.user, ...(account.group === undefined ? [] : ['-g', account.group])];
+  const create = ['install', '-d', '-m', '0700', ...owner, dataFolder].map(quoteExecArgument).join(' ');
+  const folder = escapeUnitValue(dataFolder);
+  return [
+    '# Creates the data folder as root. With "-", the folder does not have to exist before that.',
+    `ExecStartPre=+${create}`,
+    `ReadWritePaths=-${folder}`,
+    `WorkingDirectory=-${folder}`,
+    ...logs,
+  ].join('\n');
+}
+
+function startLines(unit: MemberUnit): string {
+  const { command, dataLink, readinessPorts, checksScript, notifiesFromChild, directives } = unit;
+  const checks = checksScript === undefined ? inlineChecks : scriptChecks(checksScript);
+  const notifies = directiveValues(directives?.Service?.Type).at(-1) === 'notify';
+  return [
+    ...(dataLink === undefined ? [] : checks.dataLines(dataLink)),
+    ...(command[0].includes('/') ? [] : ['# systemd looks for the program in /usr/local/bin and /usr/bin.']),
+    `ExecStart=${command.map(quoteExecArgument).join(' ')}`,
+    ...(readinessPorts === undefined || notifies ? [] : checks.readinessLines(readinessPorts)),
+    ...(notifiesFromChild === true
+      ? [
+          '# Matters only if you set Type=notify: a child process then reports that the member is ready.',
+          'NotifyAccess=all',
+        ]
+      : []),
+  ].join('\n');
+}
+
+/**
+ * The systemd unit of a member. Its name, addresses and settings are in the environment file.
+ * The member runs as an unprivileged user. `certificateUnits` create this user and give it the keys, which only root can read on the host.
+ * The member wants them and does not require them: if copying fails, older copies are better than no member.
+ */
+export function memberUnit(unit: MemberUnit): string {
+  const capabilities = unit.lowPort === true ? 'CAP_NET_BIND_SERVICE' : '';
+  const certificates = `${escapeUnitValue(unit.prefix ?? 'quorate')}-certificates`;
+  const mounts = unit.dataFolder === undefined ? '' : `RequiresMountsFor=${escapeUnitValue(unit.dataFolder)}\n`;
+  const unitSection = `[Unit]
+Description=${escapeUnitValue(unit.description)}
+${unit.documentation === undefined ? '' : `Documentation=${escapeUnitValue(unit.documentation)}\n`}Wants=network-online.target ${certificates}.service ${certificates}.path
+After=network-online.target ${certificates}.service
+${accountOrdering(unit.account)}${mounts}StartLimitIntervalSec=0`;
+  const serviceSection = `[Service]
+Type=exec
+EnvironmentFile=${escapeUnitValue(unit.environmentFile)}
+${startLines(unit)}
+Restart=always
+# It exits with this code when it was removed from the cluster.
+RestartPreventExitStatus=${unit.finalExitCode ?? 0}
+RestartSec=2
+LimitNOFILE=65536
+OOMScoreAdjust=-900
+
+${accountLines(unit)}
+${folderLines(unit)}
+
+# The sandbox: the member can write only to its own folders, and can't gain privileges.
+CapabilityBoundingSet=${capabilities}
+AmbientCapabilities=${capabilities}
+${systemdSandboxDirectives}`;
+  const purpose =
+    "Runs one member of the cluster. Its settings are in the EnvironmentFile; the plan's cluster.systemd adds lines here.";
+  return `${header(purpose)}${withDirectives(unitSection, unit.directives?.Unit)}
+
+${withDirectives(serviceSection, unit.directives?.Service)}
+
+[Install]
+WantedBy=multi-user.target
+`;
+}

@@ -1,0 +1,114 @@
+import { escapeUnitValue, quoteExecArgument } from './quoting.js';
+import { header } from './unit-parts.js';
+
+/** A command that a systemd timer runs on the machine with the CA. */
+export interface UpkeepUnits {
+  /** The name of the cluster. */
+  readonly cluster: string;
+  /** The plan file. If it is missing, for example after the cluster was deleted, the service is skipped. */
+  readonly plan: string;
+  readonly command: readonly [program: string, ...args: string[]];
+  /** The command's standard input. */
+  readonly input?: string;
+  /** The user to run the command as. Default: the service manager's user. */
+  readonly user?: string;
+  /** The command runs on the hour, at hours that are multiples of this. */
+  readonly everyHours: number;
+}
+
+/** The timer and its service. */
+export function upkeepUnits(units: UpkeepUnits): { readonly service: string; readonly timer: string } {
+  const { cluster, plan, command, input, user, everyHours } = units;
+  const optional = [
+    ...(user === undefined ? [] : [`User=${escapeUnitValue(user)}`]),
+    ...(input === undefined ? [] : [`StandardInput=file:${escapeUnitValue(input)}`]),
+  ];
+  const hours = everyHours === 24 ? '03' : `0/${everyHours}`;
+  return {
+    service: `[Unit]
+Description=Certificates, backups and defragmentation of ${escapeUnitValue(cluster)}
+ConditionPathExists=${escapeUnitValue(plan)}
+Wants=network-online.target
+After=network-online.target
+
+[Service]
+Type=oneshot
+ExecStart=${command.map(quoteExecArgument).join(' ')}
+${optional.map((line) => `${line}\n`).join('')}Nice=10
+UMask=0077
+KillSignal=SIGINT
+TimeoutStartSec=1d
+`,
+    timer: `[Unit]
+Description=Upkeep of ${escapeUnitValue(cluster)}
+
+[Timer]
+OnCalendar=*-*-* ${hours}:00:00
+RandomizedDelaySec=${everyHours * 150}
+Persistent=yes
+
+[Install]
+WantedBy=timers.target
+`,
+  };
+}
+
+interface HostUpkeepUnits extends Pick<UpkeepUnits, 'cluster' | 'command'> {
+  /** The prefix of the unit names. */
+  readonly prefix: string;
+  readonly isSandboxed: boolean;
+}
+
+/** The file system stays writable, because the backups may go to any folder. */
+const hostUpkeepSandbox = `CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER
+NoNewPrivileges=yes
+PrivateDevices=yes
+ProtectClock=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+ProtectControlGroups=yes
+RestrictAddressFamilies=AF_INET AF_INET6 AF_NETLINK AF_UNIX
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+LockPersonality=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallErrorNumber=EPERM
+`;
+
+/** The units, by file name, that maintain the store on a member's host. */
+export const hostUpkeepUnits = ({
+  prefix,
+  cluster,
+  command,
+  isSandboxed,
+}: HostUpkeepUnits): Readonly<Record<string, string>> => ({
+  [`${prefix}-upkeep.service`]: `${header('Maintains the store as its user root, with admin.crt and admin.key. The timer starts it.')}[Unit]
+Description=Backups, compaction and defragmentation of ${escapeUnitValue(cluster)}
+Wants=network-online.target
+After=network-online.target
+StartLimitIntervalSec=0
+
+[Service]
+Type=oneshot
+ExecStart=${command.map(quoteExecArgument).join(' ')}
+User=root
+Nice=10
+UMask=0077
+KillSignal=SIGINT
+TimeoutStartSec=1d
+${isSandboxed ? hostUpkeepSandbox : ''}`,
+  [`${prefix}-upkeep.timer`]: `${header('Starts the upkeep every hour, which does what is due.')}[Unit]
+Description=Hourly upkeep of ${escapeUnitValue(cluster)}
+
+[Timer]
+OnCalendar=hourly
+RandomizedDelaySec=600
+
+[Install]
+WantedBy=timers.target
+`,
+});
