@@ -9,6 +9,7 @@ import { dataStateAt } from '../engine/data-state.js';
 import { enginesByName } from '../engine/engines.js';
 import { recordRestoredData, requireReadableData } from '../engine/restored-data.js';
 import { WizardError } from '../errors/errors.js';
+import { isGatewayUser } from '../plan/applications.js';
 import type { EngineName, Member, Plan } from '../plan/plan.js';
 import { peerUrl } from '../plan/plan.js';
 import type { Workspace } from '../workspace.js';
@@ -35,6 +36,8 @@ export interface RestoreResult {
   readonly isKubernetes: boolean;
   /** The plan's users whose clients may hang until they sign in again. */
   readonly staleTokenUsers?: readonly string[];
+  /** Those whose Patroni, if it is an old release, needs the member list to sign in again. etcd refuses it to an old token. */
+  readonly patroniUsers?: readonly string[];
 }
 
 export const kubernetesPrefix = '/registry/';
@@ -104,7 +107,8 @@ async function restoreRecorded(
     await writeRestoreRecord(dir, before);
     throw error;
   });
-  if (replacesAll || !enginesByName[result.engine].waitsForTokenIndex) return result;
+  if (!enginesByName[result.engine].waitsForTokenIndex) return result;
+  if (replacesAll) return { ...result, patroniUsers: plan.access.users.filter(isGatewayUser).map(({ name }) => name) };
   return { ...result, staleTokenUsers: plan.access.users.flatMap(({ name, password }) => (password ? name : [])) };
 }
 

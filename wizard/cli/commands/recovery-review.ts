@@ -33,7 +33,14 @@ export function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }
 }
 
 /** Call it last, so that the warning is not overlooked. */
-export function warnOfStaleTokens(terminal: Terminal, { staleTokenUsers = [] }: RestoreResult): void {
+export function warnOfStaleTokens(
+  terminal: Terminal,
+  { staleTokenUsers = [], patroniUsers = [] }: RestoreResult,
+): void {
+  if (patroniUsers.length > 0)
+    terminal.warn(
+      `restart Patroni (${patroniUsers.join(', ')}) if it is older than 3.3.9, 4.0.8 or 4.1.1: it may keep sending its old token, and PostgreSQL then stays read-only`,
+    );
   if (staleTokenUsers.length > 0)
     terminal.warn(
       `once the restored cluster runs, restart the clients that sign in with a password (${staleTokenUsers.join(', ')}): etcd leaves requests with their old tokens unanswered`,

@@ -11,6 +11,7 @@ import { resumePortal } from '../../../operations/portal/start.js';
 import { chooseBackup, removeBackupCopies } from '../../../operations/recovery/backup.js';
 import { type PlannedRecovery, type RecoveryRequest, recoverCluster } from '../../../operations/recovery/recover.js';
 import { restoreByHandSteps } from '../../../operations/recovery/unmanaged.js';
+import type { RestoreResult } from '../../../operations/restore.js';
 import { readIdentity } from '../../../packaging/age.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
 import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
@@ -23,7 +24,7 @@ import { requireConfirmation } from '../confirm.js';
 import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
-import { printRecovery, sayRevision } from '../recovery-review.js';
+import { printRecovery, sayRevision, warnOfStaleTokens } from '../recovery-review.js';
 import { readReplacements } from './replacements.js';
 
 /** `quorate recover`: exit code 2 if a dry run finds a problem. */
@@ -63,9 +64,14 @@ export async function recoverWithReview(
 ): Promise<readonly PlannedRecovery[]> {
   const { terminal, dir } = context;
   const dryRun = given.dryRun === true;
+  let restored: RestoreResult | undefined;
   const repair = (plan: Plan, choices: typeof request) =>
     recoverCluster(openWorkspace(context, plan), {
       ...choices,
+      onRestored(result) {
+        restored = result;
+        choices.onRestored(result);
+      },
       onlyNamed: false,
       dryRun,
       release: parseReleaseOptions(given),
@@ -96,6 +102,7 @@ export async function recoverWithReview(
   await warnOfLowDisks(workspace);
   terminal.say(`${plan.cluster.name} ${repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes'}`);
   await printAddressChanges(context, before, plan);
+  if (restored !== undefined) warnOfStaleTokens(terminal, restored);
   return repairs;
 }
 
