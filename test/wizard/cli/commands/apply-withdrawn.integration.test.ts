@@ -12,6 +12,8 @@ test('apply --yes names who keeps withdrawn access, or says that it could not co
   t.is((await cluster.run(['apply', '--live', '--yes'])).code, 0);
 
   cluster.writePlan((text) => text.replace('readwrite', 'read'));
+  const { stderr: advice } = await cluster.run(['plan']);
+  t.deepEqual(advice.match(/quorate [a-z ]*apply( --live)?/g), ['quorate apply --live']);
   t.regex(await applyFiles(), /warning: .*withdrawn: app \(write prefix \/app\/\)/);
 
   // The member still serves at its previous address.

@@ -47,7 +47,8 @@ test('an issuing CA is trusted without its root, and kits keep it', async (t) =>
 
   const chain = [cluster.serverCa, join(cluster.pki, '../../vault/root/ca.crt')].map((path) => readFile(path));
   await writeFile(join(home, 'chain.crt'), Buffer.concat(await Promise.all(chain)));
-  await runHere([...connection, '--cacert', join(home, 'chain.crt'), '--dir', join(home, 'dir')]);
+  const { stderr } = await runHere([...connection, '--cacert', join(home, 'chain.crt'), '--dir', join(home, 'dir')]);
+  t.regex(stderr, /^issued a key and a certificate for .*root.*, in /m);
   await run(0, 'user', 'add', 'ann', '--role', 'app');
   t.true(await (await handOut('ann', '/app/a'))());
 });

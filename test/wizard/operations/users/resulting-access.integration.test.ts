@@ -65,6 +65,7 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
       `${withUser(text, { name: 'ivy', roles: ['writer'], key: 'portal' })}portal: { host: localhost, port: ${port} }\n`,
   );
   t.regex(await fails(t, cluster, 'user', 'add', 'ivy', '--role', 'writer'), /ivy was invited/);
+  t.regex(await run('user grant app --read /x/ --until 1d'), /warning: the portal does not respond, and nothing else/);
 });
 
 judge('etcd', 'etcdctl').test('the history tells who could access a key when, and who allowed it', async (t) => {
