@@ -3,11 +3,11 @@
 import type { ApplyStep } from '../../artifacts/apply.js';
 import type { PlanEdit } from '../../dir/plan-store.js';
 import type { WizardError } from '../../errors/errors.js';
-import type { StartedMember } from '../../runtime/local/member-process.js';
 import { reopenWorkspace, type Workspace } from '../../workspace.js';
 import { changePlan } from '../change-plan.js';
 import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
 import { applyPlanFiles, type FileOptions } from '../plan-files.js';
+import type { StartupResult } from '../start/local.js';
 
 /** What the phases so far have found and done. */
 export interface ApplyProgress {
@@ -17,7 +17,7 @@ export interface ApplyProgress {
   readonly revoke: readonly string[];
   readonly steps: readonly ApplyStep[];
   /** The processes that were started on this machine. */
-  readonly started: readonly StartedMember[];
+  readonly started: StartupResult['started'];
   /** The members whose hosts were brought up to date. */
   readonly deployed: readonly string[];
   /** Why some members were left out. */
