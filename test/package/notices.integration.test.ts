@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../support/folders.js';
+import { findDeadLinks } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { quorate } from '../support/quorate.js';
 
@@ -28,7 +29,7 @@ test('every bundled package is in the SBOM, and in the notices with its license 
   }
 });
 
-test('a release has the notices, the licenses of Node.js and of its packages, and an SBOM of all', async (t) => {
+test('a release has the notices, all licenses, an SBOM, and a manual without dead links', async (t) => {
   const folder = temporaryFolder(t);
   t.is((await quorate(['program', join(folder, 'q.tar.gz')])).code, 0);
   await execute('tar', ['-xzf', 'q.tar.gz'], { cwd: folder });
@@ -36,6 +37,8 @@ test('a release has the notices, the licenses of Node.js and of its packages, an
   t.regex(read(home, 'THIRD_PARTY_NOTICES.txt'), /^zod /m);
   t.regex(read(home, 'NODE_LICENSE.txt'), /Node\.js/);
   t.true(existsSync(join(home, 'node_modules/node-addon-api/LICENSE.md')));
+  t.true(existsSync(join(home, 'docs/README.md')));
+  t.deepEqual(findDeadLinks(home), []);
   const components = componentsIn(join(home, 'sbom.cdx.json'));
   for (const name of ['node', 'lmdb', 'zod'])
     t.true(
