@@ -51,7 +51,7 @@ test('a listed backup is restored by its name, after mistakes and an interruptio
   await succeed(t, cluster.run(['up', '--detach']));
   const client = rootClient(t, cluster);
   const keys = Array.from({ length: 600 }, (_, at) => `/app/${at}`);
-  await Promise.all(keys.map((key) => client.put(key, key)));
+  for (const key of keys) await client.put(key, key);
   const read = () => client.range({ key: Buffer.from('/app/'), end: Buffer.from('/app0') });
   const { revision } = (await read()).header;
   await succeed(t, cluster.run(['upkeep']));
