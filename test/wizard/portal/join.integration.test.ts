@@ -1,19 +1,19 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { bothEngines } from '../../support/engines.js';
 import { isAllowed } from '../../support/etcdctl.js';
 import { execute } from '../../support/programs.js';
 import { quorate } from '../../support/quorate.js';
 import { judge } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
-import { enginesOr } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
 const joining = ({ home }: TestPortal, { link, code, name }: Invitation, folder = name) =>
   quorate(['join', link, '--code-env', 'CODE', '--out', join(home, folder)], '', { CODE: code });
 
-for (const engine of enginesOr('included')) {
+for (const engine of bothEngines) {
   judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
     `${engine}: an invited user joins and renews, and can neither connect nor renew after removal`,
     async (t) => {
