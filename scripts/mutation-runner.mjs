@@ -13,70 +13,79 @@ class IdleRunner extends Runner {
 
 /** Shared with the instrumented code. */
 const stryker = { activeMutant: undefined, currentTestId: undefined };
-const runner = new IdleRunner({ file: import.meta.url, serial: true });
-const context = new ContextRef();
+/** @type {{ id: string, passes: () => Promise<boolean> }[]} */
+const cases = [];
+const cleanups = [];
 let lastError = '';
-runner.on('stateChange', ({ err }) => {
-  if (err !== undefined) lastError = err.stack ?? err.message;
-});
-
-/** What the test files import instead of AVA's. */
-export const test = runner.chain;
-
-const moduleUrl = (source) => `data:text/javascript,${encodeURIComponent(source)}`;
 let isLoaded = false;
+
+/** What the test files import instead of AVA's. It belongs to the file that is being loaded. */
+export let test;
+
+/** @param {string} file @returns {Promise<void>} */
+async function loadFile(file) {
+  const runner = new IdleRunner({ file, serial: true });
+  runner.on('stateChange', ({ err }) => {
+    if (err !== undefined) lastError = err.stack ?? err.message;
+  });
+  test = runner.chain;
+  await import(pathToFileURL(`dist/${file.replace(/\.ts$/, '.js')}`));
+  const { before, serial, concurrent, afterAlways } = runner.tasks;
+  const context = new ContextRef();
+  cleanups.push(() => runner.runHooks(afterAlways, context));
+  if (!(await runner.runHooks(before, context))) throw new Error(lastError);
+  for (const task of [...serial, ...concurrent].filter(({ metadata }) => !metadata.skipped))
+    cases.push({ id: `${file}: ${task.title}`, passes: () => runner.runTest(task, context.copy()) });
+}
 
 /** @returns {Promise<void>} */
 async function loadTests() {
   globalThis.__stryker__ = stryker;
-  const url = moduleUrl(`export { test as default } from ${JSON.stringify(import.meta.url)};`);
+  const source = `export { test as default } from ${JSON.stringify(import.meta.url)};`;
+  const url = `data:text/javascript,${encodeURIComponent(source)}`;
   registerHooks({
     resolve: (name, parent, next) => (name === 'ava' ? { url, shortCircuit: true } : next(name, parent)),
   });
-  const files = JSON.parse(process.env.QUORATE_MUTATION_TESTS);
-  const urls = files.map((file) => pathToFileURL(`dist/${file.replace(/\.ts$/, '.js')}`));
-  await import(moduleUrl(urls.map((each) => `import ${JSON.stringify(each)};`).join('\n')));
-  if (!(await runner.runHooks(runner.tasks.before, context))) throw new Error(lastError);
+  for (const file of JSON.parse(process.env.QUORATE_MUTATION_TESTS)) await loadFile(file);
   isLoaded = true;
 }
-
-const allTasks = () => [...runner.tasks.concurrent, ...runner.tasks.serial].filter(({ metadata }) => !metadata.skipped);
-const passes = (task) => runner.runTest(task, context.copy());
 
 async function dryRun() {
   await loadTests();
   const tests = [];
-  for (const task of allTasks()) {
-    stryker.currentTestId = task.title;
+  for (const { id, passes } of cases) {
+    stryker.currentTestId = id;
     const began = performance.now();
-    if (!(await passes(task))) return { status: 'error', errorMessage: `${task.title}: ${lastError}` };
-    tests.push({ id: task.title, name: task.title, status: 0, timeSpentMs: performance.now() - began });
+    if (!(await passes())) return { status: 'error', errorMessage: `${id}: ${lastError}` };
+    tests.push({ id, name: id, status: 0, timeSpentMs: performance.now() - began });
   }
   return { status: 'complete', tests, mutantCoverage: stryker.mutantCoverage };
 }
 
 async function mutantRun({ activeMutant, mutantActivation, testFilter }) {
+  // After an error, Stryker tries again in a new process.
+  if (stryker.currentTestId !== undefined) throw new Error('the dry run has filled the caches of this process');
   const isFresh = !isLoaded;
   stryker.activeMutant = mutantActivation === 'static' ? activeMutant.id : undefined;
   const error = isFresh ? await loadTests().catch(String) : undefined;
   if (error !== undefined) return { status: 'error', errorMessage: error };
   stryker.activeMutant = activeMutant.id;
-  const tasks = allTasks().filter(({ title }) => testFilter?.includes(title) ?? true);
-  for (const [position, task] of tasks.entries()) {
-    if (await passes(task)) continue;
+  const selected = cases.filter(({ id }) => testFilter?.includes(id) ?? true);
+  for (const [position, { id, passes }] of selected.entries()) {
+    if (await passes()) continue;
     stryker.activeMutant = undefined;
-    // An earlier mutant may have left a wrong value in a cache. After an error, Stryker tries again in a new process.
-    if (!isFresh && !(await passes(task))) throw new Error(`${task.title} also fails without the mutant`);
-    return { status: 'killed', killedBy: [task.title], failureMessage: lastError, nrOfTests: position + 1 };
+    // An earlier mutant may have left a wrong value in a cache.
+    if (!isFresh && !(await passes())) throw new Error(`${id} also fails without the mutant`);
+    return { status: 'killed', killedBy: [id], failureMessage: lastError, nrOfTests: position + 1 };
   }
-  return { status: 'survived', nrOfTests: tasks.length };
+  return { status: 'survived', nrOfTests: selected.length };
 }
 
 const testRunner = {
   capabilities: () => ({ reloadEnvironment: false }),
   dryRun,
   mutantRun,
-  dispose: () => runner.runHooks(runner.tasks.afterAlways, context),
+  dispose: () => Promise.all(cleanups.map((cleanup) => cleanup())),
 };
 
 export const strykerPlugins = [{ kind: 'TestRunner', name: 'ava', factory: () => testRunner }];
