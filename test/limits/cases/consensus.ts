@@ -132,9 +132,9 @@ export const consensusCases: readonly LimitCase[] = [
     variant: 'at the leader',
     limit: 128,
     ...patientCluster,
-    cross: (scene, count) => pileUp(scene, count, (client) => client.put('k', mebibyte)),
+    // Requests of several frames count as unfinished until they are answered, and would meet that limit first.
+    cross: (scene, size) => pileUp(scene, (size * mebibyte) / 8192, (client) => client.put('k', 8192)),
     refusal: /too many requests/,
-    tolerated: /unfinished requests/,
   },
   {
     subject: 'size of pending writes',
