@@ -10,6 +10,7 @@ judge('etcdctl', 'curl', 'openssl').test('an end date from a spreadsheet outlast
   const { cluster, home } = here;
   const file = join(home, 'people.csv');
   writeFileSync(file, 'Staff list;;\nLogin;Role;Valid until;Phone\ncon;writer;2099-01-31;123\n');
+  t.regex(await fails(t, cluster, 'invite', file), /is a file.*\nhint: quorate invite --from /);
   const { stdout, stderr } = await cluster.run(['invite', '--from', file]);
   t.regex(stderr, /warning: ignored in .*: line 1, column "Phone";/);
   const [, , link = '', code = '', , until, lastDay] = stdout.split('\r\n')[1]?.split(',') ?? [];

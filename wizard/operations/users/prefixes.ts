@@ -76,7 +76,7 @@ export const describePermissions = (permissions: readonly Permission[]): string 
 
 export function conflictHint(conflicts: readonly Permission[]): string {
   if (conflicts.every((each) => 'prefix' in (toPlanPermission(each) ?? {})))
-    return 'a permission is revoked only by its exact prefix; to narrow one, first grant the prefixes to keep';
+    return 'a permission is revoked only by its exact prefix, including any final slash; to narrow one, first grant the prefixes to keep';
   return `these options take only prefixes: edit the role in the plan, then run ${command('apply --live')}`;
 }
 

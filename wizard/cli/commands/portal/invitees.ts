@@ -1,6 +1,7 @@
 // Whom `quorate invite` invites, and with which roles.
 
 import { resolve } from 'node:path';
+import { pathExists } from '#pki';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
@@ -10,6 +11,7 @@ import type { Invitee } from '../../../operations/users/invitees.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
+import { quoteValue } from '../../../util/format.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import { portalCommands } from '../../catalogue/portal.js';
@@ -77,6 +79,8 @@ export async function chooseInvitees(
       'name one user, or a file with several',
       `the name comes before the options: ${command('invite NAME --role ROLE')}, or ${command('invite --from people.csv')}`,
     );
+  if (/\.csv$/i.test(name) && (await pathExists(name)))
+    throw usageError(`${quoteValue(name)} is a file, not a user`, command('invite --from', name));
   if (from !== undefined && permissions.length > 0)
     throw usageError(
       'the users of a file need existing roles',
