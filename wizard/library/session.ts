@@ -15,6 +15,7 @@ import { guardChange } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
 import { allowTunnels } from '../runtime/runtimes.js';
 import { withSshPool } from '../runtime/ssh/ssh-pool.js';
+import { combineSignals } from '../util/combine-signals.js';
 import type { Workspace } from '../workspace.js';
 import { reopenWorkspace } from '../workspace.js';
 import type { OpenClusterOptions, OperationOptions } from './types.js';
@@ -39,7 +40,7 @@ export function withSession<Result>(
   work: (session: Session) => Promise<Result>,
 ): Promise<Result> {
   const { dir, caPassphrase, onWarning = () => {} } = options;
-  const signal = AbortSignal.any([options.signal, call.signal].filter((each) => each !== undefined));
+  const signal = combineSignals([options.signal, call.signal].filter((each) => each !== undefined));
   const session: Session = {
     dir,
     signal,

@@ -16,6 +16,7 @@ import { command } from '../errors/hints.js';
 import { beginWork } from '../errors/work.js';
 import type { Member } from '../plan/plan.js';
 import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runtime/driver.js';
+import { combineSignals } from '../util/combine-signals.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import type { Workspace } from '../workspace.js';
 import { progressText } from './describe.js';
@@ -161,7 +162,7 @@ export class RolloutExecutor {
 
   async #verify(names: readonly string[]): Promise<void> {
     const ended = new AbortController();
-    const signal = AbortSignal.any([this.#workspace.signal, ended.signal]);
+    const signal = combineSignals([this.#workspace.signal, ended.signal]);
     await Promise.race([
       this.#waitUntilHealthy(names, signal),
       ...names.map((name) => this.#driver.watchForFailure(name, signal)),

@@ -8,6 +8,7 @@ import { watchAccess } from '../../operations/credentials/observe.js';
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import { describeOrphans, stopOrphans } from '../../runtime/local/orphans.js';
+import { combineSignals } from '../../util/combine-signals.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
@@ -41,7 +42,7 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
 }
 
 export async function upCommand(given: Context, { detach, newCluster }: Options<'up'>): Promise<ExitCode> {
-  const signal = AbortSignal.any([given.signal, abortOnSignals('SIGTERM', 'SIGHUP')]);
+  const signal = combineSignals([given.signal, abortOnSignals('SIGTERM', 'SIGHUP')]);
   const context = { ...given, signal };
   const { terminal } = context;
   const plan = await readPlan(context);
