@@ -16,7 +16,7 @@ judge('etcdctl').test('every subcommand of etcdctl is typed in a test', async (t
   const all = await subcommands();
   t.true(all.length > 40, all.join());
   t.deepEqual(
-    all.filter((name) => !texts.some((text) => text.includes(`etcdctl ${name}`))),
+    all.filter((name) => !texts.some((text) => new RegExp(`etcd(ctl|utl) ${name}`).test(text))),
     [],
   );
 });

@@ -9,7 +9,7 @@ import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 
 // Whole programs of etcdctl's, which put many things together, between a real etcd and ours and on each.
-// conformance: etcdctl make-mirror, etcdctl check datascale
+// conformance: etcdctl make-mirror, etcdctl check datascale, etcdctl check perf
 
 const judged = judge('etcd', 'etcdctl');
 let theirs: LocalCluster;
@@ -83,4 +83,11 @@ judged.serial('etcdctl check datascale is content with ours', async (t) => {
   );
   t.log(byTheirs, byOurs);
   t.regex(byOurs, /^PASS/m);
+});
+
+judged.serial('etcdctl check perf ends without failed requests', async (t) => {
+  const { stdout } = await ours.shell('root', 'etcdctl check perf --load=s');
+  // Its verdict on the speed depends on the machine.
+  t.regex(stdout, /(PASS|FAIL): Throughput/);
+  t.notRegex(stdout, /too many errors|FAIL: ERROR/);
 });
