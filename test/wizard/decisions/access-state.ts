@@ -12,7 +12,7 @@ import { WizardError } from '../../../wizard/errors/errors.js';
 import { type AccessDecision, planEditOf } from '../../../wizard/operations/users/decision.js';
 import type { AccessState } from '../../../wizard/operations/users/state.js';
 import type { PlanPermission } from '../../../wizard/plan/permissions.js';
-import type { Access, Plan, Role, User } from '../../../wizard/plan/plan.js';
+import type { Access, Plan, PortalSettings, Role, User } from '../../../wizard/plan/plan.js';
 
 const now = new Date('2030-01-01');
 
@@ -23,6 +23,10 @@ export interface Given {
   readonly roles?: ByName<string>;
   /** `{ ann: 'team 2031-01-31, ops' }`, where team has an end date. Today is 2030-01-01. */
   readonly users?: ByName<string>;
+  /** Further fields of the users' entries. */
+  readonly fields?: ByName<Partial<User>>;
+  /** The roles that the portal gives. */
+  readonly portal?: { readonly requested?: string; readonly ofGroups?: string };
   /** Where the store differs from the plan. Null for what it lacks. */
   readonly storedRoles?: ByName<string | readonly Permission[] | null>;
   readonly storedUsers?: ByName<string | null>;
@@ -64,12 +68,20 @@ function withChanges<Change, Value>(
   return result;
 }
 
+const toPortal = ({ requested, ofGroups }: NonNullable<Given['portal']>): PortalSettings =>
+  ({
+    requests: requested && { roles: listIn(requested) },
+    signIn: ofGroups && { roles: { staff: listIn(ofGroups) } },
+  }) as unknown as PortalSettings;
+
 const usualRoles = { team: 'readwrite /a/, read /b/', ops: 'read /ops/' };
 
 export function stateOf(given: Given): AccessState {
   const access: Plan['access'] = {
     roles: Object.entries({ ...usualRoles, ...given.roles }).map(toRole),
-    users: Object.entries({ ann: 'team', ...given.users }).map(toUser),
+    users: Object.entries({ ann: 'team', ...given.users })
+      .map(toUser)
+      .map((user) => ({ ...user, ...given.fields?.[user.name] })),
   };
   const applied = toUsersAndRoles(access, now);
   const store = {
@@ -90,7 +102,8 @@ export function stateOf(given: Given): AccessState {
     records: undefined,
     now,
   };
-  return { plan: { access } as Plan, facts, history, scope: undefined, authIsOn: true, unreachable: given.unreachable };
+  const plan = { access, ...(given.portal && { portal: toPortal(given.portal) }) } as Plan;
+  return { plan, facts, history, scope: undefined, authIsOn: true, unreachable: given.unreachable };
 }
 
 const formatList = (items: readonly string[]): string => items.join(', ') || 'none';

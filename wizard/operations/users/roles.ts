@@ -1,88 +1,16 @@
 // Creates, changes and removes one role. All of this is safe to repeat, and needs DIR's lock.
 
-import { arePermissionsEqual, type Permission, toEffectivePermissions } from '../../client/permissions.js';
-import type { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { isFilesOnly, type Role, rootUserAndRole } from '../../plan/plan.js';
-import { pluralize, quoteIfNeeded } from '../../util/format.js';
+import { isFilesOnly, type Role } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { type AccessResult, commitAccess, requireInStore } from './commit.js';
 import { AccessDecision } from './decision.js';
-import { conflictHint, describePermissions, findConflicts, rightsIn } from './prefixes.js';
-import { invalidAnswerError, requireRole } from './refusals.js';
-import { type AccessState, holdersOf, readAccessState, requireStore, requireStoreOnceStarted } from './state.js';
-
-const maxHoldersShown = 10;
-
-const describeHolders = (holders: readonly string[], role: string): string =>
-  `${pluralize(holders.length, 'user has', 'users have')} the role ${quoteIfNeeded(role)}: ${holders.slice(0, maxHoldersShown).map(quoteIfNeeded).join(', ')}`;
-
-const givenByPortal = (name: string): WizardError =>
-  invalidAnswerError(
-    `the portal gives the role ${quoteIfNeeded(name)}`,
-    `first delete it from portal.requests and portal.signIn in the plan, and run ${command('apply')}`,
-  );
-
-/** Adding a role that the store has with other permissions would change what its holders may do. */
-function decideAddition(state: AccessState, role: Role): AccessDecision {
-  const { name, permissions } = role;
-  const decision = new AccessDecision(state);
-  const differs = (other: readonly Permission[] | undefined): boolean =>
-    other !== undefined &&
-    name !== rootUserAndRole &&
-    !arePermissionsEqual(toEffectivePermissions(other), rightsIn(permissions));
-  if (differs(state.facts.plan?.roles.get(name)))
-    throw invalidAnswerError(
-      `the plan already has the role ${quoteIfNeeded(name)}, with other permissions`,
-      `${command('role grant')} and ${command('role revoke')} change them`,
-    );
-  const holders = decision.role(name) === undefined ? holdersOf(state.facts, name) : [];
-  if (holders.length > 0 && differs(state.facts.store.roles.get(name)))
-    throw invalidAnswerError(
-      `the store already has this role with other permissions, and ${describeHolders(holders, name)}`,
-      `choose another name, or add the role with the permissions that ${command('role list')} shows`,
-    );
-  decision.createRole(role);
-  return decision;
-}
-
-/** Whatever the store has can be taken away. */
-function requireKnownRole({ plan, facts }: AccessState, name: string): void {
-  if (!facts.store.roles.has(name) || name === rootUserAndRole) requireRole(plan, name);
-}
-
-function decideNarrowing(state: AccessState, { name, permissions }: Role): AccessDecision {
-  requireKnownRole(state, name);
-  const decision = new AccessDecision(state);
-  const conflicts = findConflicts(decision.permissionsInEffect(name), permissions);
-  if (conflicts.length > 0)
-    throw invalidAnswerError(
-      `the role ${quoteIfNeeded(name)} would still have ${describePermissions(conflicts)}`,
-      conflictHint(conflicts),
-    );
-  decision.narrowRole(name, permissions);
-  return decision;
-}
-
-function decideRemoval(state: AccessState, name: string): AccessDecision {
-  const { plan, facts } = state;
-  requireStore(state);
-  requireKnownRole(state, name);
-  const planned = plan.access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name);
-  const holders = [...new Set([...planned, ...holdersOf(facts, name)])];
-  const ofGroups = Object.values(plan.portal?.signIn?.roles ?? {}).flat();
-  if (ofGroups.includes(name)) throw givenByPortal(name);
-  if (holders.length > 0)
-    throw invalidAnswerError(describeHolders(holders, name), `first, for each: ${command('user revoke NAME', name)}`);
-  if (plan.portal?.requests?.roles.includes(name)) throw givenByPortal(name);
-  const decision = new AccessDecision(state);
-  decision.deleteRole(name);
-  return decision;
-}
+import { requireRole } from './refusals.js';
+import { decideRoleAddition, decideRoleNarrowing, decideRoleRemoval } from './role-decisions.js';
+import { readAccessState, requireStoreOnceStarted } from './state.js';
 
 /** The store may lack it afterwards. @throws WizardError `answer-refused` if it exists with other permissions, `not-running` */
 export async function addRole(workspace: Workspace, role: Role): Promise<AccessResult> {
-  const decision = decideAddition(await readAccessState(workspace), role);
+  const decision = decideRoleAddition(await readAccessState(workspace), role);
   if (!isFilesOnly(workspace.plan)) await requireStoreOnceStarted(workspace, decision.state);
   return commitAccess(workspace, decision);
 }
@@ -101,11 +29,11 @@ export async function grantPermissions(workspace: Workspace, { name, permissions
  * @throws WizardError `answer-refused` if any other permission of the role still grants it, `not-running`
  */
 export async function revokePermissions(workspace: Workspace, role: Role): Promise<AccessResult> {
-  const decision = decideNarrowing(await readAccessState(workspace), role);
+  const decision = decideRoleNarrowing(await readAccessState(workspace), role);
   return requireInStore(await commitAccess(workspace, decision, { endsAccess: true }));
 }
 
 /** @throws WizardError `answer-refused` while users have the role, `not-running` */
 export async function removeRole(workspace: Workspace, name: string): Promise<AccessResult> {
-  return commitAccess(workspace, decideRemoval(await readAccessState(workspace), name), { endsAccess: true });
+  return commitAccess(workspace, decideRoleRemoval(await readAccessState(workspace), name), { endsAccess: true });
 }
