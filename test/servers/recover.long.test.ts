@@ -10,6 +10,7 @@ import { Backend } from '../../cluster/store/index.js';
 import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { testEngine } from '../support/engines.js';
+import { findEtcdutl } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { eventually } from './node.js';
@@ -260,7 +261,7 @@ onServersWithS3.test(`hosts back up by themselves, and a key restores all that w
   t.is((await get('leaver')).code, 1);
   t.regex(
     await shell(
-      `for each in ${backups}/*.age; do age -d -i ${key} -o ${home}/plain.db $each; done; etcdctl snapshot status ${home}/plain.db`,
+      `for each in ${backups}/*.age; do age -d -i ${key} -o ${home}/plain.db $each; done; ${await findEtcdutl()} snapshot status ${home}/plain.db`,
     ),
     /kB/,
   );

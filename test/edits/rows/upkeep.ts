@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Decrypter, generateIdentity, identityToRecipient } from 'age-encryption';
+import { findEtcdutl } from '../../support/etcdctl.js';
 import { runHere } from '../../support/quorate.js';
 import type { Cluster } from '../cluster.js';
 import { add, remove, rename, reorder, set } from '../edit.js';
@@ -60,7 +61,7 @@ const backups: Round = {
       async check(cluster) {
         const saved = await filesIn(cluster.file('saved'), '.db');
         assert.equal(saved.length, 2);
-        await cluster.shell(`etcdctl snapshot status ${saved.sort().at(-1)}`);
+        await cluster.shell(`${await findEtcdutl()} snapshot status ${saved.sort().at(-1)}`);
       },
     },
     {
