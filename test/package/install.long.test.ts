@@ -16,7 +16,7 @@ import { asRoot } from '../support/required-tools.js';
 import { shared } from '../support/shared-fixture.js';
 import { openPane } from '../support/tmux.js';
 
-const { serial } = asRoot('git', 'setpriv', 'tmux');
+const { serial } = asRoot('git', 'setpriv', 'tmux', 'etcdctl');
 
 /** The command that runs a shell line as a user without privileges, and without the settings of the test run. */
 function asUser(home: string, line: string): [string, ...string[]] {
@@ -80,21 +80,30 @@ serial('in a fresh clone, npm test passes', async (t) => {
   t.regex(await run(await homeOf(t), 'cd clone; npm test'), /[1-9]\d* passed, 0 failed/);
 });
 
+const exampleLines = codeBlocks(readFileSync('README.md', 'utf8'), 'console').join('').split('\n');
+const examples = exampleLines
+  .filter((line) => line.startsWith('$ '))
+  .map((line) => line.slice(2))
+  .join('\n');
+
+function checkOutputOfExamples(t: ExecutionContext, output: string): void {
+  for (const shown of exampleLines.filter((line) => !/^[$…]/.test(line)))
+    t.true(output.includes(shown.replace('✔ ', '')), `${shown} is not in:\n${output}`);
+}
+
 async function checkInstallation(t: ExecutionContext, prefix: string, source: string): Promise<void> {
   const home = await homeOf(t);
   await executeOnline(asUser(home, `npm install --global --prefix ~/${prefix} ${source}`), home);
-  const quorate = (words: string): Promise<string> => run(home, `cd ${prefix}; bin/quorate ${words}`);
-  t.teardown(() => quorate('down'));
-  await quorate('init --yes');
-  await quorate('kv put /app/hello world');
-  t.is(await quorate('kv get /app/hello'), '/app/hello\nworld\n');
+  const runThere = (lines: string): Promise<string> => run(home, `cd ${prefix}; PATH=$PWD/bin:$PATH; ${lines}`);
+  t.teardown(() => runThere('quorate down'));
+  checkOutputOfExamples(t, await runThere(`exec 2>&1; ${examples}`));
 }
 
-serial('an installation from the tarball runs a cluster', async (t) => {
+serial("an installation from the tarball runs the README's examples", async (t) => {
   await checkInstallation(t, 'from-tarball', `${await releaseOf(t)}.tgz`);
 });
 
-serial('an installation from a git URL runs a cluster', async (t) => {
+serial("an installation from a git URL runs the README's examples", async (t) => {
   await checkInstallation(t, 'from-git', '--allow-git=all git+file://$HOME/clone');
 });
 
@@ -110,11 +119,7 @@ onServersWith('apt', 'git', 'etcdctl').serial(
     await copyFile('/usr/bin/etcdctl', join(host.disk, 'usr/local/bin/etcdctl'));
     await host.run('cd /srv && apt install --yes ./quorate.deb && useradd --create-home reader');
 
-    const lines = codeBlocks(readFileSync('README.md', 'utf8'), 'console').join('').split('\n');
-    const commands = lines.filter((line) => line.startsWith('$ ')).map((line) => line.slice(2));
-    await writeFile(join(host.disk, 'srv/examples.sh'), commands.join('\n'));
-    const output = await host.run('runuser --login reader --command "sh -e /srv/examples.sh" 2>&1');
-    for (const shown of lines.filter((line) => !/^[$…]/.test(line)))
-      t.true(output.includes(shown.replace('✔ ', '')), `${shown} is not in:\n${output}`);
+    await writeFile(join(host.disk, 'srv/examples.sh'), examples);
+    checkOutputOfExamples(t, await host.run('runuser --login reader --command "sh -e /srv/examples.sh" 2>&1'));
   },
 );
