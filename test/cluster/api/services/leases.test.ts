@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import test, { type ExecutionContext } from 'ava';
+import pLimit from 'p-limit';
 import { leaseId, noMember, revision } from '../../../../cluster/numbers.js';
 import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.js';
 import type { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
@@ -135,7 +136,7 @@ test('a lease that is kept alive does not expire, and renewals do not change the
 test('a thousand leases are kept alive on one stream, with responses in the order of the requests', async (t) => {
   const { member, calls } = await ownMember(t);
   const ids = Array.from({ length: 1000 }, (_, at) => at + 1);
-  await Promise.all(ids.map((ID) => calls.ask(leaseGrant, { ID, TTL: 60 })));
+  await pLimit(50).map(ids, (ID) => calls.ask(leaseGrant, { ID, TTL: 60 }));
   let rounds = 0;
   member.log.linearize = async () => {
     rounds += 1;
