@@ -63,6 +63,8 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   await eventually(() => node.shell('kubectl get --raw /readyz && kubectl get secrets'));
   await checkRestore(t, node, admin);
   t.regex(await node.run('ls /var/lib/etcd-from-backup'), /^retired-/m);
+  // After these outages, the API server reconnects for each resource separately, or fails its liveness probe.
+  await node.restartApiServer();
 
   t.regex(
     (await quorate('cert', 'ca-import', `${copy}/ca.crt`, `${copy}/ca.key`)).stderr,
