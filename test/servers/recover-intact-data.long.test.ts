@@ -67,7 +67,7 @@ onServers.serial(`a full disk is named, and its data is kept: ${engine}`, async 
   t.is(code, 1);
   t.regex(
     stderr,
-    /the data disk of m2 is full\n {2}m2: only 0(\.0)? MB are free in \/var\/lib\/.*\nhint: free some space/,
+    /the data disk of m2 is full; nothing was changed\n {2}m2: only 0(\.0)? MB are free in \/var\/lib\/.*\nhint: free some space/,
   );
   t.regex(await h2.run('quorate recover 2>&1 || true'), engine === 'etcd' ? /not found/ : /this is a member's host/);
 
