@@ -147,7 +147,7 @@ async function newCaIsInstalledOnRequest(site: Site): Promise<void> {
   const { t, engine, network, host, admin } = site;
   const fresh = await folderWithPlan(t, network, { engine });
   await copyInstaller(fresh, host, 'fresh.sh');
-  await t.throwsAsync(host.run('sh fresh.sh'), { message: /the host trusts another CA/ });
+  await t.throwsAsync(host.run('sh fresh.sh'), { message: /this host trusts another CA/ });
   await fresh.done('deploy', '--yes', '--replace-ca');
   t.is(await (await clientOf(t, network, fresh, 'app'))('get', '/app/x', '--print-value-only'), 'kept');
   t.regex(await refused(t, admin, 'deploy', '--yes'), /trust a CA that .* does not have/);
