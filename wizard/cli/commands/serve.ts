@@ -48,7 +48,7 @@ export async function serveCommand(args: readonly string[]): Promise<ExitCode> {
   const { config, flags, warnings } = readMemberConfig(args, process.env, file);
   const { logger, close } = openLogger(config);
   for (const warning of warnings) logger.warn(warning);
-  const signal = abortOnSignals('SIGTERM', 'SIGINT');
+  const { signal } = abortOnSignals('SIGTERM', 'SIGINT');
   try {
     const member = await startUnlessEnded({ config, flags, logger, version: version() }, signal);
     if (member !== undefined)

@@ -41,10 +41,8 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
   return exitCodes.done;
 }
 
-export async function upCommand(given: Context, { detach, newCluster }: Options<'up'>): Promise<ExitCode> {
-  const signal = combineSignals([given.signal, abortOnSignals('SIGTERM', 'SIGHUP')]);
-  const context = { ...given, signal };
-  const { terminal } = context;
+async function bringUp(context: Context, { detach, newCluster }: Options<'up'>): Promise<ExitCode> {
+  const { terminal, signal } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
   // The ports of a stopped cluster may belong to another program.
@@ -64,6 +62,13 @@ export async function upCommand(given: Context, { detach, newCluster }: Options<
   }
   terminal.say(`Ctrl-C stops ${started.map(({ name }) => name).join(', ')}.`);
   return attend(started, context);
+}
+
+export function upCommand(context: Context, options: Options<'up'>): Promise<ExitCode> {
+  const ending = abortOnSignals('SIGTERM', 'SIGHUP');
+  const signal = combineSignals([context.signal, ending.signal]);
+  // The menu continues in this process.
+  return bringUp({ ...context, signal }, options).finally(ending.release);
 }
 
 /** `quorate down`: also works with an invalid plan, and without one if members run. */

@@ -8,7 +8,7 @@ import test from 'ava';
 import { mayBeAlive, processIdentity } from '../../../../wizard/dir/process-identity.js';
 import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
 import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { main, quorate } from '../../../support/quorate.js';
+import { main, quorate, runHere } from '../../../support/quorate.js';
 import { judge } from '../../../support/required-tools.js';
 import { eventually, until } from '../../../support/wait.js';
 
@@ -130,6 +130,14 @@ for (const signal of ['SIGTERM', 'SIGHUP'] as const) {
     t.is(cluster.pid('m1'), undefined);
   });
 }
+
+test.serial('up --detach leaves no signal handler that would keep the menu from ending', async (t) => {
+  const { dir } = await appliedCluster(t);
+  const countHandlers = () => ['SIGTERM', 'SIGHUP'].map((signal) => process.listenerCount(signal));
+  const before = countHandlers();
+  t.like(await runHere(['up', '--detach', '--dir', dir]), { code: 0 });
+  t.deepEqual(countHandlers(), before);
+});
 
 /** Starts `up` in the foreground, and waits until it only watches its members. */
 async function attending({ dir }: TestCluster) {

@@ -19,7 +19,7 @@ export async function runPortalCommand(context: Context, given: Options<'portal'
   const ownFolder = join(context.dir, portalFolder(prepared?.plan.portal?.member));
   if (given.prepare === true) return terminal.result(ownFolder);
   const folder = resolveOptionalPath(given.folder) ?? ownFolder;
-  const signal = abortOnSignals('SIGTERM', 'SIGINT');
+  const { signal } = abortOnSignals('SIGTERM', 'SIGINT');
   // A line of JSON for each event, for the journal.
   const log = (event: string, details: Readonly<Record<string, unknown>>): void =>
     terminal.result(JSON.stringify({ at: now().toISOString(), event, ...details }));
