@@ -14,13 +14,16 @@ import { stripComments, stripInitialCluster } from '../../runtime/settings-text.
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 
-/** By member: when DIR first had its present settings, in seconds since 1970. */
+/** By member: when its settings in DIR last changed, in seconds since 1970. */
 const changeTimes = new StateSection('settingsChangedAt', z.record(z.string(), z.number()));
 
-/** The same for its previous settings, with their digest: an edit that is undone needs no restart. */
+/**
+ * The same for its previous settings, with their digest. If the last edit undid the one before it, DIR has had the
+ * present settings once already: from `sameSince` until `changedAt`.
+ */
 const previousSettings = new StateSection(
   'previousSettings',
-  z.record(z.string(), z.object({ digest: z.string(), changedAt: z.number() })),
+  z.record(z.string(), z.object({ digest: z.string(), changedAt: z.number(), sameSince: z.number().optional() })),
 );
 
 /** A process's start time is relative to the boot time, which Linux rounds down to a second. */
@@ -70,15 +73,22 @@ export async function recordSettingsChanges(workspace: Workspace): Promise<void>
   const previous = { ...(await previousSettings.read(dir)) };
   for (const { member, from, to } of changes) {
     const undone = previous[member]?.digest === to ? previous[member] : undefined;
-    previous[member] = { digest: from, changedAt: times[member] ?? 0 };
-    times[member] = undone?.changedAt ?? now().getTime() / 1000;
+    previous[member] = { digest: from, changedAt: times[member] ?? 0, ...(undone && { sameSince: undone.changedAt }) };
+    times[member] = now().getTime() / 1000;
   }
   await changeTimes.write(dir, times);
   await previousSettings.write(dir, previous);
 }
 
-/** @param startedAt in seconds since 1970 */
+/**
+ * An edit that is undone needs no restart, unless the member has started in between, and so may have read it.
+ * @param startedAt in seconds since 1970
+ */
 export async function hasStartedBeforeChange(dir: string, member: string, startedAt = 0): Promise<boolean> {
+  const start = startedAt + startTimeErrorSeconds;
   const changedAt = (await changeTimes.read(dir))?.[member] ?? 0;
-  return startedAt + startTimeErrorSeconds < changedAt;
+  const previous = (await previousSettings.read(dir))?.[member];
+  const hadSameSettings =
+    previous?.sameSince !== undefined && previous.sameSince <= start && start < previous.changedAt;
+  return start < changedAt && !hadSameSettings;
 }

@@ -7,6 +7,7 @@ import { parseEnv } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { parse } from 'yaml';
+import { hasStartedBeforeChange } from '../../../../wizard/operations/member-state/settings-record.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
 import { codeBlocks } from '../../../support/markdown.js';
 import { runHere } from '../../../support/quorate.js';
@@ -85,6 +86,22 @@ test('a changed setting is named, with one instruction for all hosts', async (t)
   const { stderr } = await runHere(['--dir', dir, 'apply', '--live', '--yes']);
   t.regex(stderr, /member m1, member m2, member m3: .* a restart, for max-txn-ops 64\nhint: quorate deploy --script /);
   t.is(stderr.match(/^hint:/gm)?.length, 1);
+});
+
+test('a member needs a restart if it started while DIR had other settings, also after an edit is undone', async (t) => {
+  const { dir, run } = await filesFor(t, 'etcd');
+  t.like(await run('apply', '--set', 'MemoryMax=1G', '--yes'), { code: 2 });
+  const noonOf = (day: number): number => Date.now() / 1000 + (day + 0.5) * 86_400;
+  const needsRestart = (startDay: number): Promise<boolean> => hasStartedBeforeChange(dir, 'm1', noonOf(startDay));
+  for (const [day, value, expected] of [
+    [1, '4G', [true, false]],
+    [2, '1G', [false, true, false]],
+    [3, '4G', [true, false, true, false]],
+    [4, '2G', [true, true, true, true, false]],
+  ] as const) {
+    t.like(await runHere(['--dir', dir, 'apply', '--set', `MemoryMax=${value}`, '--yes'], day), { code: 2 });
+    t.deepEqual(await Promise.all([...expected.keys()].map(needsRestart)), expected, `day ${day}`);
+  }
 });
 
 test('each example in a new plan works', async (t) => {
