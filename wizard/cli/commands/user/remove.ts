@@ -6,7 +6,7 @@ import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { withDirLedger } from '../../../dir/authority.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
-import { command } from '../../../errors/hints.js';
+import { command, renderHint } from '../../../errors/hints.js';
 import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
 import { certificatesSharedWithMembers, validUserCertificates } from '../../../operations/credentials/certificates.js';
 import { isOpenConnection } from '../../../operations/credentials/list.js';
@@ -16,6 +16,7 @@ import { describeLease, formatLeaseId } from '../../../operations/users/leases.j
 import { removeUser, requireRemovableName, type UserRemoval } from '../../../operations/users/remove.js';
 import type { Plan } from '../../../plan/plan.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
+import { enforcementSteps } from '../../../probes/revocations.js';
 import { isRefuted, membersOf, reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
@@ -53,7 +54,15 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   }
   const code = reportVerifications(context.report, verifications);
   if (uploadFailure !== undefined) throw uploadFailure;
+  await sayHowToReject(workspace, removal);
   return code;
+}
+
+/** The access to keys has ended, but the certificate connects until the member reads the revocation list. */
+async function sayHowToReject(workspace: Workspace, { verifications }: UserRemoval): Promise<void> {
+  if (verifications.some(isRefuted)) return;
+  const [member] = membersOf(verifications.filter(({ claim }) => claim === 'certificate-unusable'));
+  if (member !== undefined) workspace.report.hint(renderHint(await enforcementSteps(workspace, member)));
 }
 
 /** Says what the removal involves, and asks for confirmation. */
