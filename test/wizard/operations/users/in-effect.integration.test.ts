@@ -46,6 +46,17 @@ test('user list shows the roles that are held, and marks those that differ from 
   t.like(await jsonOf(t, cluster, 'user', 'show', 'app'), { grants: [{ role: 'writer', state: 'unverified' }] });
 });
 
+test('user show names a role whose edit in the plan is not applied', async (t) => {
+  const cluster = await appliedCluster(t);
+  await done(t, cluster, 'up', '--detach');
+  const show = async (): Promise<string> => (await cluster.run(['user', 'show', 'app'])).stdout;
+  t.regex(await show(), /store: up to date\n$/);
+  cluster.writePlan((plan) => plan.replace('readwrite', 'read'));
+  t.regex(await show(), /readwrite prefix .*store: the plan has other permissions for writer, quorate access plan/s);
+  await done(t, cluster, 'access', 'apply', '--yes');
+  t.regex(await show(), /store: up to date\n$/);
+});
+
 test('a removed role stays removed after a restore, and a new role has only the given permissions', async (t) => {
   const cluster = await appliedCluster(t);
   await done(t, cluster, 'up', '--detach');

@@ -3,7 +3,13 @@ import type { RoleReport } from '../../../access/desired/report.js';
 import { formatPermissions } from '../../../access/format-keys.js';
 import { accessLog } from '../../../access/history/log.js';
 import { type PortalView, synchronizePortal } from '../../../access/records/synchronize.js';
-import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
+import {
+  effectiveRolePermissions,
+  effectiveUserPermissions,
+  toUsersAndRoles,
+  type UsersAndRoles,
+} from '../../../access/users-and-roles.js';
+import { arePermissionsEqual } from '../../../client/permissions.js';
 import { withDirLedger } from '../../../dir/authority.js';
 import { command } from '../../../errors/hints.js';
 import {
@@ -37,7 +43,8 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   const { name, roles } = user;
   const devices = view.devices.filter((each) => each.user === name);
   const certificates = await readCertificatesJson(dir, name, now);
-  const permissions = effectiveUserPermissions({ roles: report.roles, users: new Map([[name, roles]]) }, name);
+  const held: UsersAndRoles = { roles: report.roles, users: new Map([[name, roles]]) };
+  const permissions = effectiveUserPermissions(held, name);
   const may = formatPermissions(permissions);
   const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
   const isOwn = ({ subject }: { readonly subject: string }): boolean => subject === name;
@@ -52,7 +59,7 @@ export async function userShowCommand(context: Context, given: Options<'user sho
     ...endedRoleLines(user, view),
     ...keyLines(user),
     ...(credentials.length === 0 ? ['no valid credentials'] : credentials.map(describeCredential)),
-    storeWords(store, user),
+    storeWords(store, user, findEditedRoles(toUsersAndRoles(plan.access, now), held, roles)),
   ];
   for (const line of lines) terminal.result(`  ${line}`);
 }
@@ -92,11 +99,25 @@ function refuseUnknown(plan: Plan, { history }: PortalView, name: string): never
   );
 }
 
-function storeWords(store: readonly string[] | 'not there' | { readonly unknown: string }, user: ListedUser): string {
+/** Those of these roles whose permissions in the store are not the plan's. */
+const findEditedRoles = (planned: UsersAndRoles, stored: UsersAndRoles, roles: readonly string[]): readonly string[] =>
+  roles
+    .filter((role) => planned.roles.has(role))
+    .filter(
+      (role) => !arePermissionsEqual(effectiveRolePermissions(planned, role), effectiveRolePermissions(stored, role)),
+    );
+
+function storeWords(
+  store: readonly string[] | 'not there' | { readonly unknown: string },
+  user: ListedUser,
+  editedRoles: readonly string[],
+): string {
   if (store === 'not there') return `store: missing, ${command('access apply')} adds the user`;
   if ('unknown' in store) return `store: not checked, ${store.unknown}`;
   const differs = ({ source, state }: RoleReport): boolean =>
     state === 'overdue' || state === 'pending' || (source === 'store' && user.owner !== 'store');
-  if (!user.grants.some(differs)) return 'store: up to date';
-  return `store: other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}), ${command('access apply')} corrects them`;
+  if (user.grants.some(differs))
+    return `store: other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}), ${command('access apply')} corrects them`;
+  if (editedRoles.length === 0) return 'store: up to date';
+  return `store: the plan has other permissions for ${editedRoles.map(quoteIfNeeded).join(', ')}, ${command('access plan')} shows them`;
 }
