@@ -37,7 +37,7 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
   const saved = await host.run('ls /mnt/backups');
   t.notRegex(await upkeep(), /saved/);
   const failing = await quorate('status');
-  t.regex(failing.stdout, /last good backup: none yet/);
+  t.regex(failing.stdout, /last good backup: none yet on the hosts/);
   t.regex(failing.stderr, /m1: upkeep on its host: upkeep\.backups\.command/);
   t.regex((await quorate('doctor')).stdout, /m1.*upkeep\.backups\.command/);
 

@@ -175,7 +175,7 @@ export function sayBackup(
     sayPlace();
     return;
   }
-  const none = wasRestored ? 'none since the restore' : 'none yet';
+  const none = wasRestored ? 'none since the restore' : 'none yet on the hosts';
   terminal.result(`last good backup: ${backups.length > 0 && !isUploaded ? 'none on a host that is up' : none}`);
   sayPlace();
   if (hostUpkeep?.errors.length === 0) terminal.say('the hosts check every hour whether one is due');
