@@ -1,5 +1,6 @@
 import { draftPlan, noEdit, type PlanReader } from './dir/plan-store.js';
 import type { Session } from './dir/session.js';
+import { ignoresEdits } from './dir/session.js';
 import type { Engine } from './engine/engine.js';
 import { engineFor } from './engine/engines.js';
 import type { Plan } from './plan/plan.js';
@@ -34,8 +35,8 @@ export function openWorkspace(
 }
 
 /** A plan file's content as this command sees it. */
-export const viewPlan = async ({ dir, planView = 'in-effect' }: PlanReader, plan: Plan): Promise<Plan> =>
-  planView === 'in-effect' ? planInEffect(plan, dir) : plan;
+export const viewPlan = async (reader: PlanReader, plan: Plan): Promise<Plan> =>
+  ignoresEdits(reader) ? planInEffect(plan, reader.dir) : plan;
 
 /** With the plan that DIR has now, after an operation may have edited it. */
 export const reopenWorkspace = async (session: Session): Promise<Workspace> =>

@@ -8,7 +8,7 @@ import { takeLock } from '../dir/lock.js';
 import { finishCaSwap } from '../dir/rotation-stage.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
 import { beginWork } from '../errors/work.js';
-import { type Plan, usersOf } from '../plan/plan.js';
+import type { Plan } from '../plan/plan.js';
 import { checkNamelessCertificate } from '../probes/gateway-user.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -135,12 +135,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   const { plan, dir, now, signal, say } = options;
   await finishCaSwap(dir);
   await checkMemberSettings(options);
-  // After an interrupted run, any user's files may be incomplete.
-  const everyUser = interruptedPid === undefined ? {} : { users: usersOf(plan).map(({ name }) => name) };
-  const artifacts = await artifactsOf(plan, dir, {
-    ...options,
-    scope: options.scope && { ...options.scope, ...everyUser },
-  });
+  const artifacts = await artifactsOf(plan, dir, options);
   const swept = await sweep(dir, artifacts);
   const steps = [...(await stepsFor(artifacts, dir, now()))];
   if (interruptedPid !== undefined || swept > 0) say(resumption(interruptedPid, steps.length));

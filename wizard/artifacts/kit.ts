@@ -73,6 +73,14 @@ export const kitCredentials = (plan: Plan, user: User): Artifact[] => [
   ...(hasApplication(user) ? applicationArtifacts(plan, user) : []),
 ];
 
+export const kitReadmeArtifact = (plan: Plan, user: User, dir: string): Artifact => ({
+  kind: 'file',
+  path: kitFiles(user.name).readme,
+  mode: privateMode,
+  title: `README for ${user.name}`,
+  content: kitReadme(kitOf(plan, user, dir)),
+});
+
 /** @param dir absolute */
 export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
   const files = kitFiles(user.name);
@@ -90,12 +98,6 @@ export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
       content:
         addRelocation(kitEnvironment(kit), user.name) + (kit.needsPassword ? `${kitLoginLine(user.name)}\n` : ''),
     },
-    {
-      kind: 'file',
-      path: files.readme,
-      mode: privateMode,
-      title: `README for ${user.name}`,
-      content: kitReadme(kit),
-    },
+    kitReadmeArtifact(plan, user, dir),
   ];
 }

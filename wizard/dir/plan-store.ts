@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import { pathExists, readTextIfPresent } from '#pki';
-import { type ParsedPlan, parsePlanText } from '../plan/parse.js';
+import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
+import type { UsablePlan } from '../plan/skip-mistakes.js';
+import { isAdopted } from './adoption.js';
 import { readDirKeyType } from './key-type.js';
 import { membersFolder, planFile } from './layout.js';
 import type { Session } from './session.js';
@@ -25,26 +27,31 @@ export interface PlanDraft {
 }
 
 /** @throws WizardError `plan-refused` */
-export async function parseDirPlan({ dir, planView }: PlanReader, text: string): Promise<ParsedPlan> {
+export async function parseDirPlan({ dir, planView }: PlanReader, text: string): Promise<UsablePlan> {
   const path = join(dir, planFile);
   const keyType = await readDirKeyType(dir);
   try {
     return parsePlanText(text, path, keyType);
   } catch (error) {
     // The first command that writes files also writes the members' settings.
-    if (planView === 'edited' || !(await pathExists(join(dir, membersFolder)))) throw error;
-    return (await import('../plan/skip-mistakes.js')).skipMistakenSettings(error, text, path, keyType);
+    const isApplied = (await pathExists(join(dir, membersFolder))) || (await isAdopted(dir));
+    if (planView === 'edited' || !isApplied) throw error;
+    const { skipMistakes } = await import('../plan/skip-mistakes.js');
+    return skipMistakes(error, { text, file: path, keyType, isTolerant: planView === 'tolerant' });
   }
 }
 
 /** @throws WizardError `answer-refused`, `plan-refused` · PkiError for file system errors */
 export async function draftPlan(reader: PlanReader, edit: PlanEdit, explain?: Explain): Promise<PlanDraft> {
   const original = (await readTextIfPresent(join(reader.dir, planFile))) ?? '';
-  const { plan: before } = await parseDirPlan(reader, original);
+  const { plan: before, hasMistakes, accessError } = await parseDirPlan(reader, original);
+  if (accessError !== undefined && edit !== noEdit) throw accessError;
   const text = edit(original, before);
   if (text === original) return { before, plan: before, text: undefined };
   try {
-    return { before, text, plan: (await parseDirPlan(reader, text)).plan };
+    // An edit must not add the first mistake.
+    const planView = hasMistakes ? reader.planView : 'edited';
+    return { before, text, plan: (await parseDirPlan({ dir: reader.dir, planView }, text)).plan };
   } catch (error) {
     throw explain === undefined ? error : explain(error);
   }

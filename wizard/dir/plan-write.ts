@@ -8,14 +8,15 @@ import type { Plan } from '../plan/plan.js';
 import { planFile } from './layout.js';
 import { withLock } from './lock.js';
 import { draftPlan, type PlanEdit } from './plan-store.js';
+import type { PlanView } from './session.js';
 
 /**
  * Changes the plan file under DIR's lock, and returns the new plan. Adds no mistake to it.
  * @throws WizardError `busy`, and like `draftPlan`
  */
-export function editPlan(dir: string, edit: PlanEdit): Promise<Plan> {
+export function editPlan(dir: string, edit: PlanEdit, planView?: PlanView): Promise<Plan> {
   return withLock(dir, {}, async () => {
-    const { text, plan } = await draftPlan({ dir }, edit);
+    const { text, plan } = await draftPlan({ dir, planView }, edit);
     if (text === undefined) return plan;
     const path = join(dir, planFile);
     beginWork();

@@ -23,10 +23,14 @@ export interface Reporter {
 /**
  * How a command sees edits of the members that are not applied yet.
  * - `in-effect`: not at all
+ * - `tolerant`: not at all, and it works despite a mistake under `access` or `portal`, as backups and revocations must
  * - `compared`: it reports them, and works despite a mistaken setting
  * - `edited`: it applies them
  */
-export type PlanView = 'in-effect' | 'compared' | 'edited';
+export type PlanView = 'in-effect' | 'tolerant' | 'compared' | 'edited';
+
+export const ignoresEdits = ({ planView = 'in-effect' }: Pick<Session, 'planView'>): boolean =>
+  planView === 'in-effect' || planView === 'tolerant';
 
 /** The context shared by the operations of one command. Each function takes the part that it needs. */
 export interface Session {

@@ -190,8 +190,8 @@ export async function createCluster(given: OpenClusterOptions): Promise<Cluster>
     grant: (name, call = {}) =>
       change('user grant', call, (workspace) => changePrefixes(workspace, 'grant', name, call)),
     revoke: (name, call = {}) =>
-      change('user revoke', call, (workspace) => changePrefixes(workspace, 'revoke', name, call)),
-    removeUser: (name, call = {}) => change('user remove', call, (workspace) => dropUser(workspace, name)),
+      change('user revoke', call, (workspace) => changePrefixes(workspace, 'revoke', name, call), 'tolerant'),
+    removeUser: (name, call = {}) => change('user remove', call, (workspace) => dropUser(workspace, name), 'tolerant'),
     status: (call = {}) => read('compared', call, readStatus),
     stop: () => inTurn(() => withSession({ dir: options.dir }, {}, stopLocalProcesses)),
   };

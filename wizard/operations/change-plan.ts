@@ -19,26 +19,48 @@ export interface PlanChange extends FileOptions {
   readonly newCsr?: string | undefined;
 }
 
+/** A change that has passed all checks, and is not written yet. */
+export interface CheckedPlanChange {
+  /** With the new plan. */
+  readonly next: Workspace;
+  readonly edit: PlanEdit;
+  readonly files: FileOptions;
+}
+
 /**
- * Without a scope, it writes all files, and so refuses the pending edits that `apply` refuses.
- * @returns the workspace with the new plan
- * @throws WizardError `answer-refused`, `plan-refused`, `busy` · PkiError
+ * Changes nothing. Without a scope, the change writes all files, so this refuses the pending edits that `apply` refuses.
+ * Needs DIR's lock until the change is written.
+ * @throws {@link WizardError} `answer-refused` or `plan-refused`
  */
-export function changePlan(
+export async function checkPlanChange(
   session: Session,
-  { edit, explain, prepare, newCsr, ...files }: PlanChange,
-): Promise<Workspace> {
-  const { dir, signal, now } = session;
-  return withLock(dir, { signal }, async () => {
-    const { before, plan, text } = await draftPlan(session, edit, explain);
-    const next = openWorkspace(session, files.scope === undefined ? plan : await viewPlan(session, plan));
-    if (files.scope === undefined) throwRefusals(await findRefusedEdits(next));
-    if (text !== undefined && !files.scope?.endsAccess) await requireIssuable(dir, before, plan, now());
-    await checkArtifacts({ ...next, ...files }, newCsr);
-    await prepare?.(next);
-    // The file may have been edited while a passphrase was asked for, so the edit is applied again.
-    await editPlan(dir, edit);
-    await applyPlanFiles(next, files);
-    return next;
+  { edit, explain, newCsr, ...files }: Omit<PlanChange, 'prepare'>,
+): Promise<CheckedPlanChange> {
+  const { dir, now } = session;
+  const { before, plan, text } = await draftPlan(session, edit, explain);
+  const next = openWorkspace(session, files.scope === undefined ? plan : await viewPlan(session, plan));
+  if (files.scope === undefined) throwRefusals(await findRefusedEdits(next));
+  if (text !== undefined && !files.scope?.endsAccess) await requireIssuable(dir, before, plan, now());
+  await checkArtifacts({ ...next, ...files }, newCsr);
+  return { next, edit, files };
+}
+
+/** @returns the workspace with the new plan */
+export async function writePlanChange({ next, edit, files }: CheckedPlanChange): Promise<Workspace> {
+  // The file may have been edited while a passphrase was asked for, so the edit is applied again.
+  await editPlan(next.dir, edit, next.planView);
+  await applyPlanFiles(next, files);
+  return next;
+}
+
+/**
+ * Checks and writes a change under DIR's lock.
+ * @returns the workspace with the new plan
+ */
+export function changePlan(session: Session, { prepare, ...change }: PlanChange): Promise<Workspace> {
+  return withLock(session.dir, { signal: session.signal }, async () => {
+    const checked = await checkPlanChange(session, change);
+    await prepare?.(checked.next);
+    return writePlanChange(checked);
   });
 }

@@ -5,11 +5,12 @@ import { ensureFolder, privateMode, publicMode, readTextIfPresent, replaceFile }
 import { recordDeclaredAccess } from '../access/ever-declared.js';
 import { openHistoryFile } from '../access/history/file.js';
 import { findExistingPortalFolder } from '../access/records/existing-portal.js';
+import { plannedUsers } from '../access/records/roster.js';
 import { synchronizePortal } from '../access/records/synchronize.js';
 import type { ApplyOptions, ApplyStep } from '../artifacts/apply.js';
 import { applyArtifacts } from '../artifacts/apply.js';
 import { artifactTitle } from '../artifacts/kinds.js';
-import { writesPortal } from '../artifacts/scope.js';
+import { hasMemberFiles, planInScope } from '../artifacts/scope.js';
 import { pkiFolder, portalFiles, portalFolder } from '../dir/layout.js';
 import { withLock } from '../dir/lock.js';
 import { command } from '../errors/hints.js';
@@ -68,7 +69,9 @@ export async function applyPlanFiles(
       const plan = scope === undefined ? await markAddedMembers(before) : given;
       const workspace = openWorkspace(before, plan);
       const contact = await readPortalTarget(plan, dir);
-      const hasPortalFiles = await writesPortal(plan, dir, scope);
+      const isWhole = scope === undefined || !(await hasMemberFiles(plan, dir));
+      const written = isWhole ? plan : planInScope(plan, scope);
+      const hasPortalFiles = isWhole || scope.portal === true;
       if (hasPortalFiles) await migratePortalKeys(plan, dir);
       // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
       if (revoke !== undefined && plan.portal === undefined) await synchronizePortal(plan, dir, now());
@@ -84,12 +87,12 @@ export async function applyPlanFiles(
         signal,
         say: report.say,
         async beforeWriting() {
-          await recordPlannedUsers(workspace, now());
+          await recordPlannedUsers(workspace, plannedUsers(written), now());
           if (scope === undefined) await recordSettingsChanges(workspace);
         },
         progress: (done, all, { artifact }) => report.progress(`[${done}/${all}] ${artifactTitle(artifact)}`),
       });
-      await recordDeclaredAccess(dir, plan.access);
+      await recordDeclaredAccess(dir, written.access);
       if (hasPortalFiles) await warnOfStrandedKits(workspace, contact);
       return taken;
     });

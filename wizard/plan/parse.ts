@@ -21,6 +21,9 @@ export interface ParsedPlan {
   readonly warnings: readonly PlanFinding[];
 }
 
+/** Selects among the findings that involve several fields. The schema applies in any case. */
+type FindingFilter = (finding: PlanFinding) => boolean;
+
 const checks: readonly PlanCheck[] = [
   ...memberChecks,
   ...settingsChecks,
@@ -47,14 +50,14 @@ function versionFinding(value: unknown): PlanFinding | undefined {
 }
 
 /** @throws WizardError `plan-refused` listing all problems */
-export function parsePlanSource(source: PlanSource): ParsedPlan {
+export function parsePlanSource(source: PlanSource, isIgnored?: FindingFilter): ParsedPlan {
   const unreadable = versionFinding(source.value);
   if (unreadable !== undefined) throw invalidPlanError(source.file, [source.located(unreadable)]);
   const parts = extractPlanParts(source.value);
   const { value: plan, warnings } = validateSource(
     source,
     planSchema,
-    checks.flatMap((check) => check(parts)),
+    checks.flatMap((check) => check(parts)).filter((finding) => !isIgnored?.(finding)),
   );
   return { plan, warnings };
 }
@@ -85,5 +88,9 @@ export const parsePlanText = (text: string, file: string, keyType: KeyType = def
   parseText(text, file, keyType);
 
 /** Like `parsePlanText`, for an already parsed value such as the wizard's answers. */
-export const parsePlan = (value: unknown, name: string, keyType: KeyType = defaultPki.keyType): ParsedPlan =>
-  parsePlanSource(withKeyType(sourceFromValue(value, name), keyType));
+export const parsePlan = (
+  value: unknown,
+  name: string,
+  keyType: KeyType = defaultPki.keyType,
+  isIgnored?: FindingFilter,
+): ParsedPlan => parsePlanSource(withKeyType(sourceFromValue(value, name), keyType), isIgnored);

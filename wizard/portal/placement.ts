@@ -1,8 +1,13 @@
 // Where a first portal runs.
 
+import { isDeepStrictEqual } from 'node:util';
+import { listFolder } from '#pki';
+import { findExistingPortalFolder, withExistingPortal } from '../access/records/existing-portal.js';
 import { isNameIssuable } from '../certificates/plan-edits.js';
+import { portalFiles } from '../dir/layout.js';
 import { noEdit, type PlanEdit } from '../dir/plan-store.js';
 import type { Session } from '../dir/session.js';
+import { command } from '../errors/hints.js';
 import { changePlan } from '../operations/change-plan.js';
 import { invalidUserError } from '../operations/users/refusals.js';
 import { withPortal } from '../plan/edit-text.js';
@@ -12,7 +17,7 @@ import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
 import { detectHostAddress } from '../util/host-address.js';
-import { reopenWorkspace, type Workspace } from '../workspace.js';
+import { openWorkspace, reopenWorkspace, type Workspace } from '../workspace.js';
 
 /** `port` applies only to a new portal. */
 export interface PortalPlacement {
@@ -62,4 +67,20 @@ export async function portalEdit({ plan, dir }: Workspace, placement: PortalPlac
 export async function addPortal(session: Session, placement: PortalPlacement = {}): Promise<Plan> {
   const edit = await portalEdit(await reopenWorkspace(session), placement);
   return (await changePlan(session, { edit, explain: invalidUserError, scope: { users: [], portal: true } })).plan;
+}
+
+/** Whether DIR has all files of a portal. An invitation then leaves them alone. */
+export async function hasCompletePortal({ plan, dir }: Workspace): Promise<boolean> {
+  const folder = await findExistingPortalFolder(plan, dir);
+  const present = folder === undefined ? [] : await listFolder(folder);
+  return Object.values(portalFiles).every((file) => file === portalFiles.signInSecret || present.includes(file));
+}
+
+/** Links have to lead to the portal as it runs. Warns if the plan has other settings for it. */
+export async function withPortalInEffect(workspace: Workspace): Promise<Workspace> {
+  const { plan, dir, report } = workspace;
+  const inEffect = await withExistingPortal(plan, dir);
+  if (!isDeepStrictEqual(inEffect.portal, JSON.parse(JSON.stringify(plan.portal ?? null))))
+    report.warn(`the plan has edits of the portal that are not in effect; to apply them: ${command('apply')}`);
+  return openWorkspace(workspace, inEffect);
 }

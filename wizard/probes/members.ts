@@ -3,14 +3,13 @@
 import { type CallOptions, type ClientTls, ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { type ClientFiles, PkiError } from '#pki';
 import { connectToMembers, type LoadedKit, loadKit, readAdminTls } from '../client/client.js';
+import { locateUnplannedMembers, type MemberQuery } from '../client/unplanned-members.js';
 import type { Session } from '../dir/session.js';
-import { type Member, type Plan, rootUserAndRole } from '../plan/plan.js';
-import { successfulResults } from '../util/concurrent.js';
-import { type Outcome, type Statement, unverified, type Verification } from './verification.js';
+import { type Member, rootUserAndRole } from '../plan/plan.js';
+import { mapConcurrent, successfulResults } from '../util/concurrent.js';
+import { type Claim, type Outcome, type Statement, unverified, type Verification } from './verification.js';
 
-export interface ProbeTarget extends Pick<Session, 'dir' | 'signal'> {
-  readonly plan: Plan;
-}
+export type ProbeTarget = MemberQuery;
 
 export type RevocationTarget = ProbeTarget & Pick<Session, 'now'>;
 
@@ -105,15 +104,47 @@ async function probeMember(
   }
 }
 
-/** Runs the probes at all members in parallel. Those beyond the limit are unverified. */
+/** Claims that access has ended. They are false while any member of the cluster still grants it. */
+const clusterWideClaims: readonly Claim[] = ['certificate-rejected', 'password-ended', 'user-removed', 'roles-apply'];
+
+const untried = (probes: readonly Probe[], why: string): Verification[] =>
+  probes.map(({ statement }) => ({ ...statement, ...unverified(why) }));
+
+/** @returns undefined if the cluster's member list is unknown */
+async function probeUnplannedMembers(
+  target: ProbeTarget,
+  kit: Promise<LoadedKit>,
+  probes: readonly Probe[],
+): Promise<readonly Verification[] | undefined> {
+  const unplanned = probes.length === 0 ? [] : await locateUnplannedMembers(target);
+  if (unplanned === undefined) return undefined;
+  const results = await mapConcurrent(unplanned, async (each) =>
+    'member' in each
+      ? probeMember(each.member, kit, probes, target.signal)
+      : untried(probes, each.unreachable).map((result) => ({ ...result, member: each.name })),
+  );
+  return results.flat();
+}
+
+/**
+ * Runs the probes at the plan's members in parallel. A probe of ended access also runs at every other member that the
+ * cluster lists. Probes beyond the limit are unverified.
+ */
 export async function probeMembers(target: ProbeTarget, probes: readonly Probe[]): Promise<readonly Verification[]> {
-  const { plan, dir, signal } = target;
-  if (probes.length === 0 || plan.members.length === 0) return [];
+  const { plan, dir, signal, only = plan.members } = target;
+  if (probes.length === 0 || only.length === 0) return [];
   const kit = loadKit(rootUserAndRole, dir);
   const tried = probes.slice(0, maxProbes);
-  const results = await Promise.all(plan.members.map((member) => probeMember(member, kit, tried, signal)));
-  const skipped = unverified(`only ${maxProbes} are tried at once`);
-  return [...results.flat(), ...probes.slice(maxProbes).map(({ statement }) => ({ ...statement, ...skipped }))];
+  const clusterWide = tried.filter(({ statement }) => clusterWideClaims.includes(statement.claim));
+  const [ofPlanned, ofUnplanned] = await Promise.all([
+    Promise.all(only.map((member) => probeMember(member, kit, tried, signal))),
+    probeUnplannedMembers(target, kit, clusterWide),
+  ]);
+  const results = ofPlanned.flat();
+  const hasResponse = results.some(({ outcome }) => outcome !== 'unverified');
+  const withoutList = hasResponse ? untried(clusterWide, 'the cluster did not list its members') : [];
+  const skipped = untried(probes.slice(maxProbes), `only ${maxProbes} are tried at once`);
+  return [...results, ...(ofUnplanned ?? withoutList), ...skipped];
 }
 
 /** The members that serve a client without a certificate. Such an etcd can't have --client-cert-auth. */

@@ -40,7 +40,10 @@ export async function refuseReadmission(target: RevocationTarget, names: readonl
   const foreign = await runtimeFor(plan).driver.foreignMembers(dir);
   const results = (await probeRevocations(target, isNamed)).filter(isNamed);
   const accepted = results.filter(isAccepted);
-  const unknown = results.filter(({ outcome, member }) => outcome === 'unverified' && foreign.includes(member ?? ''));
+  const provided = plan.members.map(({ name }) => name).filter((name) => !foreign.includes(name));
+  const unknown = results.filter(
+    ({ outcome, member }) => outcome === 'unverified' && member && !provided.includes(member),
+  );
   const [first] = [...accepted, ...unknown];
   if (first === undefined) return;
   const verb = accepted.length > 0 ? 'is still accepted' : 'could not be tried';

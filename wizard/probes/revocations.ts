@@ -67,9 +67,18 @@ export async function expectRejection(session: Session, plan: Plan, revoked: rea
   await updateUnconfirmedRevocations(dir, now(), (present) => [...added, ...present]);
 }
 
+function unplannedMemberSteps({ plan, dir }: ProbeTarget, member: string): readonly NextStep[] {
+  const crl = join(dir, pkiFolder, authorityFiles.crlDer);
+  const byHand = { text: `if you run ${member} yourself, give it a copy of ${crl} as its --client-crl-file` };
+  if (!runtimeFor(plan).layout.hasMemberFiles)
+    return [{ text: `to add ${member} to the plan`, command: ['adopt'] }, byHand];
+  return [{ text: `the plan lacks ${member}, so put its entry back, and run`, command: ['apply', '--live'] }, byHand];
+}
+
 /** How to make a member read the revocation list. */
 export async function enforcementSteps(target: ProbeTarget, member: string): Promise<readonly NextStep[]> {
   const { plan, dir } = target;
+  if (!plan.members.some(({ name }) => name === member)) return unplannedMemberSteps(target, member);
   const { driver, texts } = runtimeFor(plan);
   const deliver = texts.deliver(dir);
   if (!(await driver.foreignMembers(dir)).includes(member))

@@ -5,7 +5,7 @@ import { ClusterError, type EtcdClient, type MemberInfo, type MemberStatus } fro
 import { withRootClient } from '../client/client.js';
 import { acceptsConnections, responseTimeoutMs } from '../client/health.js';
 import { findMemberInfo, isJoining } from '../client/membership.js';
-import { hostOfUrl, httpsPortOf } from '../plan/address.js';
+import { advertisedAddresses } from '../client/unplanned-members.js';
 import { clientUrl, type Member, peerUrl, quorumSize } from '../plan/plan.js';
 import type { MemberFacts } from '../runtime/driver.js';
 import type { Workspace } from '../workspace.js';
@@ -97,14 +97,7 @@ export async function observeCluster(
   // Members that the plan lacks count for the quorum too. A restored cluster will not have them.
   const unplanned = isRestore ? [] : live.filter((entry) => !plan.members.some((member) => entryOf(member) === entry));
   const others = unplanned.map(async (entry): Promise<ObservedMember> => {
-    const urls = entry.clientUrls.filter((url) => url.startsWith('https:')).map((url) => new URL(url));
-    const members = urls.map((url) => ({
-      name: entry.name,
-      host: hostOfUrl(url),
-      clientPort: httpsPortOf(url),
-      peerPort: 0,
-      addresses: [],
-    }));
+    const members = advertisedAddresses(entry);
     const status = members.length === 0 ? undefined : (await ask(members)).find((each) => each !== undefined);
     return { ...describe(`#${entry.id}`, entry, status), hasOtherPeerUrl: false, host: undefined };
   });

@@ -9,7 +9,15 @@ import { mapConcurrent } from '../util/concurrent.js';
 import { allowTunnels } from './hosts/allow-tunnels.js';
 import { deployedInstanceSuffix } from './hosts/deployed.js';
 import { runtimeFor } from './runtimes.js';
-import { hasMemberTree, readWrittenMember, type WrittenMember, withWrittenAddress, writtenEngine } from './written.js';
+import {
+  hasMemberTree,
+  memberFromFiles,
+  readWrittenMember,
+  type WrittenMember,
+  withWrittenAddress,
+  writtenAddresses,
+  writtenEngine,
+} from './written.js';
 
 const peerUrlIn = (written: WrittenMember | undefined): string =>
   written?.variables.get('ETCD_INITIAL_ADVERTISE_PEER_URLS') ?? '';
@@ -43,23 +51,49 @@ async function clusterInEffect(plan: Plan, dir: string, written: WrittenMember):
   return instance ? { ...cluster, instance } : cluster;
 }
 
+/** The member at the addresses in its files, unless it responds only at the plan's. */
+async function withoutPendingMove(plan: Plan, dir: string, member: Member, written?: WrittenMember): Promise<Member> {
+  const addresses = written && writtenAddresses(written);
+  if (addresses === undefined) return member;
+  const { peerHost: _, ...others } = member;
+  const previous = { ...others, ...addresses };
+  const isSame = (urlOf: typeof clientUrl): boolean => new URL(urlOf(previous)).host === new URL(urlOf(member)).host;
+  if (isSame(clientUrl)) return isSame(peerUrl) ? member : previous;
+  allowTunnels({ ...plan, members: [previous, member] }, dir);
+  const hasMoved = !(await acceptsConnections(previous)) && (await acceptsConnections(member));
+  return hasMoved ? member : previous;
+}
+
+/** Kits list the members in this order. */
+function inWrittenOrder(members: readonly Member[], { variables }: WrittenMember): readonly Member[] {
+  const names = (variables.get('ETCD_INITIAL_CLUSTER') ?? '').split(',').map((entry) => entry.split('=')[0]);
+  const positionOf = ({ name }: Member): number => (names.includes(name) ? names.indexOf(name) : names.length);
+  return members.toSorted((a, b) => positionOf(a) - positionOf(b));
+}
+
 /**
  * The plan without the edits that would mislead a command about where the members are and how they run: the cluster's
- * identity, added and renamed members, and their addresses.
+ * identity, added, deleted and renamed members, and their addresses.
  */
 export async function planInEffect(plan: Plan, dir: string): Promise<Plan> {
   // A command that needs these files reports what is wrong with them.
   const written = await readWrittenMembers(dir).catch(() => new Map<string, WrittenMember>());
   const [first] = written.values();
   if (first === undefined) return plan;
-  const cluster = await clusterInEffect(plan, dir, first);
-  const unplanned = [...written.keys()].filter((name) => plan.members.every((member) => member.name !== name));
+  const running = { ...plan, cluster: await clusterInEffect(plan, dir, first) };
+  const unplanned = [...written].filter(([name]) => plan.members.every((member) => member.name !== name));
   const existing = await mapConcurrent(plan.members, async (member) => {
-    if (await hasMemberTree(dir, member.name)) return [member];
-    const name = unplanned.find((each) => peerUrlIn(written.get(each)) === peerUrl(member));
-    if (name !== undefined) return [{ ...member, name }];
-    return (await runtimeFor({ ...plan, cluster }).driver.startedMembers(dir)).includes(member.name) ? [member] : [];
+    if (await hasMemberTree(dir, member.name))
+      return withoutPendingMove(running, dir, member, written.get(member.name));
+    return (await runtimeFor(running).driver.startedMembers(dir)).includes(member.name) ? member : undefined;
   });
-  const members = existing.flat();
-  return members.length === 0 ? plan : withAddressesInEffect({ ...plan, cluster, members }, dir);
+  const restored = await mapConcurrent(unplanned, async ([name, files]) => {
+    // A copy of a member's folder, such as m1.old, is not a member.
+    if (files.variables.get('ETCD_NAME') !== name) return undefined;
+    const renamed = plan.members.find((member) => peerUrl(member) === peerUrlIn(files));
+    if (renamed === undefined) return memberFromFiles(dir, name, files);
+    return written.has(renamed.name) ? undefined : withoutPendingMove(running, dir, { ...renamed, name }, files);
+  });
+  const members = [...existing, ...restored].filter((member) => member !== undefined);
+  return members.length === 0 ? plan : { ...running, members: inWrittenOrder(members, first) };
 }

@@ -3,10 +3,11 @@
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { listFolder, pathExists, readText, readTextIfPresent } from '#pki';
+import { listFolder, pathExists, readCertificate, readText, readTextIfPresent } from '#pki';
 import { memberFiles, memberFolder, memberTree } from '../dir/layout.js';
 import { hostOfUrl, httpsPortOf } from '../plan/address.js';
 import type { EngineName, Member, RunMode } from '../plan/plan.js';
+import { loopbackNames } from '../plan/plan.js';
 import { parseEnvironmentFile } from '../util/systemd-syntax.js';
 
 export interface WrittenMember {
@@ -50,6 +51,29 @@ export const writtenEngine = ({ variables }: WrittenMember): EngineName =>
   variables.has('ETCD_INITIAL_ACCESS_FILE') ? 'included' : 'etcd';
 
 export const hasMemberTree = (dir: string, name: string): Promise<boolean> => pathExists(join(dir, memberFolder(name)));
+
+/** The addresses that a member's settings advertise. Undefined if they are damaged. */
+export function writtenAddresses({
+  variables,
+}: WrittenMember): Pick<Member, 'host' | 'clientPort' | 'peerHost' | 'peerPort'> | undefined {
+  const [client, peer] = ['ETCD_ADVERTISE_CLIENT_URLS', 'ETCD_INITIAL_ADVERTISE_PEER_URLS']
+    .map((name) => variables.get(name) ?? '')
+    .map((address) => (URL.canParse(address) ? new URL(address) : undefined));
+  if (client === undefined || peer === undefined) return undefined;
+  const [host, peerHost] = [hostOfUrl(client), hostOfUrl(peer)];
+  return { host, clientPort: httpsPortOf(client), ...(peerHost !== host && { peerHost }), peerPort: httpsPortOf(peer) };
+}
+
+/** The entry of a member that the plan lacks. It has the names of its certificate, so that a renewal keeps them. */
+export async function memberFromFiles(dir: string, name: string, written: WrittenMember): Promise<Member | undefined> {
+  const advertised = writtenAddresses(written);
+  if (advertised === undefined) return undefined;
+  const path = join(dir, memberFolder(name), memberFiles.serverCertificate);
+  const certificate = await readCertificate(path).catch(() => undefined);
+  const implicit = [...loopbackNames, name, advertised.host];
+  const addresses = (certificate?.names ?? []).map(({ value }) => value).filter((each) => !implicit.includes(each));
+  return { name, ...advertised, addresses };
+}
 
 /** The member with the client address in its settings file. */
 export async function withWrittenAddress(dir: string, member: Member): Promise<Member> {

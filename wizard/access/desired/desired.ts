@@ -120,7 +120,8 @@ function rolesOf(user: ResolvedUser, hasNewGroupRoles: boolean, context: Context
     : undefined;
 }
 
-const isSelected = (role: string, { roles }: AccessFilter): boolean => roles?.includes(role) ?? true;
+const isSelected = ({ name }: ResolvedUser, role: string, { roles, granted }: AccessFilter): boolean =>
+  (granted?.get(name) ?? roles)?.includes(role) ?? true;
 
 /** Whether a role is revoked that the user holds, and has no grant for. If not, it stays as a direct grant. */
 function isRevoked(user: ResolvedUser, role: string, { facts, filter }: Context): boolean {
@@ -139,16 +140,16 @@ function isRevoked(user: ResolvedUser, role: string, { facts, filter }: Context)
   if (claim?.owner === 'plan' && filter.removals === true && removal?.roles?.includes(role)) return true;
   if (filter.level === 'update' && claim?.owner === 'plan')
     return facts.plan?.everDeclared?.users.get(name)?.includes(role) === true;
-  return isExact(filter) && isSelected(role, filter);
+  return isExact(filter) && isSelected(user, role, filter);
 }
 
 /** Whether a role is granted that the user has a grant for, and does not hold. If not, it may have been revoked directly. */
 function isGiven(user: ResolvedUser, role: string, { facts, filter }: Context): boolean {
-  if (filter.level === 'add' && isSelected(role, filter)) return true;
+  if (filter.level === 'add' && isSelected(user, role, filter)) return true;
   const isRolledBack = user.isBehind || filter.level === 'restored';
   if (user.claim?.owner === 'sign-in' && isRolledBack && !facts.isLogCurrent) return false;
   if (isCatchingUp(user, facts)) return true;
-  if (!user.isKnown || !isSelected(role, filter)) return false;
+  if (!user.isKnown || !isSelected(user, role, filter)) return false;
   return isExact(filter) || (filter.level === 'update' && !isOfPortal(user));
 }
 

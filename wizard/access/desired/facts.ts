@@ -32,6 +32,11 @@ export interface Authorities {
   /** Whether the log has the portal's events. Otherwise a user of single sign-on may have left unnoticed. */
   readonly isLogCurrent: boolean;
   readonly removals: ReadonlyMap<string, Removal>;
+  /**
+   * If set, the plan can't postpone or delete an end date of the log, except for these roles, by user. A command that does
+   * not apply the plan sets it, so that a pending edit extends no access.
+   */
+  readonly redated?: ReadonlyMap<string, readonly string[]> | undefined;
   /** If set, users of single sign-on get the roles that their last known groups have in these settings. */
   readonly groupRoles?: Pick<SignInSettings, 'roles' | 'blocked'> | undefined;
   /** The administrator who applies `groupRoles`, for the history. */

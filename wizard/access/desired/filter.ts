@@ -13,6 +13,8 @@ export interface AccessFilter {
   readonly users?: readonly string[] | undefined;
   /** Limits the level to these of their roles. */
   readonly roles?: readonly string[] | undefined;
+  /** Limits the level further, to these roles of each user. */
+  readonly granted?: ReadonlyMap<string, readonly string[]>;
   /** By user, roles that are revoked at any level, unless the user still has a grant for them. */
   readonly revoked?: ReadonlyMap<string, readonly string[]>;
   /** Deletes removed users, and revokes their roles from new users of the same name. */

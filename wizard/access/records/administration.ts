@@ -30,7 +30,11 @@ export const syncPortalRecords = async (
 export async function syncPortalRecordsInDir(dir: string, now: Date): Promise<void> {
   const text = (await readTextIfPresent(join(dir, planFile))) ?? '';
   if (text.includes('portal'))
-    await syncPortalRecords(await planInEffect((await parseDirPlan({ dir }, text)).plan, dir), dir, now);
+    await syncPortalRecords(
+      await planInEffect((await parseDirPlan({ dir, planView: 'tolerant' }, text)).plan, dir),
+      dir,
+      now,
+    );
 }
 
 /** Makes decisions about invitations from DIR, and sends them to the portal. @throws ClusterError */

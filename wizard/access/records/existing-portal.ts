@@ -6,6 +6,7 @@ import { listSubfolders, pathExists } from '#pki';
 import { membersFolder, portalFiles, portalFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
 import type { Plan, PortalSettings } from '../../plan/plan.js';
+import { defaultPortal } from '../../plan/values.js';
 import { readJsonFile } from './json-file.js';
 
 /** The folder in DIR that has the portal's keys. It differs from the planned one while the portal is being moved. */
@@ -16,12 +17,19 @@ export async function findExistingPortalFolder({ portal }: Plan, dir: string): P
   return undefined;
 }
 
-/** Puts back a portal that was deleted or moved in the plan, but not in DIR yet. Its users and their certificates still exist. */
+/**
+ * Gives the plan the portal's settings as they were last applied. A portal that was deleted or moved in the plan still runs
+ * at its old address, and its users and their certificates still exist.
+ */
 export async function withExistingPortal(plan: Plan, dir: string): Promise<Plan> {
   const folder = await findExistingPortalFolder(plan, dir);
-  if (plan.portal !== undefined && folder === join(dir, portalFolder(plan.portal.member))) return plan;
+  if (folder === undefined) return plan;
   const remedy = `add the section portal to the plan again, and run ${command('apply')}, which rewrites it`;
-  const settings =
-    folder && (await readJsonFile(join(folder, portalFiles.settings), z.looseObject({ host: z.string() }), remedy));
-  return settings ? { ...plan, portal: settings as unknown as PortalSettings } : plan;
+  const read = readJsonFile(join(folder, portalFiles.settings), z.looseObject({ host: z.string() }), remedy);
+  const isPlanned = plan.portal !== undefined && folder === join(dir, portalFolder(plan.portal.member));
+  // The plan can stand in for a damaged file.
+  const written = await (isPlanned ? read.catch(() => undefined) : read);
+  if (written === undefined) return plan;
+  const { cluster, endpoints, revocationList, nameConstraints, ...settings } = written;
+  return { ...plan, portal: { ...defaultPortal, ...settings } as PortalSettings };
 }

@@ -200,7 +200,7 @@ export async function synchronizePortal(given: Plan, dir: string, now: Date): Pr
   const plan = await withExistingPortal(given, dir);
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))
     return { ...withoutPortal, history: await openHistoryFile(dir).read() };
-  return synchronize(plan, plan.portal, dir, now);
+  return synchronize(plan, plan.portal, given.portal ?? plan.portal, dir, now);
 }
 
 const revokedDevicesIn = (history: AccessHistory): string[] =>
@@ -243,7 +243,13 @@ async function collect(plan: Plan, portal: PortalSettings, dir: string, seal: Ui
   };
 }
 
-async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now: Date): Promise<PortalView> {
+async function synchronize(
+  plan: Plan,
+  portal: PortalSettings,
+  planned: PortalSettings,
+  dir: string,
+  now: Date,
+): Promise<PortalView> {
   const seal = await sealOf(plan, dir);
   const collected = await collect(plan, portal, dir, seal, now);
   const { stored, report, known } = collected;
@@ -302,7 +308,7 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
     store: invitations && { invitations, people },
     journalRead: report !== undefined || (await runsFromDir(portal, dir)),
     isRunning: report !== undefined,
-    signInOutdated: report !== undefined && report.signIn !== signInDigest(portal),
+    signInOutdated: report !== undefined && report.signIn !== signInDigest(planned),
   };
 }
 

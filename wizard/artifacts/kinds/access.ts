@@ -63,7 +63,7 @@ export const accessKind: ArtifactKind<AccessArtifact, Seen> = {
   },
   make: async (run, artifact) => {
     const path = join(run.dir, artifact.path);
-    const known = hashesIn(parse((await readTextIfPresent(path)) ?? ''));
+    const known = hashesIn(await readInitialAccess(path));
     const writtenMs = await changeTimeOf(path);
     const hashes = new Map<string, string>();
     for (const file of artifact.passwords) {
@@ -93,6 +93,10 @@ const shape = z.strictObject({
 
 /** Returns undefined if the text is not an initial-access file. */
 const parse = memoizeRecent((text: string): InitialAccess | undefined => parseJson(shape, text));
+
+/** Undefined if the file is missing or damaged. */
+export const readInitialAccess = async (path: string): Promise<InitialAccess | undefined> =>
+  parse((await readTextIfPresent(path)) ?? '');
 
 const print = (value: InitialAccess): string => `${JSON.stringify(value, undefined, 2)}\n`;
 

@@ -185,6 +185,7 @@ const catalogue = {
       'quorate upkeep --status': 'exit code 1 if a task failed or has not run',
     },
     // It calls the guard itself, to pull and retry after a refusal.
+    planView: 'tolerant',
   }),
   recover: defineCommand({
     summary: 'diagnose a broken cluster, and repair it after showing the steps and what may be lost',

@@ -89,6 +89,7 @@ export const certCommands = {
       'quorate cert revoke 41:BC:2F:12:2E:00:5E:EA:B4:C1:7F:86:03:00:4F:7D --yes': 'in a script',
     },
     changesDir: true,
+    planView: 'tolerant',
   }),
   'cert crl': defineCommand({
     summary: 'show the revocation list (CRL) and whether members have it, or renew it',

@@ -43,6 +43,7 @@ export const roleCommands = {
     options: permissionOptions,
     examples: { 'quorate role revoke shop --write /shop/': 'the role can still read these keys' },
     changesDir: true,
+    planView: 'tolerant',
   }),
   'role remove': defineCommand({
     summary: 'remove an unused role from the plan and the store',

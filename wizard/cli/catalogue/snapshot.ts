@@ -16,6 +16,7 @@ export const snapshotCommands = {
       'quorate snapshot save': 'prints the name of the file',
       'quorate snapshot save /backup/demo.db --force': 'from cron, overwriting the last one',
     },
+    planView: 'tolerant',
   }),
   'snapshot list': defineCommand({
     summary: "list the backups on this machine and on the members' hosts",

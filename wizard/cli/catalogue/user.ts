@@ -54,6 +54,7 @@ export const userCommands = {
       'quorate user revoke ann app-writer': 'takes effect immediately',
     },
     changesDir: true,
+    planView: 'tolerant',
   }),
   'user remove': defineCommand({
     summary: 'remove a user from plan and store, and revoke the certificates',
@@ -61,6 +62,7 @@ export const userCommands = {
     options: { '-y, --yes': 'do not ask', ...jsonOption },
     examples: { 'quorate user remove ann': 'safe to repeat if it was interrupted or the cluster was down' },
     changesDir: true,
+    planView: 'tolerant',
   }),
   'user passwd': defineCommand({
     summary: 'replace the password of a user, and test the new one',

@@ -6,8 +6,8 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { groupByUser } from '../../access/history/grants.js';
 import { accessLog } from '../../access/history/log.js';
 import { readAccess } from '../../access/live.js';
+import { locateUnplannedMembers, type MemberQuery } from '../../client/unplanned-members.js';
 import { rootTls } from '../../client/versions.js';
-import type { Session } from '../../dir/session.js';
 import { scrapeMetrics } from '../../doctor/metrics.js';
 import { engineFor } from '../../engine/engines.js';
 import type { NextStep } from '../../errors/hints.js';
@@ -54,14 +54,16 @@ function findLosses({ log, store, authIsOn }: ConnectionFacts): Loss[] {
 /** Asks the members when they started, and whether they have watches. Those that do not respond are left out. */
 export async function findOpenConnections(
   plan: Plan,
-  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  { dir, signal, only = plan.members }: Omit<MemberQuery, 'plan'>,
   facts: ConnectionFacts,
 ): Promise<readonly OpenConnections[]> {
   const losses = engineFor(plan).closesRevokedConnections ? [] : findLosses(facts);
   if (losses.length === 0) return [];
   const tls = await rootTls(dir);
+  const unplanned = (await locateUnplannedMembers({ plan, dir, signal, only })) ?? [];
+  const members = [...only, ...unplanned.flatMap((each) => ('member' in each ? each.member : []))];
   const observed = await Promise.all(
-    plan.members.map(async (member) => {
+    members.map(async (member) => {
       const metrics = await scrapeMetrics(clientUrl(member), tls, signal);
       if (metrics === undefined) return [];
       const startedMs = ((metrics.get('process_start_time_seconds') ?? 0) + startTimeErrorSeconds) * 1000;
@@ -112,12 +114,13 @@ export async function openConnectionWarnings(
   return [...describeOpenConnections(open).values()].map((what) => `${what}; ${remedy}`);
 }
 
-/** Restarts the members that Quorate manages, one at a time. @returns whether all were restarted */
+/** Restarts the members that Quorate manages, one at a time. @returns whether all of the cluster's were restarted */
 export async function closeConnections(workspace: Workspace): Promise<boolean> {
   const { dir, runtime } = workspace;
   const { restartMembers, resumeRestart } = await import('../../rollout/deliver.js');
   await resumeRestart(workspace);
-  return (await runtime.driver.stoppedMembers(dir)).length === 0 && restartMembers(workspace);
+  if ((await runtime.driver.stoppedMembers(dir)).length > 0 || !(await restartMembers(workspace))) return false;
+  return (await locateUnplannedMembers(workspace))?.length === 0;
 }
 
 /** Like `findOpenConnections`, and reads the facts. @returns undefined if the store can't be read */

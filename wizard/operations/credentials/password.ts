@@ -1,17 +1,22 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { currentUsername, parseCertificate, pathExists, privateMode, replaceFile } from '#pki';
+import { byName } from '../../access/desired/facts.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { updatePasswords } from '../../access/passwords.js';
+import { readRoster } from '../../access/records/roster.js';
 import { privateFolderMode } from '../../artifacts/artifact.js';
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
+import { mergeInitialAccess } from '../../artifacts/written-access.js';
 import { connectToMembers, readAdminTls } from '../../client/client.js';
 import { adoptedLogin } from '../../dir/admin-login.js';
 import { kitFiles, kitFolder } from '../../dir/layout.js';
 import { generatePassword, readPassword } from '../../dir/passwords.js';
+import { userNameRule } from '../../plan/rules.js';
 import type { Probe } from '../../probes/members.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { tryCertificateLogin } from '../adopt/behaviour.js';
 import { tryAsRoot } from './observe.js';
@@ -39,6 +44,19 @@ export async function signsInByPasswordOnly(workspace: Workspace): Promise<boole
   return login === 'ignored';
 }
 
+/** Selects the users whose kit has a password or has lost one, whatever a pending edit of the plan says. */
+export async function filterUsersWithPassword(
+  { plan, dir, now }: Workspace,
+  names: readonly string[],
+): Promise<readonly string[]> {
+  if (names.length === 0) return [];
+  const recorded = byName((await readRoster(plan, dir, now())).users);
+  // Other names have no kit, and are not safe in a path.
+  const valid = names.filter((name) => userNameRule(name) === undefined);
+  const hasFile = await mapConcurrent(valid, (name) => pathExists(join(dir, kitFiles(name).password)));
+  return valid.filter((name, at) => hasFile[at] || recorded.get(name)?.password);
+}
+
 export async function writePasswordFile(dir: string, user: string, password: string): Promise<void> {
   await mkdir(join(dir, kitFolder(user)), { recursive: true, mode: privateFolderMode });
   await replaceFile(join(dir, kitFiles(user).password), `${password}\n`, privateMode);
@@ -47,12 +65,12 @@ export async function writePasswordFile(dir: string, user: string, password: str
 /** They have the hashes of the passwords. Other edits of the plan stay pending. */
 async function rewriteInitialAccessFiles(workspace: Workspace): Promise<void> {
   const { plan } = workspace;
-  const exists = (path: string): Promise<boolean> => pathExists(join(workspace.dir, path));
+  const unchanged = { users: new Set<string>(), roles: new Set<string>() };
   const run = new ArtifactRunContext(workspace);
   for (const artifact of desiredArtifacts(plan, workspace.dir, new Set())) {
     if (artifact.kind !== 'access') continue;
-    const present = await Promise.all([artifact, ...artifact.passwords].map(({ path }) => exists(path)));
-    if (!present.includes(false)) await handlerOf(artifact).take(run, 'replace');
+    const written = await mergeInitialAccess(workspace.dir, artifact, unchanged);
+    if (written !== undefined) await handlerOf(written).take(run, 'replace');
   }
 }
 

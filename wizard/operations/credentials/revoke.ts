@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { authorityState, currentUsername, type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { byName } from '../../access/desired/facts.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { certificateDeviceId, type Device } from '../../access/records/devices.js';
 import { predatesRemoval, removalTime } from '../../access/records/revocations.js';
 import {
-  plannedUsers,
   type RemovedUser,
   readRoster,
   recordedRoster,
@@ -212,17 +212,14 @@ export async function readmitUsers(workspace: Workspace, names: readonly string[
   );
 }
 
-/** Records the plan's users. Those whose entries are missing stay recorded until they are revoked. Needs DIR's lock. */
-export async function recordPlannedUsers({ plan, dir }: Workspace, now: Date): Promise<void> {
+/** Records the users whose files are written. All others stay recorded until they are revoked. Needs DIR's lock. */
+export async function recordPlannedUsers(
+  { plan, dir }: Workspace,
+  planned: UserRoster['users'],
+  now: Date,
+): Promise<void> {
   const roster = await readRoster(plan, dir, now);
-  const planned = plannedUsers(plan);
-  const users = [
-    ...planned,
-    ...without(
-      roster.users,
-      planned.map(({ name }) => name),
-    ),
-  ];
+  const users = [...byName([...roster.users, ...planned]).values()];
   if (!isDeepStrictEqual((await recordedRoster(dir))?.users, users)) await writeRoster(dir, { ...roster, users });
 }
 

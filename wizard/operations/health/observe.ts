@@ -152,13 +152,13 @@ async function observeMembers(
   const known = access !== undefined && 'facts' in access ? access : undefined;
   const hasUser = ({ subject }: { readonly subject: string }): boolean =>
     known?.facts.store.users.has(subject) === true;
-  const revocations = await probeRevocations({ ...workspace, plan: reachable }, hasUser);
+  const revocations = await probeRevocations({ ...workspace, only: serving }, hasUser);
   const accepting = revocations.find(({ claim }) => claim === 'certificate-unusable')?.member;
   return {
     report,
     access,
     openConnections: known
-      ? await findOpenConnections(reachable, workspace, { ...known.facts, authIsOn: known.authIsOn })
+      ? await findOpenConnections(plan, { ...workspace, only: serving }, { ...known.facts, authIsOn: known.authIsOn })
       : [],
     revocations,
     enforcement: accepting === undefined ? undefined : await enforcementSteps(workspace, accepting),

@@ -1,4 +1,3 @@
-import { strict as assert } from 'node:assert';
 import type { EtcdClient, MemberInfo } from '#cluster';
 import { withRootClient } from '../../client/client.js';
 import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../client/membership.js';
@@ -16,7 +15,7 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { backupSettings, hasHostUpkeep } from '../../plan/plan.js';
 import { successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
-import { changePlan } from '../change-plan.js';
+import { checkPlanChange, writePlanChange } from '../change-plan.js';
 import { refusePendingMoves } from '../edits/moves.js';
 import { compareMemberLists } from '../member-state/unplanned.js';
 import { startCluster } from '../start/local.js';
@@ -51,17 +50,12 @@ export const removeMember = (workspace: Workspace, name: string): Promise<Member
     // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
     const isLast = plan.members.length === 1;
     if (!isLast) rejectPortalHostRemoval(plan, name);
-    let eviction: Eviction | undefined;
+    const change = await checkPlanChange(workspace, { edit: isLast ? noEdit : (text) => withoutMember(text, name) });
+    await unlockCa(workspace);
+    await ensureQuorum(workspace, name);
+    const eviction = await decommissionMember(workspace, name);
     // The plan comes last, so that a repeated call completes an interrupted one.
-    const next = await changePlan(workspace, {
-      edit: isLast ? noEdit : (text) => withoutMember(text, name),
-      async prepare() {
-        await unlockCa(workspace);
-        await ensureQuorum(workspace, name);
-        eviction = await decommissionMember(workspace, name);
-      },
-    });
-    assert(eviction);
+    const next = await writePlanChange(change);
     return { ...eviction, plan: next.plan };
   });
 

@@ -1,9 +1,10 @@
 // `quorate user passwd`.
 
 import { join } from 'node:path';
-import { currentUsername } from '#pki';
+import { currentUsername, pathExists } from '#pki';
 import { openHistoryFile } from '../../access/history/file.js';
 import { setPassword, settlePendingLogin } from '../../access/passwords.js';
+import { readRoster } from '../../access/records/roster.js';
 import { withRootClient } from '../../client/client.js';
 import { currentAdoptedUsers } from '../../dir/adoption.js';
 import { kitFiles } from '../../dir/layout.js';
@@ -18,12 +19,15 @@ import { probeMembers } from '../../probes/members.js';
 import type { Verification } from '../../probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
-import { changePlan } from '../change-plan.js';
+import { checkPlanChange, writePlanChange } from '../change-plan.js';
 import { ensureHistory } from '../credentials/end.js';
 import { updateGrants } from '../credentials/grants.js';
 import { observeStore, tryAsRoot } from '../credentials/observe.js';
 import { signsInByPasswordOnly, writePasswordFile } from '../credentials/password.js';
 import { newPasswordProbe, oldPasswordProbe } from '../credentials/password-probes.js';
+import { AccessDecision } from './decision.js';
+import { fileScopeOf } from './file-scope.js';
+import { readAccessState } from './state.js';
 
 export interface PasswordChange {
   readonly password: string;
@@ -39,8 +43,9 @@ const findPlannedUser = (plan: Plan, name: string): User | undefined =>
 const findKitUser = (plan: Plan, name: string): User | undefined =>
   [...kitUsersOf(plan), ...usersOf(plan).filter(({ password }) => password)].find((user) => user.name === name);
 
-function loginEdit(user: User, needsPassword: boolean): PlanEdit {
-  const login = { password: true, ...(needsPassword && { needsPassword }) };
+type Login = Pick<User, 'password' | 'needsPassword'>;
+
+function loginEdit(user: User, login: Login): PlanEdit {
   // The plan need not declare root.
   return (text, { access }) =>
     access.users.some(({ name }) => name === user.name)
@@ -50,28 +55,31 @@ function loginEdit(user: User, needsPassword: boolean): PlanEdit {
 
 async function saveInKit(
   workspace: Workspace,
-  name: string,
+  user: User,
   password: string,
-  edit: PlanEdit,
   setInStore?: () => Promise<void>,
 ): Promise<void> {
   const { dir } = workspace;
-  await changePlan(workspace, {
-    edit,
-    scope: { users: [name], endsAccess: true },
-    async prepare() {
-      await setInStore?.();
-      await writePasswordFile(dir, name, password);
-    },
+  const { name } = user;
+  const login = { password: true, ...((await signsInByPasswordOnly(workspace)) && { needsPassword: true }) };
+  const decision = new AccessDecision(await readAccessState(workspace, [name]));
+  decision.kits.set(name, login);
+  const scope = await fileScopeOf(workspace, decision, true);
+  const hasKit = await pathExists(join(dir, kitFiles(name).certificate));
+  const change = await checkPlanChange(workspace, {
+    edit: loginEdit(user, login),
+    scope: hasKit ? scope : { ...scope, users: [] },
   });
+  await setInStore?.();
+  await writePasswordFile(dir, name, password);
+  await writePlanChange(change);
 }
 
 /** Gives a kit the password that the store already has, if the kit needs or has one. Needs DIR's lock. */
 export async function keepPasswordInKit(workspace: Workspace, name: string, password: string): Promise<void> {
   const user = findKitUser(workspace.plan, name);
   if (user === undefined) return;
-  const isNeeded = await signsInByPasswordOnly(workspace);
-  if (isNeeded || user.password) await saveInKit(workspace, name, password, loginEdit(user, isNeeded));
+  if (user.password || (await signsInByPasswordOnly(workspace))) await saveInKit(workspace, user, password);
 }
 
 /** @returns the user's roles in the store @throws WizardError `not-running`, `no-such-user`, `answer-refused` */
@@ -99,13 +107,19 @@ async function requirePasswordUser(workspace: Workspace, name: string): Promise<
   });
 }
 
+/** Completes an interrupted recreation. Only the roles that the user had return, since the plan's may be a pending edit. */
+async function restoreRoles({ plan, dir, signal, now }: Workspace, name: string): Promise<void> {
+  const roles = (await readRoster(plan, dir, now())).users.find((user) => user.name === name)?.roles ?? [];
+  const job = { plan, dir, signal, now: now(), override: { redated: new Map() } };
+  await withRootClient(plan, dir, (client) => updateGrants(client, job, { level: 'add', users: [name], roles }));
+}
+
 async function change(workspace: Workspace, name: string, password: string): Promise<PasswordChange> {
   const { plan, dir, signal, now } = workspace;
   await tryAsRoot(workspace, ({ auth }, late) => settlePendingLogin(auth, dir, late));
   const roles = await requirePasswordUser(workspace, name);
   const planned = findPlannedUser(plan, name);
   const kitUser = findKitUser(plan, name);
-  const edit = kitUser && loginEdit(kitUser, await signsInByPasswordOnly(workspace));
 
   const file = kitUser && join(dir, kitFiles(name).password);
   const previous = file && (await readPassword(file));
@@ -114,14 +128,10 @@ async function change(workspace: Workspace, name: string, password: string): Pro
   const mayRecreate = planned !== undefined;
   const setInStore = () =>
     withRootClient(plan, dir, ({ auth }) => setPassword(auth, { user: name, password, mayRecreate }, dir, signal));
-  await (edit === undefined ? setInStore() : saveInKit(workspace, name, password, edit, setInStore));
+  await (kitUser === undefined ? setInStore() : saveInKit(workspace, kitUser, password, setInStore));
   // `apply` would end a password that is in a file, but not in the plan.
-  if (edit === undefined && planned !== undefined) await moveToRetired(dir, kitFiles(name).password, now());
-  // Completes an interrupted recreation.
-  if (planned !== undefined && roles.length === 0)
-    await withRootClient(plan, dir, (client) =>
-      updateGrants(client, { plan, dir, signal, now: now() }, { level: 'add', users: [name] }),
-    );
+  if (kitUser === undefined && planned !== undefined) await moveToRetired(dir, kitFiles(name).password, now());
+  if (planned !== undefined && roles.length === 0) await restoreRoles(workspace, name);
   await ensureHistory(workspace);
   await openHistoryFile(dir).record([{ kind: 'password-replaced', user: name, by: currentUsername() }], now());
 

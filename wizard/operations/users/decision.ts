@@ -39,6 +39,12 @@ export class AccessDecision {
   /** By user, the roles that the store gives, and takes away. */
   readonly granted = new Map<string, readonly string[]>();
   readonly revoked = new Map<string, readonly string[]>();
+  /** The access that the command's arguments give. `commitAccess` adds nothing else, and by default nothing at all. */
+  readonly allowed = { roles: new Set<string>(), permissions: [] as PlanPermission[] };
+  /** By user, the roles whose end date the arguments set. No other role lasts longer than before. */
+  readonly redated = new Map<string, readonly string[]>();
+  /** The users whose kits are created or completed, with the fields that the arguments set. */
+  readonly kits = new Map<string, Partial<User>>();
   /** For the roles that the history decides instead of the plan. */
   readonly events: NewAccessEvent[] = [];
   /** Printed once the change is made. */
@@ -50,6 +56,11 @@ export class AccessDecision {
     this.state = state;
     this.#plannedUsers = byName(state.plan.access.users);
     this.#plannedRoles = byName(state.plan.access.roles);
+  }
+
+  allow(roles: readonly string[], permissions: readonly PlanPermission[] = []): void {
+    for (const role of roles) this.allowed.roles.add(role);
+    this.allowed.permissions.push(...permissions);
   }
 
   user(name: string): User | undefined {
@@ -71,7 +82,7 @@ export class AccessDecision {
 
   /** Those of the store, with the plan's that it omits because wider ones cover them. Of a missing role, the plan's. */
   permissionsInEffect(role: string): readonly Permission[] {
-    const stored = this.#storedRole(role);
+    const stored = this.#roleInEffect(role);
     const planned = this.plannedPermissions(role);
     if (stored === undefined) return planned;
     const allowed = toEffectivePermissions(stored);
@@ -97,15 +108,17 @@ export class AccessDecision {
 
   /** Removes the permissions for exactly these ranges, even if others cover them. */
   narrowRole(name: string, revoked: readonly PlanPermission[]): void {
-    this.storedRoles.set(name, withoutStoredPermissions(this.permissionsInEffect(name), revoked));
+    if (this.#roleInEffect(name) !== undefined)
+      this.storedRoles.set(name, withoutStoredPermissions(this.permissionsInEffect(name), revoked));
     this.#editRole(name, (planned) => withoutPermissions(planned, revoked, fromPlanPermission));
   }
 
-  /** Sets the user's entry, and gives them all of its roles. */
-  putUser(user: User): void {
+  /** Sets the user's entry, and gives them those of its roles that the command names. */
+  putUser(user: User, named: readonly string[] = user.roles): void {
     this.users.set(user.name, user);
-    this.granted.set(user.name, user.roles);
-    for (const role of user.roles) this.#completeRole(role, user.name);
+    this.allow(named);
+    this.granted.set(user.name, named);
+    for (const role of named) this.#completeRole(role, user.name);
   }
 
   grantRole(user: string, role: string, until: string | undefined): void {
@@ -136,6 +149,10 @@ export class AccessDecision {
 
   #storedRole(name: string): readonly Permission[] | undefined {
     return (this.storedRoles.has(name) ? this.storedRoles : this.state.facts.store.roles).get(name);
+  }
+
+  #roleInEffect(name: string): readonly Permission[] | undefined {
+    return this.#storedRole(name) ?? this.state.recordedRoles?.get(name);
   }
 
   #requestedGrant(user: string, role: string): RoleGrant | undefined {

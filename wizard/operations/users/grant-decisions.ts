@@ -5,17 +5,19 @@ import { type RoleReport, reportAccess, type UserReport } from '../../access/des
 import { endOf } from '../../access/difference.js';
 import { toPlanPermission } from '../../access/export.js';
 import { approvedUsers } from '../../access/history/log.js';
+import { effectiveRolePermissions } from '../../access/users-and-roles.js';
 import {
   coversPermissions,
   fromPlanPermission,
   type Permission,
   toEffectivePermissions,
+  unionPermissions,
 } from '../../client/permissions.js';
 import type { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { rootUserAndRole, usersOf } from '../../plan/plan.js';
-import { toPlanExpiry } from '../../plan/until.js';
+import { grantExpiry, toPlanExpiry } from '../../plan/until.js';
 import { quoteIfNeeded, quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { AccessDecision } from './decision.js';
@@ -89,15 +91,29 @@ const permissionsOf = (decision: AccessDecision, role: string): readonly Permiss
 
 type PrefixGrant = Pick<GrantRequest, 'permissions' | 'until'>;
 
-/** An end date belongs to a role, so only a role with the same date can take more permissions. A reader stays one. */
+/**
+ * Finds an own role that can take more permissions. An end date belongs to a role, so the dates have to match, and a reader
+ * stays one. A role whose grant or end date is a pending edit is left alone, unless an interrupted run has planned it.
+ */
 function findExtensibleRole(
   decision: AccessDecision,
-  { own, grants }: Holder,
+  { name: user, own, grants }: Holder,
   { permissions, until }: PrefixGrant,
 ): string | undefined {
-  const current = grants.filter((grant) => grant.state !== 'overdue' && endOf(grant.until) === endOf(until));
+  const entry = decision.user(user);
+  const { store } = decision.state.facts;
+  const lasting = grants.filter((grant) => grant.state !== 'pending' && endOf(grant.until) >= endOf(until));
+  const harmless = lasting
+    .map(({ role }) => effectiveRolePermissions(store, role))
+    .reduce(unionPermissions, rightsIn(permissions));
+  const fits = ({ role, state, source, until: present }: RoleReport): boolean => {
+    const planned = entry !== undefined && source === 'plan' ? grantExpiry(entry, role) : present;
+    if (state === 'overdue' || [present, planned].some((date) => endOf(date) !== endOf(until))) return false;
+    const rights = toEffectivePermissions(decision.permissionsInEffect(role));
+    return state !== 'pending' || coversPermissions(harmless, rights);
+  };
   return own
-    .filter((name) => current.some(({ role }) => role === name))
+    .filter((name) => grants.some((grant) => grant.role === name && fits(grant)))
     .flatMap((name) => decision.role(name) ?? [])
     .find((role) => allowsWriting(role.permissions) || !allowsWriting(permissions))?.name;
 }
@@ -145,11 +161,13 @@ export function decideGrant(state: AccessState, request: GrantRequest): AccessDe
   const holder = findHolder(state, user);
   for (const role of roles) if (role !== rootUserAndRole) requireRole(state.plan, role);
   const decision = new AccessDecision(state);
+  decision.allow(roles, permissions);
   if (permissions.length > 0) grantPrefixes(decision, holder, request);
   for (const role of roles) {
     requireGrantable(holder, role);
     decision.grantRole(user, role, until);
   }
+  decision.redated.set(user, decision.granted.get(user) ?? []);
   return decision;
 }
 

@@ -2,6 +2,7 @@
 
 import { endOf } from '../../access/difference.js';
 import type { Owner } from '../../access/history/log.js';
+import { unloggedUser } from '../../access/history/log.js';
 import { resultingAccess, type UserAccess } from '../../access/resulting.js';
 import { command } from '../../errors/hints.js';
 import type { PlanPermission } from '../../plan/permissions.js';
@@ -52,6 +53,7 @@ export function decideInvitations(
     checkName(invitee, owners.get(invitee.name));
     if (replaced.has(invitee.name)) replaceAccess(decision, invitee);
     else addInvitee(decision, invitee, owners.has(invitee.name));
+    if (setsEndDate(invitee)) decision.redated.set(invitee.name, decision.granted.get(invitee.name) ?? []);
   }
   return decision;
 }
@@ -121,7 +123,9 @@ function replaceAccess(decision: AccessDecision, invitee: Invitee): void {
     );
   const earlier = [...planned.roles, ...present.roles.flatMap(({ role, source }) => (source === 'plan' ? role : []))];
   for (const role of new Set(earlier)) if (!roles.includes(role)) decision.revokeRole(name, role);
-  decision.putUser({ ...planned, roles, until });
+  const { open, ended } = facts.log.users.get(name) ?? unloggedUser;
+  const wasGranted = (role: string): boolean => ended.has(role) || open.some((grant) => grant.role === role);
+  decision.putUser({ ...planned, roles, until }, givesAccess(invitee) ? roles : roles.filter(wasGranted));
 }
 
 /** @param owner what decides the roles of an existing user with this name, if the plan does not */

@@ -15,6 +15,7 @@ import { AccessDecision } from './decision.js';
 import { resolveRoles } from './own-role.js';
 import { invalidAnswerError } from './refusals.js';
 import type { AccessState } from './state.js';
+import { rolesInEffect } from './state.js';
 
 export interface UserRequest {
   readonly name: string;
@@ -56,6 +57,21 @@ function withUsualAccess({ access }: Plan, request: UserRequest): UserRequest {
   const role = access.roles.find((each) => each.name === application);
   if (isDeepStrictEqual(role?.permissions, preset.permissions)) return { ...request, roles: [application] };
   return { ...request, permissions: preset.permissions };
+}
+
+/**
+ * A command that names no access gives an existing user none, because their entry may have a pending edit. It only completes
+ * an interrupted run, which may have created the user without the application's usual role.
+ */
+function namedRoles(decision: AccessDecision, request: UserRequest, { name, roles }: User): readonly string[] {
+  const { state } = decision;
+  const isExisting = decision.user(name) !== undefined && rolesInEffect(state, name) !== undefined;
+  if (!isExisting || request.roles.length + request.permissions.length > 0) return roles;
+  if (request.application === undefined || state.facts.log.users.get(name)?.claim !== undefined) return [];
+  const preset = rolePresets[request.application];
+  if (preset === undefined)
+    return request.application === 'kubernetes' ? roles.filter((role) => role === rootUserAndRole) : [];
+  return roles.filter((role) => isDeepStrictEqual(decision.role(role)?.permissions, preset.permissions));
 }
 
 export const haveSameRoles = (one: Pick<User, 'roles'>, other: Pick<User, 'roles'>): boolean =>
@@ -135,7 +151,10 @@ export function decideNewUsers(
       password: Boolean(password) || usesGateway(request),
       ...fields,
     };
-    decision.putUser(mergeUser(decision.user(name), user));
+    const named = namedRoles(decision, request, user);
+    decision.putUser(mergeUser(decision.user(name), user), named);
+    decision.kits.set(name, user);
+    if (user.until !== undefined) decision.redated.set(name, roles);
   }
   return decision;
 }

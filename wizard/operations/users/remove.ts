@@ -34,7 +34,7 @@ import { acceptedCertificates, type Credential, isOpenConnection } from '../cred
 import type { StoreDeletion } from '../credentials/store-users.js';
 import { verifyEndedCredentials } from '../credentials/verify.js';
 import { deliverRevocations } from '../deliver-certificates.js';
-import { commitAccess } from './commit.js';
+import { checkAccessChange, writeAccessChange } from './commit.js';
 import { AccessDecision } from './decision.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
 import { ownRolesOf } from './own-role.js';
@@ -138,16 +138,9 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
     signal.aborted ? Promise.reject(error) : readOfflineState(workspace, error.message),
   );
   await requireKnownUser(workspace, state, name, now);
-  let outcome: Awaited<ReturnType<typeof endAccess>> | undefined;
-  const prepare = async (): Promise<void> => {
-    outcome = await endAccess(workspace, name);
-  };
-  const { workspace: edited, difference } = await commitAccess(workspace, decideUserRemoval(state, name), {
-    endsAccess: true,
-    prepare,
-  });
-  assert(outcome);
-  const { ended, store, watchesEnded, leases, unseen, leasesError } = outcome;
+  const change = await checkAccessChange(workspace, decideUserRemoval(state, name), { endsAccess: true });
+  const { ended, store, watchesEnded, leases, unseen, leasesError } = await endAccess(workspace, name);
+  const { workspace: edited, difference } = await writeAccessChange(change);
   const { result: revoked, later, listed, delivered, complete } = ended;
   const hasCa = !(await needsCaImport(plan, dir));
   // Other names have no kit, and are not safe in a path.

@@ -40,6 +40,7 @@ export function decideRoleAddition(state: AccessState, role: Role): AccessDecisi
       `the store already has this role with other permissions, and ${describeHolders(holders, name)}`,
       `choose another name, or add the role with the permissions that ${command('role list')} shows`,
     );
+  decision.allow([], permissions);
   decision.createRole(role);
   return decision;
 }

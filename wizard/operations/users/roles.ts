@@ -19,6 +19,8 @@ export async function addRole(workspace: Workspace, role: Role): Promise<AccessR
 export async function grantPermissions(workspace: Workspace, { name, permissions }: Role): Promise<AccessResult> {
   requireRole(workspace.plan, name);
   const decision = new AccessDecision(await readAccessState(workspace));
+  // A role that the store lacks is created as the plan has it.
+  decision.allow(decision.state.facts.store.roles.has(name) ? [] : [name], permissions);
   decision.widenRole(name, permissions);
   await requireStoreOnceStarted(workspace, decision.state);
   return requireInStore(await commitAccess(workspace, decision));

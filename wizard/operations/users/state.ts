@@ -8,7 +8,10 @@ import { openDirSite, readAuthorities } from '../../access/dir-site.js';
 import { readDeclaredAccess } from '../../access/ever-declared.js';
 import type { AccessHistory } from '../../access/history/events.js';
 import { openHistoryFile } from '../../access/history/file.js';
+import { accessLog } from '../../access/history/log.js';
 import { readAccessFacts } from '../../access/sync.js';
+import type { UsersAndRoles } from '../../access/users-and-roles.js';
+import { readWrittenRoles } from '../../artifacts/written-access.js';
 import { isUnreachable, withRootClient } from '../../client/client.js';
 import { arePermissionsEqual, toEffectivePermissions } from '../../client/permissions.js';
 import { hasAdminFiles } from '../../dir/admin-files.js';
@@ -29,14 +32,35 @@ export interface AccessState {
   readonly authIsOn: boolean;
   /** Why the store could not be read. */
   readonly unreachable: string | undefined;
+  /** The roles as DIR has last recorded them, if the store could not be read. */
+  readonly recordedRoles?: UsersAndRoles['roles'];
+}
+
+/** What a command knows besides the store. Until it names an end date, the history's is the latest that counts. */
+const planWithoutExtensions = async (
+  { access }: Plan,
+  dir: string,
+): Promise<Pick<AccessFacts, 'plan' | 'redated'>> => ({
+  plan: planFacts(access, await readDeclaredAccess(dir)),
+  redated: new Map(),
+});
+
+/** The initial access also has the changes that were saved while the cluster was stopped, so it takes precedence. */
+async function readRecordedRoles(plan: Plan, dir: string, history: AccessHistory): Promise<UsersAndRoles['roles']> {
+  const { removedRoles } = accessLog(history);
+  const logged = history.flatMap(({ kind, role = '', ranges = [] }) =>
+    kind === 'role-changed' && !removedRoles.has(role) ? [[role, ranges] as const] : [],
+  );
+  return new Map([...logged, ...(await readWrittenRoles(plan, dir))]);
 }
 
 /** What DIR knows alone. */
 export async function readOfflineState({ plan, dir, now }: Workspace, unreachable: string): Promise<AccessState> {
   const history = await openHistoryFile(dir).read();
-  const known = await readAuthorities(plan, dir, history, now());
+  const known = { ...(await readAuthorities(plan, dir, history, now())), ...(await planWithoutExtensions(plan, dir)) };
   const facts = { ...known, store: { roles: new Map(), users: new Map() }, records: undefined, now: now() };
-  return { plan, facts, history, scope: [], authIsOn: false, unreachable };
+  const recordedRoles = await readRecordedRoles(plan, dir, history);
+  return { plan, facts, history, scope: [], authIsOn: false, unreachable, recordedRoles };
 }
 
 /** Long enough for an election. Later requests have the client's own limit. */
@@ -53,7 +77,7 @@ export async function readAccessState(workspace: Workspace, scope?: readonly str
   try {
     return await withRootClient(plan, dir, async (client) => {
       const { enabled } = await client.auth.status({ signal, timeoutMs: connectTimeoutMs });
-      const override = { plan: planFacts(plan.access, await readDeclaredAccess(dir)) };
+      const override = await planWithoutExtensions(plan, dir);
       const site = await openDirSite(client, { plan, dir, now: now(), signal, copies: 'all', override });
       const facts = await readAccessFacts(site, { users: scope });
       return {
@@ -93,6 +117,13 @@ export async function readStateOfUsers(workspace: Workspace, names: readonly str
   const state = await readAccessState(workspace, names);
   const differs = roles.some(({ name }) => differsFromPlan(state.facts, name));
   return differs || findLeftoverRoles(state.facts, names).length > 0 ? readAccessState(workspace) : state;
+}
+
+/** The user's roles in the store, or in the history if the store was not read. Undefined for an unknown user. */
+export function rolesInEffect({ facts, unreachable }: AccessState, name: string): readonly string[] | undefined {
+  if (unreachable === undefined) return facts.store.users.get(name);
+  const logged = facts.log.users.get(name);
+  return logged?.claim && logged.open.map(({ role }) => role);
 }
 
 export const holdersOf = ({ store }: AccessFacts, role: string): readonly string[] =>

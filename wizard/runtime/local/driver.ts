@@ -6,6 +6,7 @@ import type { Variables } from '#templates';
 import { restoredFolder, runFolder } from '../../dir/layout.js';
 import { requireLocalPids, usesOldDirPath } from '../../dir/pid-files.js';
 import type { Session } from '../../dir/session.js';
+import { ignoresEdits } from '../../dir/session.js';
 import { engineFor } from '../../engine/engines.js';
 import { requireReadableData } from '../../engine/restored-data.js';
 import { WizardError } from '../../errors/errors.js';
@@ -30,7 +31,7 @@ import { buildLaunchCommand } from './launch.js';
 import { dataFault, inspectLocalData } from './member-faults.js';
 import { endLog } from './member-log.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
-import { unloadedChangeScopes } from './start-record.js';
+import { readStartedSettings, unloadedChangeScopes } from './start-record.js';
 
 /** Names the member that is being restarted, so that a command that is killed meanwhile does not leave it stopped. */
 const restartRecord = (dir: string): string => join(dir, runFolder, 'restarting');
@@ -43,6 +44,7 @@ export class LocalDriver implements RolloutDriver {
   readonly #dir: string;
   readonly #members: readonly Member[];
   readonly #skipsStopped: boolean;
+  readonly #keepsSettings: boolean;
   #facts: readonly MemberFacts[] = [];
 
   readonly #session: Session;
@@ -52,12 +54,13 @@ export class LocalDriver implements RolloutDriver {
     copy: (name, folder) => new DataFolder(this.#plan, this.#member(name), this.#dir).copyTo(folder),
   };
 
-  constructor(session: Session, plan: Plan, { members, skipsStopped = false }: RolloutRequest) {
+  constructor(session: Session, plan: Plan, { members, scopes, skipsStopped = false }: RolloutRequest) {
     this.#session = session;
     this.#plan = plan;
     this.#dir = session.dir;
     this.#members = members;
     this.#skipsStopped = skipsStopped;
+    this.#keepsSettings = ignoresEdits(session) && scopes.size === 1 && scopes.has('certificates');
   }
 
   #member(name: string): Member {
@@ -68,6 +71,11 @@ export class LocalDriver implements RolloutDriver {
     const facts = this.#facts.find(({ member }) => member.name === name);
     assert(facts, `${name} was not inspected`);
     return facts;
+  }
+
+  /** A command that applies no edits restarts a member with the settings that it has. Undefined stands for the plan's. */
+  async #keptSettings(name: string): Promise<Variables | undefined> {
+    return this.#keepsSettings ? readStartedSettings(this.#dir, name) : undefined;
   }
 
   async inspect(): Promise<readonly MemberFacts[]> {
@@ -87,7 +95,8 @@ export class LocalDriver implements RolloutDriver {
       const pid = pids.get(name);
       const present = pid === undefined ? member : { ...member, ...(await knownAddress(dir, name)) };
       const pendingRestart: ChangeScope[] = name === interrupted ? ['certificates'] : [];
-      if (pid !== undefined) pendingRestart.push(...(await unloadedChangeScopes(plan, member, dir, pid)));
+      const settings = await this.#keptSettings(name);
+      if (pid !== undefined) pendingRestart.push(...(await unloadedChangeScopes(plan, member, dir, pid, settings)));
       if (await usesOldDirPath(dir, name)) pendingRestart.push('settings');
       const host = {
         isInstalled: true,
@@ -176,7 +185,7 @@ export class LocalDriver implements RolloutDriver {
   async #start({ kind, member: name, scope }: HostStep, variables: Variables): Promise<void> {
     const dir = this.#dir;
     const member = this.#member(name);
-    const launch = await buildLaunchCommand(this.#plan, member, dir);
+    const launch = await buildLaunchCommand(this.#plan, member, dir, await this.#keptSettings(name));
     // A member that an interrupted command has started may still run.
     await stopMember(dir, name);
     // The cluster knows the address of a replacement already. One that was only changed in the plan has to be accepted first.

@@ -29,7 +29,12 @@ const inherited = (): Record<string, string> =>
   );
 
 /** @param dir absolute @throws WizardError engine-missing */
-export async function buildLaunchCommand(plan: Plan, member: Member, dir: string): Promise<LaunchCommand> {
+export async function buildLaunchCommand(
+  plan: Plan,
+  member: Member,
+  dir: string,
+  settings: Variables = localSettings(plan, member, dir),
+): Promise<LaunchCommand> {
   const { file, args } = await engineFor(plan).executable();
-  return { file, args, environment: { ...inherited(), ...localSettings(plan, member, dir) } };
+  return { file, args, environment: { ...inherited(), ...settings } };
 }

@@ -10,6 +10,7 @@ import { startTimeOf } from '../../dir/process-identity.js';
 import { engineFor } from '../../engine/engines.js';
 import { effectiveSettings, type Member, type Plan } from '../../plan/plan.js';
 import type { ChangeScope } from '../driver.js';
+import { readWrittenMember } from '../written.js';
 import { localSettings } from './launch.js';
 
 const recordPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.started`);
@@ -26,14 +27,22 @@ async function digestsOf(variables: Variables): Promise<readonly [settings: stri
 export const recordStart = async (dir: string, name: string, pid: number, variables: Variables): Promise<void> =>
   replaceFile(recordPath(dir, name), `${[pid, ...(await digestsOf(variables))].join(' ')}\n`, privateMode);
 
+/** The settings in the member's file, if it was last started with exactly those. */
+export async function readStartedSettings(dir: string, name: string): Promise<Variables | undefined> {
+  const written = Object.fromEntries((await readWrittenMember(dir, name))?.variables ?? []);
+  const [, recorded] = (await readTextIfPresent(recordPath(dir, name)))?.trim().split(' ') ?? [];
+  const [digest] = await digestsOf(written);
+  return digest === recorded ? written : undefined;
+}
+
 /** The scopes of the changes that a running member has not read. */
 export async function unloadedChangeScopes(
   plan: Plan,
   member: Member,
   dir: string,
   pid: number,
+  variables: Variables = localSettings(plan, member, dir),
 ): Promise<readonly ChangeScope[]> {
-  const variables = localSettings(plan, member, dir);
   const [recordedPid, ...recorded] = (await readTextIfPresent(recordPath(dir, member.name)))?.trim().split(' ') ?? [];
   const [settings, ca] = await digestsOf(variables);
   // An earlier release, which wrote no record, had none of these fields in its plan.

@@ -90,10 +90,10 @@ function listUnverified({ plan, engine }: Workspace, { name }: Member, running: 
 
 /** Only a member that Quorate has written files for can be expected to read its revocation list. */
 async function acceptsRevoked(workspace: Workspace, present: Member): Promise<boolean> {
-  const { plan, dir, runtime } = workspace;
+  const { dir, runtime } = workspace;
   if ((await runtime.driver.foreignMembers(dir)).includes(present.name)) return false;
-  const alone = { ...workspace, plan: { ...plan, members: [present] } };
-  return (await probeRevocations(alone, () => true)).some(isAccepted);
+  const results = await probeRevocations({ ...workspace, only: [present] }, () => true);
+  return results.some((result) => result.member === present.name && isAccepted(result));
 }
 
 async function tasksOfServingMember(

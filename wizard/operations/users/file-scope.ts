@@ -1,0 +1,103 @@
+// What DIR's files say after a decision: what was in effect before, with that decision, and without pending edits.
+
+import { byName } from '../../access/desired/facts.js';
+import { toPlanPermission } from '../../access/export.js';
+import { unloggedUser } from '../../access/history/log.js';
+import { readRoster } from '../../access/records/roster.js';
+import type { FileScope } from '../../artifacts/scope.js';
+import { arePermissionsEqual, coversPermissions, toEffectivePermissions } from '../../client/permissions.js';
+import { type Role, rootUserAndRole, type User } from '../../plan/plan.js';
+import { grantExpiry } from '../../plan/until.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import type { Workspace } from '../../workspace.js';
+import { filterUsersWithPassword } from '../credentials/password.js';
+import type { AccessDecision } from './decision.js';
+import { readKitFields } from './kit-fields.js';
+import { rolesInEffect } from './state.js';
+
+/** The roles of each user when their files were last written. */
+type WrittenUsers = ReadonlyMap<string, { readonly roles: readonly string[] }>;
+
+/** The plan's entry if that is in effect. Otherwise the permissions in effect, without direct grants. */
+function roleAfter(decision: AccessDecision, name: string): Role | undefined {
+  const { state, storedRoles } = decision;
+  if (storedRoles.has(name) && storedRoles.get(name) === undefined) return undefined;
+  const planned = decision.plannedPermissions(name);
+  const earlier = state.facts.plan?.everDeclared?.roles.get(name);
+  if (decision.role(name) === undefined && earlier === undefined) return undefined;
+  const declared = toEffectivePermissions([...planned, ...(earlier ?? [])]);
+  const inEffect = decision
+    .permissionsInEffect(name)
+    .filter((each) => coversPermissions(declared, toEffectivePermissions([each])));
+  const isAsPlanned = arePermissionsEqual(toEffectivePermissions(inEffect), toEffectivePermissions(planned));
+  if (isAsPlanned || name === rootUserAndRole) return decision.role(name);
+  return { name, permissions: inEffect.flatMap((each) => toPlanPermission(each) ?? []) };
+}
+
+/** An added or deleted role counts once the store or the files have that edit. */
+function grantsAfter(
+  decision: AccessDecision,
+  name: string,
+  written: readonly string[],
+): Pick<User, 'roles' | 'until'> {
+  const { state, granted, revoked, redated } = decision;
+  const planned = decision.user(name) ?? { roles: name === rootUserAndRole ? [name] : [] };
+  const held = rolesInEffect(state, name) ?? written;
+  const { open, ended } = state.facts.log.users.get(name) ?? unloggedUser;
+  const isGranted = (role: string): boolean => granted.get(name)?.includes(role) === true;
+  // An expired role stays in the files, but must not return there because its end date was deleted.
+  const isRevived = (role: string): boolean => ended.has(role) && grantExpiry(planned, role) === undefined;
+  const isApplied = (role: string): boolean => held.includes(role) || (written.includes(role) && !isRevived(role));
+  const kept = written.filter((role) => held.includes(role) && !revoked.get(name)?.includes(role));
+  const roles = [...new Set([...planned.roles.filter((role) => isGranted(role) || isApplied(role)), ...kept])];
+  const dates = roles.flatMap((role) => {
+    const logged = redated.get(name)?.includes(role) ? undefined : open.find((grant) => grant.role === role)?.until;
+    const until = grantExpiry(planned, role) ?? logged;
+    return until === undefined ? [] : [[role, until]];
+  });
+  return { roles, until: Object.fromEntries(dates) };
+}
+
+/** The users whom the decision names, and the holders of the roles that it changes. */
+function affectedUsers(decision: AccessDecision, written: WrittenUsers): readonly string[] {
+  const { state, users, granted, revoked, kits, storedRoles } = decision;
+  const holders = [...written].flatMap(([name, { roles }]) =>
+    (rolesInEffect(state, name) ?? []).concat(roles).some((role) => storedRoles.has(role)) ? name : [],
+  );
+  const isAdded = (name: string): boolean => granted.has(name) && decision.user(name) !== undefined;
+  const named = [...users.keys(), ...granted.keys(), ...revoked.keys()];
+  return [...new Set([...named.filter((name) => written.has(name) || isAdded(name)), ...kits.keys(), ...holders])];
+}
+
+/** Finds the kits that a decision creates or completes, and the entries from which its files are rendered. */
+export async function fileScopeOf(
+  workspace: Workspace,
+  decision: AccessDecision,
+  endsAccess: boolean,
+): Promise<FileScope> {
+  const { plan, dir, now } = workspace;
+  const { state, kits, storedRoles } = decision;
+  const written = byName((await readRoster(plan, dir, now())).users);
+  const removed = [...decision.users].flatMap(([name, user]) => (user === undefined ? name : []));
+  const names = affectedUsers(decision, written).filter((name) => !removed.includes(name));
+  // A user who was added with an editor gets their kit with their first access.
+  const named = new Set(names.filter((name) => kits.has(name) || !(endsAccess || written.has(name))));
+  const withPassword = new Set(await filterUsersWithPassword(workspace, names));
+  const users = await mapConcurrent(names, async (name): Promise<User> => {
+    const planned = decision.user(name);
+    // The files of a former user with this name say nothing about the new one.
+    const isNewUser = planned !== undefined && !state.facts.plan?.users.has(name);
+    if (isNewUser) return planned;
+    const ofKit = await readKitFields(workspace, name, planned);
+    const isNewKit = ofKit === undefined && named.has(name);
+    const password = withPassword.has(name) || (isNewKit ? planned : kits.get(name))?.password === true;
+    const grants = grantsAfter(decision, name, written.get(name)?.roles ?? []);
+    return { ...(ofKit ?? planned), ...kits.get(name), ...grants, name, password };
+  });
+  const roleNames = new Set([...storedRoles.keys(), ...users.flatMap(({ roles }) => roles)]);
+  const access = {
+    users: new Map([...byName(users), ...removed.map((name) => [name, undefined] as const)]),
+    roles: new Map([...roleNames].map((name) => [name, roleAfter(decision, name)])),
+  };
+  return { users: [...named], access, endsAccess };
+}

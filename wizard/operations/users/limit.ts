@@ -1,0 +1,49 @@
+// The guard that limits a command's effect to its arguments, whatever else the plan says. Pure.
+
+import { effectiveRolePermissions, effectiveUserPermissions } from '../../access/users-and-roles.js';
+import {
+  coversPermissions,
+  type EffectivePermissions,
+  type Permission,
+  toEffectivePermissions,
+  unionPermissions,
+} from '../../client/permissions.js';
+import { rootUserAndRole } from '../../plan/plan.js';
+import type { AccessDecision } from './decision.js';
+import { rightsIn } from './prefixes.js';
+import { holdersOf } from './state.js';
+
+/**
+ * Deletes each permission and grant from the decision with which a user would gain access that it does not allow. Access
+ * that a user already has may move to another role. The plan still gets the whole change, so the rest stays pending.
+ */
+export function dropUnstatedAccess(decision: AccessDecision): void {
+  const { state, allowed, storedRoles, granted, events } = decision;
+  const { facts, unreachable } = state;
+  if (unreachable !== undefined) return;
+  const stated = rightsIn(allowed.permissions);
+  const addsNothing = (present: EffectivePermissions, permissions: readonly Permission[]): boolean =>
+    coversPermissions(unionPermissions(present, stated), toEffectivePermissions(permissions));
+  const mayHave = (user: string, permissions: readonly Permission[]): boolean =>
+    addsNothing(effectiveUserPermissions(facts.store, user), permissions);
+
+  for (const [role, permissions] of storedRoles) {
+    if (permissions === undefined || allowed.roles.has(role)) continue;
+    const recipients = [...granted].flatMap(([user, roles]) => (roles.includes(role) ? user : []));
+    const holders = [...holdersOf(facts, role), ...recipients];
+    const isAllowed = (permission: Permission): boolean =>
+      addsNothing(effectiveRolePermissions(facts.store, role), [permission]) ||
+      (holders.length > 0 && holders.every((user) => mayHave(user, [permission])));
+    storedRoles.set(role, permissions.filter(isAllowed));
+  }
+
+  const mayGet = (user: string, role: string): boolean =>
+    allowed.roles.has(role) || (role !== rootUserAndRole && mayHave(user, decision.permissionsInEffect(role)));
+  for (const [user, roles] of granted)
+    granted.set(
+      user,
+      roles.filter((role) => mayGet(user, role)),
+    );
+  const kept = events.filter(({ kind, user, role = '' }) => kind !== 'granted' || mayGet(user, role));
+  events.splice(0, events.length, ...kept);
+}
