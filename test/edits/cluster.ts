@@ -7,6 +7,7 @@ import type { EngineName } from '../../wizard/plan/plan.js';
 import { copyFolder, execute, type Output } from '../lifecycle/processes.js';
 import { temporaryFolder } from '../support/folders.js';
 import { freePorts } from '../support/ports.js';
+import { etcdPath } from '../support/required-tools.js';
 import { localSite, type Site, type SiteKind, serverSite } from './site.js';
 
 export interface Member {
@@ -57,7 +58,7 @@ export class Cluster {
     const hostCount = 3 + spareHosts;
     const site = await (kind === 'local' ? localSite(t, folder, hostCount) : serverSite(t, hostCount));
     if (engine === 'etcd')
-      for (const { disk } of site.servers) await copyFile('/usr/bin/etcd', join(disk, 'usr/local/bin/etcd'));
+      for (const { disk } of site.servers) await copyFile(etcdPath, join(disk, 'usr/local/bin/etcd'));
     const cluster = new Cluster(t, site, engine, folder, await freePorts(24));
     await mkdir(cluster.dir, { recursive: true });
     await writeFile(cluster.planFile, stringify(firstPlan(site, engine)));

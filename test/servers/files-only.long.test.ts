@@ -12,6 +12,7 @@ import { commandsUnder } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
+import { etcdPath } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { nodeAddress, startKubelet } from './node.js';
 import { adminAt, adminIn, programOf } from './quorate.js';
@@ -71,7 +72,7 @@ async function bootSite(t: ExecutionContext) {
   const network = await bootServers(t, 5);
   const [h1, h2, h3, spare, laptop] = network.servers;
   await installQuorate(network, laptop);
-  await copyFile('/usr/bin/etcd', join(laptop.disk, 'root/etcd'));
+  await copyFile(etcdPath, join(laptop.disk, 'root/etcd'));
   await writeFile(join(laptop.disk, 'usr/bin/ssh'), `#!/bin/sh\necho "$*" >>${sshLog}\nexit 255\n`);
   await laptop.run(`touch ${sshLog}`);
   const quorate = (words: string): Promise<string> => laptop.run(`quorate ${words} 2>&1; echo "exit $?"`);

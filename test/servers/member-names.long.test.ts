@@ -1,5 +1,6 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { etcdPath } from '../support/required-tools.js';
 import { choose } from '../support/tmux.js';
 import { bootServers, onServersWith } from './servers.js';
 import { acceptHost } from './wizard-journey.js';
@@ -9,7 +10,7 @@ onServersWith('tmux').test('NAME=HOST names the member, at the prompt over SSH a
   const booted = await bootServers(t, 2);
   const [server, laptop] = booted.servers;
   await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [server], '')]);
-  await copyFile('/usr/bin/etcd', join(laptop.disk, 'srv/etcd'));
+  await copyFile(etcdPath, join(laptop.disk, 'srv/etcd'));
   const shell = openShell(t, booted, laptop);
   const membersOf = (dir: string): Promise<string> => shell.run(`(. ${dir}/users/root/root.env; etcdctl member list)`);
 

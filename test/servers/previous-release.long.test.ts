@@ -9,6 +9,7 @@ import { showsRefusal } from '../support/etcdctl.js';
 import { keyTypesIn, keyTypesOfText } from '../support/keys.js';
 import { main } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
+import { etcdPath } from '../support/required-tools.js';
 import { adminAt, adminOf } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
 import { underLoad } from './under-load.js';
@@ -37,7 +38,7 @@ async function bootSite(t: ExecutionContext, engine: string) {
   await cp((await adminOf(t, { ...hosts, sshConfig: '/dev/null' }, engine)).dir, dir, { recursive: true });
   await cp(join(dirname(booted.sshConfig), 'key'), join(machine.disk, 'root/.ssh/id_ed25519'));
   await cp(join(dirname(booted.sshConfig), 'known_hosts'), join(machine.disk, 'root/.ssh/known_hosts'));
-  await writeFile(join(machine.disk, 'root/etcd'), await readFile('/usr/bin/etcd'), { mode: 0o755 });
+  await writeFile(join(machine.disk, 'root/etcd'), await readFile(etcdPath), { mode: 0o755 });
   const quorate = (words: string): Promise<string> => machine.run(`quorate ${words} 2>&1`);
   const runTimer = () => machine.run('systemctl start quorate-upkeep-demo.service');
   await cp('/usr/bin/etcdctl', join(machine.disk, 'root/etcdctl'));

@@ -9,6 +9,7 @@ import type { EngineName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { etcdPath } from '../support/required-tools.js';
 import type { Servers } from './servers.js';
 
 interface Output {
@@ -61,8 +62,7 @@ export function withCommandHost<Network extends AdminMachine>(
 }
 
 /** What brings the engine to servers, which have no etcd. */
-export const programOf = (engine: EngineName): readonly string[] =>
-  engine === 'etcd' ? ['--etcd', '/usr/bin/etcd'] : [];
+export const programOf = (engine: EngineName): readonly string[] => (engine === 'etcd' ? ['--etcd', etcdPath] : []);
 
 /** A plan with a member on each server, in a folder of the admin's machine. */
 export async function adminOf(t: ExecutionContext, booted: Servers<3>, engine: string): Promise<Admin> {

@@ -4,6 +4,7 @@ import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
 import { temporaryFolder } from '../support/folders.js';
 import { releasedMain } from '../support/released.js';
+import { etcdPath } from '../support/required-tools.js';
 import { adminAt, programOf } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
 import { clientOf, copyInstaller, folderWithPlan, refused } from './site.js';
@@ -23,7 +24,7 @@ onServers.test(`a release that fails on a host is not switched to, or is rolled 
   const app = await clientOf(t, network, admin, 'app');
 
   const otherEtcd = join(temporaryFolder(t), 'etcd');
-  await writeFile(otherEtcd, Buffer.concat([await readFile('/usr/bin/etcd'), Buffer.from('another build')]));
+  await writeFile(otherEtcd, Buffer.concat([await readFile(etcdPath), Buffer.from('another build')]));
   const next = engine === 'etcd' ? ['--etcd', otherEtcd] : [];
   await copyInstaller(admin, h1, 'install.sh', ...next);
   const home = (await h1.run(`grep -a -m1 '^release /opt/' install.sh | cut -d' ' -f2`)).trim();

@@ -4,6 +4,7 @@ import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
 import { execute } from '../support/programs.js';
+import { etcdPath } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
@@ -114,7 +115,7 @@ onServers.serial(
     const { admin, setFields } = await createSite(t, 'etcd', await bootServers(t, 1));
     await setFields('etcdVersion: 3.6.1');
     t.regex((await admin.quorate('deploy', '--yes', ...programOf('etcd'))).stderr, /etcdVersion is 3\.6\.1/);
-    const { stdout } = await execute('/usr/bin/etcd', ['--version']);
+    const { stdout } = await execute(etcdPath, ['--version']);
     await setFields(`etcdVersion: ${/\d+\.\d+\.\d+/.exec(stdout)}`);
     await admin.done('deploy', '--yes', ...programOf('etcd'));
     await admin.done('plan', '--live');

@@ -1,12 +1,13 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { etcdPath } from '../support/required-tools.js';
 import { bootServers, onServers } from './servers.js';
 import { installQuorate } from './workstation.js';
 
 onServers.test("etcd starts once doctor's hints about its user's permissions are followed", async (t) => {
   const booted = await bootServers(t, 1);
   const [host] = booted.servers;
-  await Promise.all([installQuorate(booted, host), copyFile('/usr/bin/etcd', join(host.disk, 'usr/local/bin/etcd'))]);
+  await Promise.all([installQuorate(booted, host), copyFile(etcdPath, join(host.disk, 'usr/local/bin/etcd'))]);
   await host.run(
     'useradd store && mkdir -m 700 /srv/data && quorate cert issue server localhost 127.0.0.1 --out /home/tls',
   );

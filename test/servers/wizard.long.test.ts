@@ -2,6 +2,7 @@ import { copyFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { etcdPath } from '../support/required-tools.js';
 import { choose } from '../support/tmux.js';
 import { bootServers, onServersWith } from './servers.js';
 import { assertNoProblems } from './site.js';
@@ -72,7 +73,7 @@ atTerminal.test(
     await server.run(
       `mv /usr/bin/sudo /root/ && echo 'PasswordAuthentication no' >>/etc/ssh/sshd_config && systemctl reload ssh`,
     );
-    await copyFile('/usr/bin/etcd', join(laptop.disk, 'srv/etcd'));
+    await copyFile(etcdPath, join(laptop.disk, 'srv/etcd'));
     const shell = openShell(t, booted, laptop);
     const after = async (failure: RegExp, label: string): Promise<void> => {
       await shell.shows(failure, slowMs);
@@ -153,7 +154,7 @@ onServersWith('dpkg-deb').test('root installs a service from the Debian package,
     admin,
   } = await bootServers(t, 1);
   await execute(...admin(process.execPath, main, 'program', join(server.disk, 'srv/quorate.deb')));
-  await copyFile('/usr/bin/etcd', join(server.disk, 'srv/etcd'));
+  await copyFile(etcdPath, join(server.disk, 'srv/etcd'));
   await server.run('dpkg-deb --fsys-tarfile /srv/quorate.deb | tar -xC / && rm /usr/bin/ssh /usr/bin/sudo');
   t.regex(await server.run('quorate init localhost --etcd /srv/etcd --name solo --yes 2>&1'), /solo is running/);
   t.is(

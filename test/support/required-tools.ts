@@ -1,6 +1,7 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ImplementationFn } from 'ava';
+import which from 'which';
 
 // Programs from outside that judge ours: etcd, etcdctl, openssl, systemd-analyze…
 // Where one is missing its checks are left out, named, and counted as skipped; QUORATE_JUDGES=required makes them fail.
@@ -64,3 +65,6 @@ export function unavailable(reason: string, isOptional = false): Judge {
   };
   return { present: false, test: leaveOut, serial: leaveOut };
 }
+
+/** The etcd in PATH, for tests that copy it to a server. Those are skipped if there is none. */
+export const etcdPath = which.sync('etcd', { nothrow: true }) ?? 'etcd';
