@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { withRootClient } from '../client/client.js';
 import { notHealthyError, pollHealth, verifyRestoredRevision } from '../client/health.js';
+import { withAdvancingLog } from '../client/idle-log.js';
 import { promoteLearner, updatePeerUrls } from '../client/membership.js';
 import { restoredFolder } from '../dir/layout.js';
 import { readRestoreRecord } from '../dir/restore-record.js';
@@ -147,7 +148,13 @@ export class RolloutExecutor {
     }
   }
 
-  async #waitUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
+  #waitUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
+    const { plan, dir } = this.#workspace;
+    const members = [...this.#addresses.values()];
+    return withAdvancingLog({ ...plan, members }, dir, () => this.#pollUntilHealthy(names, signal));
+  }
+
+  async #pollUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
     const { dir, runtime } = this.#workspace;
     const members = [...this.#addresses.values()].filter(({ name }) => names.includes(name));
     const deadline = performance.now() + runtime.driver.startTimeoutMs;

@@ -1,5 +1,6 @@
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { withRootClient } from '../../client/client.js';
+import { pollHealth } from '../../client/health.js';
 import { addLearner, tryPromote } from '../../client/membership.js';
 import { withLock } from '../../dir/lock.js';
 import { noEdit } from '../../dir/plan-store.js';
@@ -78,7 +79,20 @@ export async function startLearner(
   // It may have been started by hand.
   if (!(await withRootClient(plan, dir, (client) => tryPromote(client, member, signal)))) return 'waits-for-start';
   report.say(`${member.name} has joined the cluster as a voter`);
+  await waitUntilServing(workspace, member);
   return 'voter';
+}
+
+/** etcd repeats a lost announcement of itself after 7 s. */
+const servingTimeoutMs = 15_000;
+
+/** On an idle cluster, a member of etcd that was started by hand may serve clients only after its promotion. */
+async function waitUntilServing({ plan, dir, signal, report, runtime }: Workspace, member: Member): Promise<void> {
+  if ((await runtime.driver.manager(dir)) !== 'user') return;
+  const reasons = await withRootClient({ ...plan, members: [member] }, dir, (client) =>
+    pollHealth(client, [member], { timeoutMs: servingTimeoutMs, signal }),
+  );
+  for (const [name, reason] of reasons) report.warn(`not verified that ${name} serves clients: ${reason}`);
 }
 
 /** Starts new members, and gives the others the member list and the revocations. */

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { withRootClient } from '../../client/client.js';
 import { checkHealth, healthPollIntervalMs, healthTimeoutMs } from '../../client/health.js';
+import { withAdvancingLog } from '../../client/idle-log.js';
 import { updatePeerUrls } from '../../client/membership.js';
 import { runFolder } from '../../dir/layout.js';
 import { waitOptions } from '../../dir/session.js';
@@ -29,7 +30,8 @@ export async function waitUntilReady(
   const { plan, dir, report } = options;
   return withRootClient(plan, dir, async (client) => {
     report.progress('waiting for a leader');
-    const found = await new StartupWaiter(client, options, started, faults).done();
+    const waiter = new StartupWaiter(client, options, started, faults);
+    const found = await withAdvancingLog(plan, dir, () => waiter.done());
     await applyAccess(client).catch(async (error: unknown) => {
       throw await explained(error, started, found);
     });

@@ -102,6 +102,8 @@ async function concludeAdding(
   const address = String(given.address ?? member?.host);
   const repeated = command(isReplaced ? 'member replace' : 'member add', name, address);
   terminal.say(`step 3 of 3, to promote it to a voter: ${repeated}`);
+  if (plan.cluster.engine === 'etcd')
+    terminal.say("don't wait for it to be healthy first: on an idle cluster, etcd may need the promotion for that");
   if (isReplaced) terminal.say('if clients know its address, promote it at once: a learner rejects their writes');
   return exitCodes.pending;
 }

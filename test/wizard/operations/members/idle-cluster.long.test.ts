@@ -1,0 +1,78 @@
+// A starting member of etcd 3.6 can hang until the next write. That depends on a race, so each route is repeated.
+
+import { rm } from 'node:fs/promises';
+import type { ExecutionContext } from 'ava';
+import { withMember } from '../../../../wizard/plan/edit-text.js';
+import { stopMember } from '../../../../wizard/runtime/local/member-process.js';
+import { startAgedCluster, writePastSnapshot } from '../../../support/aged-cluster.js';
+import { testEngine } from '../../../support/engines.js';
+import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
+import { succeed } from '../../../support/filled-clusters.js';
+import { freePort } from '../../../support/ports.js';
+import { judge } from '../../../support/required-tools.js';
+
+const engine = testEngine('etcd');
+const { serial } = judge('etcd', 'etcdctl');
+const rounds = [1, 2, 3, 4, 5];
+
+async function startIdleCluster(t: ExecutionContext, count: number) {
+  const cluster = await startAgedCluster(t, { engine, count });
+  await etcdctlFor(asUser(cluster, 'app'))('put', '/app/a', 'kept');
+  return {
+    cluster,
+    run: (...words: string[]) => succeed(t, cluster.run(words)),
+    async loseMember(name: string): Promise<void> {
+      await stopMember(cluster.dir, name);
+      await rm(cluster.at(`data/${name}`), { recursive: true });
+    },
+    /** A learner rejects this read. */
+    async expectVoter(port = cluster.members.at(-1)?.clientPort): Promise<void> {
+      t.is(await etcdctlFor(asUser(cluster, 'app', port))('get', '/app/a'), '/app/a\nkept\n');
+    },
+  };
+}
+
+for (const route of ['member add', 'apply'])
+  serial(`${route} adds members to an idle cluster: ${engine}`, async (t) => {
+    const { cluster, run, expectVoter } = await startIdleCluster(t, 2);
+    for (const round of rounds) {
+      const name = `new${round}`;
+      const [clientPort, peerPort] = [await freePort(), await freePort()];
+      if (route === 'apply') {
+        cluster.writePlan((text) => withMember(text, { name, host: '127.0.0.1', clientPort, peerPort }));
+        await run('apply', '--live', '--yes');
+      } else await run('member', 'add', name, `127.0.0.1:${clientPort},${peerPort}`, '--yes');
+      await expectVoter(clientPort);
+      await run('member', 'remove', name, '--yes');
+    }
+  });
+
+for (const route of ['member replace m3', 'recover'])
+  serial(`${route} replaces a lost member of an idle cluster: ${engine}`, async (t) => {
+    const { run, loseMember, expectVoter } = await startIdleCluster(t, 3);
+    for (const _ of rounds) {
+      await loseMember('m3');
+      await run(...route.split(' '), '--yes');
+      await expectVoter();
+    }
+  });
+
+serial(`an idle cluster recovers from a lost majority: ${engine}`, async (t) => {
+  const { cluster, run, loseMember, expectVoter } = await startIdleCluster(t, 3);
+  for (const _ of rounds) {
+    await loseMember('m2');
+    await loseMember('m3');
+    await run('recover', '--yes');
+    for (const { clientPort } of cluster.members) await expectVoter(clientPort);
+  }
+});
+
+serial(`a member that has missed many writes returns to an idle cluster: ${engine}`, async (t) => {
+  const { cluster, run, expectVoter } = await startIdleCluster(t, 3);
+  for (const _ of rounds) {
+    await stopMember(cluster.dir, 'm3');
+    await writePastSnapshot(t, cluster);
+    t.regex(await run('up', '-d'), /is healthy/);
+    await expectVoter();
+  }
+});
