@@ -5,6 +5,7 @@ import { createHash, type KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { pathLengthOf } from '../verify/chain.js';
 import { strengthFindings } from '../verify/content.js';
+import { goSupportFindings } from '../verify/go-support.js';
 import {
   type AuthorityChain,
   type Certificate,
@@ -62,6 +63,7 @@ export function validateAuthorityChain({ certificates, key, now }: ForeignAuthor
     !keyMatchesCertificate(key, certificate) &&
       'use the certificate that was issued for this key or its signing request',
     issuers === undefined && '--root needs the certificates of that issuer and of all CAs above it, in one file',
+    ...[certificate, ...(issuers ?? [])].flatMap((each) => goSupportFindings(each, '')).map(({ hint }) => hint),
   ];
   const hint = hints.filter(Boolean).join('; ') || askAgain;
   throw new PkiError('authority-refused', `this CA cannot be used: ${reasons.join('; ')}`, { reasons, hint });

@@ -10,6 +10,7 @@ import { checkName } from '../x509/names.js';
 import type { ExtendedUsage } from '../x509/profiles.js';
 import { weakSignatureAlgorithms } from '../x509/signature-algorithms.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
+import { goSupportFindings } from './go-support.js';
 
 /** The purpose of a certificate. */
 export type CertificateUse = 'server' | 'peer' | 'client' | 'authority';
@@ -30,9 +31,13 @@ const curves: readonly string[] = ['prime256v1', 'secp384r1', 'secp521r1'];
 
 const again = 'issue it again';
 
-/** Finds weak or poorly supported keys, and weak signature algorithms. */
+/** Finds weak or poorly supported keys and signatures. */
 export function strengthFindings(certificate: Certificate, path: string): Finding[] {
-  return [...keyStrength(certificate, path), ...signatureStrength(certificate, path)];
+  return [
+    ...keyStrength(certificate, path),
+    ...signatureStrength(certificate, path),
+    ...goSupportFindings(certificate, path),
+  ];
 }
 
 function keyStrength(certificate: Certificate, path: string): Finding[] {

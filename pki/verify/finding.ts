@@ -25,6 +25,7 @@ export const findingImpacts = {
   'not-yet-valid': 'the clock of this machine is wrong, or was wrong when the certificate was issued',
   'expires-soon': 'after that, new connections that use it fail',
   'weak-key': 'the key can be computed, or other programs do not support its type',
+  'unsupported-by-go': 'etcd, etcdctl and Kubernetes use the TLS library of Go, which is stricter than OpenSSL',
   'weak-signature': 'such signatures can be forged, and current programs reject them',
   'wrong-usage': 'the other side rejects it for this purpose: "bad certificate"',
   'no-usages': 'it can be used for any purpose: a client could act as a server',

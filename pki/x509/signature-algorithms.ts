@@ -1,5 +1,5 @@
 // Signature algorithms of certificates, CSRs and revocation lists, by object identifier.
-import { constants, type KeyObject, verify } from 'node:crypto';
+import { constants, createHash, type KeyObject, verify } from 'node:crypto';
 import { contextTag, type DerValue, derTags, readChildren, readOid, readValue } from './der.js';
 
 /** The type of key, and Node's name of the digest. */
@@ -35,6 +35,31 @@ const digests: Readonly<Record<string, string>> = {
   '2.16.840.1.101.3.4.2.3': 'sha512',
 };
 
+/** RFC 8017 A.2.3: 0 is the digest, 1 the mask generation function, and 2 the salt length. */
+function pssField(parameters: DerValue | undefined, number: number): DerValue | undefined {
+  const fields = readChildren(parameters, derTags.sequence, 'the parameters of the signature');
+  const field = fields.find(({ tag }) => tag === contextTag(number, true));
+  return field && readValue(field.content);
+}
+
+function digestIn(algorithm: DerValue | undefined): string | undefined {
+  const oid = algorithm && readChildren(algorithm, derTags.sequence, 'the digest')[0];
+  return oid && digests[readOid(oid, 'the digest')];
+}
+
+/**
+ * Whether message and mask use the same supported digest, and the salt has the length of that digest.
+ * @throws {@link DerError}
+ */
+export function hasUsualPssParameters(parameters: DerValue | undefined): boolean {
+  const digest = digestIn(pssField(parameters, 0));
+  const mask = pssField(parameters, 1);
+  const saltLength = pssField(parameters, 2);
+  if (digest === undefined || mask === undefined || saltLength === undefined) return false;
+  const [, maskDigest] = readChildren(mask, derTags.sequence, 'the mask generation function');
+  return digestIn(maskDigest) === digest && saltLength.content.equals(Buffer.of(createHash(digest).digest().length));
+}
+
 /**
  * Whether an RSA-PSS signature (used by Windows) is valid; undefined for a digest that is weak or not supported.
  * @param parameters RFC 8017 A.2.3
@@ -45,10 +70,7 @@ export function verifyPssSignature(
   signed: Buffer,
   signature: Buffer,
 ): boolean | undefined {
-  const fields = readChildren(parameters, derTags.sequence, 'the parameters of the signature');
-  const [hash] = fields.filter(({ tag }) => tag === contextTag(0, true));
-  const algorithm = hash && readChildren(readValue(hash.content), derTags.sequence, 'the digest')[0];
-  const digest = algorithm && digests[readOid(algorithm, 'the digest')];
+  const digest = digestIn(pssField(parameters, 0));
   if (digest === undefined) return undefined;
   const options = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_AUTO };
   return verify(digest, signed, { key, ...options }, signature);

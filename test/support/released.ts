@@ -12,6 +12,7 @@ const commits = {
   '0.4.0': 'a4c68e81',
   '0.5.0': '8639ede0',
   '0.6.0': '6e342ad2',
+  '0.7.0': '5815d20c',
 } as const;
 
 export type Release = keyof typeof commits;
