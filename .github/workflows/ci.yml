@@ -97,7 +97,7 @@ jobs:
 
   # Users' own audits can't see the bundled packages.
   audit:
-    if: github.event_name == 'schedule'
+    if: github.event_name == 'schedule' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
@@ -109,11 +109,15 @@ jobs:
 
   # The other jobs use Debian's etcd. This one uses the version that new clusters get, downloaded as `deploy` does it.
   default-etcd:
-    if: github.event_name == 'schedule'
+    if: github.event_name == 'schedule' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    env:
+      QUORATE_TEST_ENGINE: etcd
     steps:
       - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           node-version: 24
@@ -123,4 +127,4 @@ jobs:
       - run: >-
           npm test -- test/lifecycle/written.integration.test.ts
           test/wizard/operations/{apply,members,restore,rotation,users}/*.integration.test.ts
-          test/wizard/operations/{restore/membership,rotation/*}.long.test.ts
+          test/wizard/operations/{members/idle-cluster,restore/membership,rotation/*}.long.test.ts

@@ -8,7 +8,7 @@ permissions:
   contents: read
 
 jobs:
-  # Includes the integration suite.
+  # Includes the integration suite and, for a tag, the jobs audit and default-etcd.
   ci:
     uses: ./.github/workflows/ci.yml
 
