@@ -50,6 +50,9 @@ interface PublishedArchive {
   readonly hint: string;
 }
 
+/** The codes for a CA that Node.js does not trust. It may ignore the system's trust store. */
+const unknownIssuer = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;
+
 /** The URL of a mirror may contain a password. */
 const withoutCredentials = (url: string): string => url.replace(/\/\/[^/]*@/, '//');
 
@@ -68,8 +71,12 @@ async function downloadVerified(archive: PublishedArchive, options: DownloadOpti
       (cause: NodeJS.ErrnoException) => {
         signal.throwIfAborted();
         const what = `can't download ${withoutCredentials(url)}: ${cause.message || cause.code}`;
-        const advice = cause instanceof NotFoundError ? `check that version ${version} exists; ${hint}` : hint;
-        throw new UnavailableError('engine-missing', what, { cause, hint: advice });
+        const advice = [
+          cause instanceof NotFoundError && `check that version ${version} exists`,
+          unknownIssuer.test(cause.code ?? '') && "set NODE_EXTRA_CA_CERTS to a file with the server's or proxy's CA",
+          hint,
+        ];
+        throw new UnavailableError('engine-missing', what, { cause, hint: advice.filter(Boolean).join('; ') });
       },
     );
   };

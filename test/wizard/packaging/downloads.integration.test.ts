@@ -3,13 +3,15 @@ import { once } from 'node:events';
 import { createReadStream, existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
+import { createServer as createHttpsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import test from 'ava';
 import { installEtcdTools } from '../../../wizard/engine/etcd-tools.js';
 import { defaultEtcdVersion } from '../../../wizard/engine/etcd-versions.js';
-import { downloadNode } from '../../../wizard/packaging/downloads.js';
+import { downloadNode, UnavailableError } from '../../../wizard/packaging/downloads.js';
 import { downloadBytes } from '../../../wizard/packaging/http.js';
+import { CompanyPki } from '../../support/company-pki.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { withMounts } from '../../support/mounts.js';
 import { freePorts } from '../../support/ports.js';
@@ -34,6 +36,22 @@ test.serial('a downloaded Node.js is verified, and then kept for runs without a 
   server.close().closeAllConnections();
   t.is(await readFile(await download(), 'utf8'), 'genuine');
   await t.throwsAsync(download('24.2.0'), { message: /^can't download http:/ });
+});
+
+judge('openssl').serial("the hint for a mirror with a company's CA says how to trust it", async (t) => {
+  const pki = new CompanyPki(temporaryFolder(t));
+  pki.issue('mirror');
+  const server = createHttpsServer({
+    cert: await readFile(pki.path('mirror.crt')),
+    key: await readFile(pki.path('mirror.key')),
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => server.close().closeAllConnections());
+  process.env.NODEJS_ORG_MIRROR = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  process.env.XDG_CACHE_HOME = temporaryFolder(t);
+  const download = downloadNode('24.1.0', 'arm64', { signal: AbortSignal.timeout(60_000), progress: () => {} });
+  const { hint = '' } = await t.throwsAsync(download, { instanceOf: UnavailableError });
+  t.regex(hint, /NODE_EXTRA_CA_CERTS/);
 });
 
 test("a proxy's redirect is not taken for the server's", async (t) => {
