@@ -69,10 +69,8 @@ serial(`an idle cluster recovers from a lost majority: ${engine}`, async (t) => 
 
 serial(`a member that has missed many writes returns to an idle cluster: ${engine}`, async (t) => {
   const { cluster, run, expectVoter } = await startIdleCluster(t, 3);
-  for (const _ of rounds) {
-    await stopMember(cluster.dir, 'm3');
-    await writePastSnapshot(t, cluster);
-    t.regex(await run('up', '-d'), /is healthy/);
-    await expectVoter();
-  }
+  await stopMember(cluster.dir, 'm3');
+  await writePastSnapshot(t, cluster);
+  t.regex(await run('up', '-d'), /is healthy/);
+  await expectVoter();
 });

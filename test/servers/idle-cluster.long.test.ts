@@ -1,0 +1,69 @@
+// A starting member of etcd 3.6 can hang until the next write. That depends on a race, so each route is repeated.
+
+import { copyFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { execute } from '../support/programs.js';
+import { until } from '../support/wait.js';
+import { programOf, withCommandHost } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+import { clientOf, folderWithPlan } from './site.js';
+
+const rounds = [1, 2, 3];
+const loseData = 'systemctl stop etcd; rm -r /var/lib/etcd/*';
+
+onServers.serial('a member of etcd joins a restored, idle cluster over SSH', async (t) => {
+  const network = withCommandHost(t, await bootServers(t, 3));
+  const admin = await folderWithPlan(t, network, { engine: 'etcd' });
+  const [, , h3] = network.servers;
+  const snapshot = join(admin.dir, 'saved.db');
+  await admin.done('deploy', '--yes', ...programOf('etcd'));
+  await admin.done('snapshot', 'save', snapshot);
+  await admin.done('snapshot', 'restore', snapshot, '--yes');
+  const app = await clientOf(t, { ...network, servers: [h3] }, admin, 'app');
+  for (const _ of rounds) {
+    await h3.run(loseData);
+    await admin.done('member', 'replace', 'm3', '--yes');
+    t.is(await app('get', '/app/a'), '');
+  }
+});
+
+onServers.serial('a member of etcd joins a restored, idle cluster without SSH', async (t) => {
+  const network = withCommandHost(t, await bootServers(t, 3));
+  const admin = await folderWithPlan(t, network, { engine: 'etcd', run: 'systemd, filesOnly: true' });
+  const { servers } = network;
+  const [, , h3] = servers;
+  const install = async (...options: readonly string[]): Promise<void> => {
+    await admin.done('deploy', '--script', join(admin.dir, 'scripts'), ...options);
+    for (const [at, host] of servers.entries()) {
+      await copyFile(join(admin.dir, `scripts/install-m${at + 1}.sh`), join(host.disk, 'root/install.sh'));
+      const output = await host.run('sh install.sh');
+      if (host === h3) t.log(output.trim().split('\n').at(-1));
+    }
+  };
+  await install(...programOf('etcd'));
+  await admin.done('bootstrap', '--yes');
+  const snapshot = join(admin.dir, 'saved.db');
+  await admin.done('snapshot', 'save', snapshot);
+  for (const host of servers) await host.run(loseData);
+  await admin.quorate('snapshot', 'restore', snapshot, '--yes');
+  for (const [at, host] of servers.entries()) {
+    await execute('cp', ['-r', join(admin.dir, `restored/m${at + 1}`), join(host.disk, 'root/restored')]);
+    await host.run(
+      'cp -r restored/* /var/lib/etcd; chown -R --reference=/var/lib/etcd /var/lib/etcd; systemctl start etcd',
+    );
+  }
+  await admin.done('bootstrap', '--yes');
+
+  const others = await clientOf(t, network, admin, 'app');
+  const app = await clientOf(t, { ...network, servers: [h3] }, admin, 'app');
+  const replace = ['member', 'replace', 'm3', h3.address, '--yes'];
+  for (const _ of rounds) {
+    await h3.run(loseData);
+    await until('the others have a leader', async () => (await others('get', '/app/a')) === '');
+    t.like(await admin.quorate(...replace), { code: 2 });
+    await install();
+    t.regex(await admin.done(...replace), /m3 has joined the cluster as a voter/);
+    t.regex(await admin.done(...replace), /nothing changed/);
+    t.is(await app('get', '/app/a'), '');
+  }
+});
