@@ -14,6 +14,8 @@ export interface ApplicationConnection {
   readonly prefix?: string | undefined;
   /** Only if it signs in with a password. */
   readonly username?: string | undefined;
+  /** Whether CoreDNS passes unknown names to its next plugin. The default is true. */
+  readonly fallthrough?: boolean | undefined;
 }
 
 const addressesOf = (endpoints: readonly string[]): string[] => endpoints.map((url) => url.replace('https://', ''));
@@ -47,7 +49,8 @@ export function patroniSettings(connection: ApplicationConnection): string {
 const corefileWord = (text: string): string => (/[\s"#{}]/.test(text) ? `"${text.replaceAll('"', '\\"')}"` : text);
 
 /** For a server block of the Corefile. */
-export function corednsSettings({ endpoints, ca, certificate, key, prefix, username }: ApplicationConnection): string {
+export function corednsSettings(connection: ApplicationConnection): string {
+  const { endpoints, ca, certificate, key, prefix, username, fallthrough = true } = connection;
   const directives = [
     ...(prefix === undefined ? [] : [['path', prefix]]),
     ['endpoint', ...endpoints],
@@ -55,6 +58,8 @@ export function corednsSettings({ endpoints, ca, certificate, key, prefix, usern
     ...(username === undefined ? [] : [['credentials', username, passwordPlaceholder]]),
   ];
   const lines = directives.map((words) => `  ${words.map(corefileWord).join(' ')}\n`);
+  if (fallthrough)
+    lines.push('  fallthrough # delete this line unless a later plugin, such as forward, resolves other names\n');
   return `etcd {\n${lines.join('')}}\n`;
 }
 
@@ -67,10 +72,16 @@ export function traefikSettings(connection: ApplicationConnection): string {
   });
 }
 
+/** The values that any client of the HTTP gateway needs. */
+export function httpSettings(connection: ApplicationConnection): string {
+  const { endpoints, ca, certificate, key } = connection;
+  return toYaml({ endpoints, ca, cert: certificate, key, ...loginOf(connection) });
+}
+
 /** Replaces the password or its placeholder, if the settings have one. */
 export const withSettingsPassword = (settings: string, password: string): string =>
   settings
-    .replace(/(?<=\n +password: )[^\n]*/, () => JSON.stringify(password))
+    .replace(/(?<=\n *password: )[^\n]*/, () => JSON.stringify(password))
     .replace(/(?<=\n +credentials \S+ )[^\n]*/, () => corefileWord(password));
 
 export interface ApplicationGuide {
@@ -90,7 +101,7 @@ export interface ApplicationGuide {
 /** The first section of its kit's README. */
 export function applicationGuide({ title, file, target, files, folder, account, note }: ApplicationGuide): string {
   const [destination, ...sources] = [folder, ...files].map(quoteShellIfNeeded);
-  return `## ${title}
+  return `## Connect ${title}
 
 Copy this folder to each machine that runs ${title}. In the copy, run this command to install the certificates and the key.
 If ${title} does not run as ${markdownCode(account)}, change the account after ${markdownCode('-o')}:

@@ -1,8 +1,10 @@
 // The public API of templates/: functions that write files for other programs, with each value quoted for the file's format.
 
 export {
+  type ApplicationConnection,
   applicationGuide,
   corednsSettings,
+  httpSettings,
   patroniSettings,
   traefikSettings,
   withSettingsPassword,

@@ -91,7 +91,7 @@ const gatewayText = ({ applicationText }: Kit): string =>
   applicationText === undefined
     ? `
 Clients of etcd's HTTP gateway, such as Patroni and curl, need a password and a certificate without a common name.
-For such a client, ask your administrator to create a kit with ${markdownCode('quorate user add NAME --for patroni')}.
+For such a client, ask your administrator to create a kit with ${markdownCode('quorate user add NAME --for http')}.
 `
     : '';
 

@@ -16,13 +16,17 @@ export interface ApplicationStore {
   run(line: string, code?: number): Promise<string>;
 }
 
-export async function startStore(t: ExecutionContext, kind: StoreKind, host = '127.0.0.1'): Promise<ApplicationStore> {
-  const dir = join(temporaryFolder(t), 'quorate');
+export function storeIn(t: ExecutionContext, dir: string): ApplicationStore {
   const run = async (line: string, expected = 0): Promise<string> => {
     const { code, stdout, stderr } = await runHere([...line.split(' '), '--dir', dir]);
     t.is(code, expected, `${line}: ${stdout}${stderr}`);
     return stdout + stderr;
   };
+  return { dir, run };
+}
+
+export async function startStore(t: ExecutionContext, kind: StoreKind, host = '127.0.0.1'): Promise<ApplicationStore> {
+  const { dir, run } = storeIn(t, join(temporaryFolder(t), 'quorate'));
   if (kind === 'adopted') {
     const { args, environment } = (await startHandMade(t, { certificates: 'ignored', auth: 'password' })).adoption();
     const { code, stderr } = await runHere([...args, '--dir', dir], 0, environment);
@@ -36,3 +40,7 @@ export async function startStore(t: ExecutionContext, kind: StoreKind, host = '1
   }
   return { dir, run };
 }
+
+/** A new kit passes its probe. A recent etcd that ignores certificates adds a note for old releases of Patroni. */
+export const passedProbe = (kind: StoreKind): RegExp =>
+  kind !== 'adopted' ? /^verified/m : /^verified|only signed-in clients get the member list/m;

@@ -14,17 +14,18 @@ import { judge } from '../support/required-tools.js';
 import { inKit, shell } from '../support/shell.js';
 import { eventually } from '../support/wait.js';
 import { startApiServer } from './api-server.js';
-import { type StoreKind, startStore } from './application-stores.js';
+import { passedProbe, type StoreKind, startStore } from './application-stores.js';
 import { installKit } from './installed-kit.js';
 
 /** @param grant options of `user add`; none for the preset */
 async function withKit(t: ExecutionContext, kind: StoreKind, user: string, grant: string, host?: string) {
   const { dir, run } = await startStore(t, kind, host);
-  t.regex(await run(`user add ${user} --for ${user} ${grant}`.trim()), /^verified/m);
+  const added = await run(`user add ${user} --for ${user} ${grant}`.trim());
+  t.regex(added, passedProbe(kind));
   const nothingDenied = async (): Promise<void> => {
     if (kind === 'included') t.regex(await run(`access denied --user ${user} --json`), /"requests": ?\[\]/);
   };
-  return { run, folder: temporaryFolder(t), kit: installKit(t, dir, user), nothingDenied };
+  return { added, run, folder: temporaryFolder(t), kit: installKit(t, dir, user), nothingDenied };
 }
 
 const prints = (line: string, expected: RegExp) =>
@@ -94,7 +95,13 @@ async function startPatroni(t: ExecutionContext, { kind, program, grant, edit = 
       authentication: { superuser: { username: 'postgres' }, replication: { username: 'replica' } },
     },
   };
-  writeFileSync(join(folder, 'patroni.yml'), stringify(own) + edit(kit.read('patroni-etcd.yml')));
+  const settings = kit.read('patroni-etcd.yml');
+  // As the command says. Debian 12's Patroni then needs its first host.
+  const needsProxies = program === 'patroni' && store.added.includes('use_proxies: true');
+  writeFileSync(
+    join(folder, 'patroni.yml'),
+    stringify(own) + (needsProxies ? `${settings}  use_proxies: true\n` : edit(settings)),
+  );
   // PostgreSQL refuses to run as root.
   await shell(`chown -R postgres ${folder}`);
   const asPostgres = `setpriv --reuid=postgres --regid=postgres --clear-groups env --chdir=${folder}`.split(' ');
@@ -141,10 +148,9 @@ for (const [kind, grant, path] of [
     const port = await freePort();
     await run(`kv put --as root ${path}/test/x/www/1 {"host":"192.0.2.7"}`);
     await run(`kv put --as root ${path}/test/x/one {"host":"192.0.2.8"}`);
-    writeFileSync(
-      join(folder, 'Corefile'),
-      `x.test:${port} {\nbind 127.0.0.1\nerrors\n${kit.read('coredns-etcd.conf')}}\n`,
-    );
+    // As that line says, for a block without another plugin.
+    const settings = kit.read('coredns-etcd.conf').replace(/.*fallthrough.*\n/, '');
+    writeFileSync(join(folder, 'Corefile'), `x.test:${port} {\nbind 127.0.0.1\nerrors\n${settings}}\n`);
     startProgram(t, [...kit.wrapper, 'coredns', '-conf', join(folder, 'Corefile')]);
     const dig = `dig @127.0.0.1 -p ${port} +time=2`;
     await prints(`${dig} +short www.x.test`, /^192\.0\.2\.7$/m);

@@ -22,12 +22,18 @@ export async function executeOnline(
     });
 }
 
-/** Runs a server until the test ends. @returns what it has printed so far */
-export function startProgram(
+export interface RunningProgram {
+  /** What it has printed so far. */
+  readonly output: () => string;
+  readonly stop: () => Promise<void>;
+}
+
+/** Runs a server until it is stopped, or the test ends. */
+export function startStoppable(
   t: ExecutionContext,
   [program = '', ...args]: readonly string[],
   environment: NodeJS.ProcessEnv = {},
-): () => string {
+): RunningProgram {
   const child = spawn(program, args, { env: { ...process.env, ...environment }, stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   for (const stream of [child.stdout, child.stderr])
@@ -35,10 +41,17 @@ export function startProgram(
       output += chunk;
     });
   const ended = once(child, 'exit');
-  t.teardown(async () => {
+  const stop = async (): Promise<void> => {
     child.kill();
     await ended;
+  };
+  t.teardown(async () => {
+    await stop();
     if (!t.passed) t.log(output.slice(-3_000));
   });
-  return () => output;
+  return { output: () => output, stop };
 }
+
+/** Runs a server until the test ends. @returns what it has printed so far */
+export const startProgram = (...args: Parameters<typeof startStoppable>): (() => string) =>
+  startStoppable(...args).output;

@@ -2,22 +2,16 @@
 
 import { basename, join } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
-import {
-  applicationGuide,
-  corednsSettings,
-  kubeadmConfiguration,
-  kubeadmVersions,
-  patroniSettings,
-  traefikSettings,
-} from '#templates';
+import { applicationGuide } from '#templates';
 import { controlPlaneFolder } from '../dir/control-plane.js';
 import { kitFiles, kitFolder } from '../dir/layout.js';
-import { type ApplicationUser, applications, applicationUsersOf } from '../plan/applications.js';
+import { type ApplicationUser, applications, applicationUsersOf, programName } from '../plan/applications.js';
 import { gatewayProfile } from '../plan/gateway-certificate.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
 import { userValidity } from '../plan/validity.js';
-import { prefixSetting } from './application-prefix.js';
-import { withKitPassword } from './kinds/settings.js';
+import { keyLayouts, permissionsOf, proposePrefix } from './application-prefix.js';
+import { prefixIn } from './application-settings.js';
+import { type SettingsArtifact, settingsText, withKitPassword } from './kinds/settings.js';
 import type { Artifact } from './kinds.js';
 
 type KitOwner = Pick<ApplicationUser, 'name' | 'application'>;
@@ -40,44 +34,57 @@ export function applicationFiles(user: KitOwner): Readonly<Record<'settings' | '
 }
 
 /** Where the kit's settings expect its files on the application's machines. */
-export const installFolder = (plan: Plan, { application }: KitOwner): string =>
-  application === 'kubernetes' ? controlPlaneFolder(plan) : `/etc/${application}/etcd`;
+export function installFolder(plan: Plan, { name, application }: KitOwner): string {
+  if (application === 'kubernetes') return controlPlaneFolder(plan);
+  return `/etc/${application === 'http' ? name : application}/etcd`;
+}
 
-const renderers: Readonly<Record<ApplicationUser['application'], typeof patroniSettings>> = {
-  kubernetes: ({ endpoints, ca, certificate, key, prefix }) =>
-    kubeadmConfiguration({
-      apiVersion: kubeadmVersions[0],
-      endpoints,
-      caFile: ca,
-      certFile: certificate,
-      keyFile: key,
-      prefix,
-    }),
-  patroni: patroniSettings,
-  coredns: corednsSettings,
-  traefik: traefikSettings,
-};
-
-const signsInWithPassword = ({ application, needsPassword }: ApplicationUser): boolean =>
+export const signsInWithPassword = ({ application, needsPassword }: ApplicationUser): boolean =>
   applications[application].usesGateway === true || needsPassword === true;
 
-/** Without the password. */
-export function applicationSettings(plan: Plan, user: ApplicationUser, folder = installFolder(plan, user)): string {
+function settingsArtifact(plan: Plan, user: ApplicationUser, folder = installFolder(plan, user)): SettingsArtifact {
   const files = applicationFiles(user);
-  return renderers[user.application]({
-    endpoints: plan.members.map(clientUrl),
-    ca: join(folder, basename(files.ca)),
-    certificate: join(folder, basename(files.certificate)),
-    key: join(folder, basename(files.key)),
-    prefix: prefixSetting(plan, user),
-    username: signsInWithPassword(user) ? user.name : undefined,
-  });
+  const layout = keyLayouts[user.application];
+  return {
+    kind: 'settings',
+    path: files.settings,
+    title: `${applications[user.application].title} settings of ${user.name}`,
+    user,
+    connection: {
+      endpoints: plan.members.map(clientUrl),
+      ca: join(folder, basename(files.ca)),
+      certificate: join(folder, basename(files.certificate)),
+      key: join(folder, basename(files.key)),
+      prefix: layout && proposePrefix(layout, permissionsOf(plan.access.roles, user)),
+      username: signsInWithPassword(user) ? user.name : undefined,
+    },
+  };
 }
+
+const readKitSettings = (dir: string, user: KitOwner): Promise<string | undefined> =>
+  readTextIfPresent(join(dir, applicationFiles(user).settings));
+
+/** Undefined if the kit has no valid settings. */
+export const readKitPrefix = async (dir: string, user: KitOwner): Promise<string | undefined> =>
+  prefixIn(user.application, await readKitSettings(dir, user));
+
+/** The kit's settings without the password, for certificates in `folder`. */
+export const applicationSettings = async (
+  plan: Plan,
+  dir: string,
+  user: ApplicationUser,
+  folder: string,
+): Promise<string> => settingsText(settingsArtifact(plan, user, folder), await readKitSettings(dir, user));
 
 export function applicationReadme(plan: Plan, user: KitOwner): string {
   const { ca, certificate, key } = applicationFiles(user);
   const files = [ca, certificate, key].map((path) => basename(path));
-  return applicationGuide({ ...applications[user.application], files, folder: installFolder(plan, user) });
+  return applicationGuide({
+    ...applications[user.application],
+    title: programName(user.application),
+    files,
+    folder: installFolder(plan, user),
+  });
 }
 
 function keyPairArtifacts(plan: Plan, user: ApplicationUser): readonly Artifact[] {
@@ -99,13 +106,7 @@ function keyPairArtifacts(plan: Plan, user: ApplicationUser): readonly Artifact[
 
 export const applicationArtifacts = (plan: Plan, user: ApplicationUser): readonly Artifact[] => [
   ...keyPairArtifacts(plan, user),
-  {
-    kind: 'settings',
-    path: applicationFiles(user).settings,
-    title: `${applications[user.application].title} settings of ${user.name}`,
-    content: applicationSettings(plan, user),
-    passwordPath: kitFiles(user.name).password,
-  },
+  settingsArtifact(plan, user),
 ];
 
 /** Updates the copies of a replaced password, certificate or key. Edits of the plan stay pending. */

@@ -1,65 +1,112 @@
-// Where an application keeps its keys, according to its user's permissions.
+// Where applications keep their keys, and which prefixes a user's permissions allow. Pure.
 
+import { keyFromLatin1 } from '#cluster';
 import {
   coversPermissions,
   type EffectivePermissions,
   fromPlanPermission,
   toEffectivePermissions,
 } from '../client/permissions.js';
-import type { ApplicationName, ApplicationUser } from '../plan/applications.js';
+import { WizardError } from '../errors/errors.js';
+import { type ApplicationName, type ApplicationUser, applications } from '../plan/applications.js';
 import type { PlanPermission } from '../plan/permissions.js';
-import { type Plan, rootUserAndRole } from '../plan/plan.js';
+import { type Role, rootUserAndRole, type User } from '../plan/plan.js';
 
-interface KeyLayout {
+export interface KeyLayout {
   readonly access: 'read' | 'readwrite';
+  /** The application's own name for its prefix. */
+  readonly setting: string;
   readonly defaultPrefix: string;
   /** The prefix that the application requests, given the value of its setting. */
   readonly requestedPrefix: (setting: string) => string;
-  /** Whether it can work in a part of its default prefix: Patroni in one scope, and CoreDNS in one zone. */
+  /** Whether it can work in a part of its prefix: Patroni in one scope, and CoreDNS in one zone. */
   readonly hasScopes: boolean;
 }
 
 const asFolder = (setting: string): string => `/${setting}/`.replace(/\/+/g, '/');
 const asRootKey = (setting: string): string => setting.replace(/^\/+|\/+$/g, '');
 
-export const keyLayouts: Readonly<Record<ApplicationName, KeyLayout>> = {
-  kubernetes: { access: 'readwrite', defaultPrefix: '/registry/', requestedPrefix: asFolder, hasScopes: false },
-  patroni: { access: 'readwrite', defaultPrefix: '/service/', requestedPrefix: asFolder, hasScopes: true },
-  coredns: { access: 'read', defaultPrefix: '/skydns/', requestedPrefix: asFolder, hasScopes: true },
-  traefik: { access: 'read', defaultPrefix: 'traefik', requestedPrefix: asRootKey, hasScopes: false },
+export const keyLayouts: Readonly<Record<ApplicationName, KeyLayout | undefined>> = {
+  kubernetes: {
+    access: 'readwrite',
+    setting: 'etcd-prefix',
+    defaultPrefix: '/registry/',
+    requestedPrefix: asFolder,
+    hasScopes: false,
+  },
+  patroni: {
+    access: 'readwrite',
+    setting: 'namespace',
+    defaultPrefix: '/service/',
+    requestedPrefix: asFolder,
+    hasScopes: true,
+  },
+  coredns: { access: 'read', setting: 'path', defaultPrefix: '/skydns/', requestedPrefix: asFolder, hasScopes: true },
+  traefik: {
+    access: 'read',
+    setting: 'rootKey',
+    defaultPrefix: 'traefik',
+    requestedPrefix: asRootKey,
+    hasScopes: false,
+  },
+  http: undefined,
 };
 
-export const allowsPrefix = (held: EffectivePermissions, access: KeyLayout['access'], prefix: string): boolean =>
-  coversPermissions(held, toEffectivePermissions([fromPlanPermission({ access, prefix })]));
+export const accessVerb = ({ access }: KeyLayout): string => (access === 'read' ? 'read' : 'read and write');
 
-/** In the order of the user's roles, so that a later grant does not move the application's keys. */
-export function permissionsOf({ access }: Plan, { roles }: ApplicationUser): readonly PlanPermission[] {
+export const effectOf = (permissions: readonly PlanPermission[]): EffectivePermissions =>
+  toEffectivePermissions(permissions.map(fromPlanPermission));
+
+const allowsPrefix = (held: EffectivePermissions, { access }: KeyLayout, prefix: string): boolean =>
+  coversPermissions(held, effectOf([{ access, prefix }]));
+
+/** The whole prefix if the application may use it, or else the first scope or zone in it that it may use. */
+export function usablePart(layout: KeyLayout, prefix: string, held: EffectivePermissions): string | undefined {
+  const starts = [...held.write, ...held.read].map(({ from }) => keyFromLatin1(from).toString());
+  const scopes = layout.hasScopes ? starts.filter((start) => start.startsWith(prefix)) : [];
+  return [prefix, ...scopes].find((part) => allowsPrefix(held, layout, part));
+}
+
+/** In the order of the user's roles. */
+export function permissionsOf(defined: readonly Role[], { roles }: User): readonly PlanPermission[] {
   if (roles.includes(rootUserAndRole)) return [{ access: 'readwrite', prefix: '' }];
-  return roles.flatMap((name) => access.roles.find((role) => role.name === name)?.permissions ?? []);
+  return roles.flatMap((name) => defined.find((role) => role.name === name)?.permissions ?? []);
 }
 
 /** The prefixes that the application would request, if it were configured with each of these permissions. */
-export const candidatePrefixes = (application: ApplicationName, permissions: readonly PlanPermission[]): string[] =>
+export const candidatePrefixes = (layout: KeyLayout, permissions: readonly PlanPermission[]): string[] =>
   permissions
-    .flatMap((permission) => ('prefix' in permission ? keyLayouts[application].requestedPrefix(permission.prefix) : []))
+    .flatMap((permission) => ('prefix' in permission ? layout.requestedPrefix(permission.prefix) : []))
     .filter((prefix) => prefix !== '');
 
-/** The default if the user's permissions allow it, or else their first prefix that works; undefined if none does. */
-export function usablePrefix(
-  plan: Plan,
-  user: ApplicationUser,
-  access = keyLayouts[user.application].access,
-): string | undefined {
-  const { defaultPrefix, hasScopes } = keyLayouts[user.application];
-  const permissions = permissionsOf(plan, user);
-  const held = toEffectivePermissions(permissions.map(fromPlanPermission));
-  const candidates = [defaultPrefix, ...candidatePrefixes(user.application, permissions)];
-  const usable = candidates.filter((prefix) => allowsPrefix(held, access, prefix));
-  return hasScopes && usable.some((prefix) => prefix.startsWith(defaultPrefix)) ? defaultPrefix : usable[0];
+/** The prefixes that these permissions allow, with the default first. */
+export function usablePrefixes(layout: KeyLayout, permissions: readonly PlanPermission[]): readonly string[] {
+  const { defaultPrefix, hasScopes } = layout;
+  const held = effectOf(permissions);
+  const others = candidatePrefixes(layout, permissions)
+    .filter((prefix) => allowsPrefix(held, layout, prefix))
+    .filter((prefix) => !(hasScopes && prefix.startsWith(defaultPrefix)));
+  return [...new Set(usablePart(layout, defaultPrefix, held) === undefined ? others : [defaultPrefix, ...others])];
 }
 
-/** Undefined for the application's default. Reading is enough for `patronictl list`. */
-export function prefixSetting(plan: Plan, user: ApplicationUser): string | undefined {
-  const prefix = usablePrefix(plan, user) ?? usablePrefix(plan, user, 'read');
-  return prefix === keyLayouts[user.application].defaultPrefix ? undefined : prefix;
+/** Only for an application's first settings. Reading is enough for `patronictl list`. */
+export const proposePrefix = (layout: KeyLayout, permissions: readonly PlanPermission[]): string =>
+  usablePrefixes(layout, permissions)[0] ??
+  usablePrefixes({ ...layout, access: 'read' }, permissions)[0] ??
+  layout.defaultPrefix;
+
+/** For example, `/db/shop/` may be Patroni's namespace, or the scope `shop` in the namespace `/db/`. */
+export const mayIncludeScope = ({ hasScopes }: KeyLayout, prefix: string): boolean =>
+  hasScopes && asRootKey(prefix).includes('/');
+
+/** Asks for the prefix of an application that may be running. A wrong guess could give Patroni two primaries. */
+export function unknownPrefixError(
+  { name, application }: Pick<ApplicationUser, 'name' | 'application'>,
+  { setting }: KeyLayout,
+  entry = `add "prefix: VALUE" to the user ${name}`,
+): WizardError {
+  const { title } = applications[application];
+  return new WizardError('answer-refused', `can't determine the prefix that ${title} uses as ${name}`, {
+    hint: `look up "${setting}" in the configuration of ${title}, ${entry} in the plan, and run the same command again`,
+  });
 }

@@ -50,7 +50,7 @@ export async function findSurplusArtifacts(
     ...(await treesOfOthers(plan, dir)),
     ...(keepUserFiles && plan.portal === undefined ? [] : portalsElsewhere(plan)),
     ...ofMembers.flat(),
-  ].filter(({ path }) => !wanted.has(path));
+  ].filter(({ path }) => !expected.has(path));
   const found = await mapConcurrent(candidates, async ({ mark, ...surplus }): Promise<SurplusArtifact[]> => {
     return (await pathExists(join(dir, mark ?? surplus.path))) ? [{ kind: 'surplus', ...surplus }] : [];
   });

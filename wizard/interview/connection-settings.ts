@@ -15,12 +15,13 @@ import {
   applications,
   applicationUsersOf,
   isGatewayUser,
+  programName,
 } from '../plan/applications.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
 
 function pointToKit({ terminal, dir }: Context, user: ApplicationUser): void {
   const path = terminal.path(join(dir, applicationFiles(user).settings));
-  terminal.say(`The settings for ${applications[user.application].title} are in ${path}; see README.md beside them.`);
+  terminal.say(`The settings for ${programName(user.application)} are in ${path}; see README.md beside them.`);
 }
 
 /** For a cluster that does not run yet. */
@@ -29,12 +30,13 @@ export function pointToApplicationKits(context: Context, plan: Plan): void {
 }
 
 /** Prints the kit's settings without the password. Beside a local cluster, the application can use the kit in place. */
-function printApplicationSettings(context: Context, plan: Plan, user: ApplicationUser): void {
+async function printApplicationSettings(context: Context, plan: Plan, user: ApplicationUser): Promise<void> {
   const { terminal, dir } = context;
-  const { title, target, note } = applications[user.application];
+  const { target, note } = applications[user.application];
   const folder = runsLocally(plan) ? join(dir, kitFolder(user.name)) : installFolder(plan, user);
-  terminal.heading(`Connect ${title}, in ${target}`);
-  terminal.snippet(applicationSettings(plan, user, folder).trimEnd().split('\n'));
+  terminal.heading(`Connect ${programName(user.application)}, in ${target}`);
+  const settings = await applicationSettings(plan, dir, user, folder);
+  terminal.snippet(settings.trimEnd().split('\n'));
   if (isGatewayUser(user)) terminal.say(`PASSWORD is in ${terminal.path(join(dir, kitFiles(user.name).password))}`);
   if (note !== undefined) terminal.say(note);
   pointToApplicationKits(context, plan);
@@ -56,7 +58,7 @@ export async function printConnectionSettings(context: Context, plan: Plan): Pro
     plan.members.map(({ host, clientPort }) => currentTransport().socketFor(host, clientPort)),
   );
   const isDirect = sockets.every((socket) => socket === undefined);
-  if (application !== undefined) printApplicationSettings(context, plan, application);
+  if (application !== undefined) await printApplicationSettings(context, plan, application);
   else {
     terminal.heading('Connect');
     terminal.snippet(await exampleCommandLines(plan, context, isDirect));

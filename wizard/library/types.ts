@@ -35,7 +35,7 @@ export interface GrantOptions extends PrefixOptions {
 export interface AddUserOptions extends GrantOptions {
   readonly roles?: readonly string[];
   /** As for `user add --for`. */
-  readonly application?: 'kubernetes' | 'patroni' | 'coredns' | 'traefik';
+  readonly application?: 'kubernetes' | 'patroni' | 'coredns' | 'traefik' | 'http';
 }
 
 /** What any etcd client needs to connect as a user. It can be passed to `connect`. */

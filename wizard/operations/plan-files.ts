@@ -7,6 +7,7 @@ import { openHistoryFile } from '../access/history/file.js';
 import { findExistingPortalFolder } from '../access/records/existing-portal.js';
 import { plannedUsers } from '../access/records/roster.js';
 import { synchronizePortal } from '../access/records/synchronize.js';
+import { warnOfUnusablePrefixes } from '../artifacts/application-warnings.js';
 import type { ApplyOptions, ApplyStep } from '../artifacts/apply.js';
 import { applyArtifacts } from '../artifacts/apply.js';
 import { artifactTitle } from '../artifacts/kinds.js';
@@ -94,6 +95,7 @@ export async function applyPlanFiles(
       });
       await recordDeclaredAccess(dir, written.access);
       if (hasPortalFiles) await warnOfStrandedKits(workspace, contact);
+      await warnOfUnusablePrefixes(workspace, plan, taken);
       return taken;
     });
     if (createsAuthority(steps)) {

@@ -9,7 +9,6 @@ import { dataStateAt } from '../engine/data-state.js';
 import { enginesByName } from '../engine/engines.js';
 import { recordRestoredData, requireReadableData } from '../engine/restored-data.js';
 import { WizardError } from '../errors/errors.js';
-import { isGatewayUser } from '../plan/applications.js';
 import type { EngineName, Member, Plan } from '../plan/plan.js';
 import { peerUrl } from '../plan/plan.js';
 import type { Workspace } from '../workspace.js';
@@ -108,7 +107,8 @@ async function restoreRecorded(
     throw error;
   });
   if (!enginesByName[result.engine].waitsForTokenIndex) return result;
-  if (replacesAll) return { ...result, patroniUsers: plan.access.users.filter(isGatewayUser).map(({ name }) => name) };
+  const patroniUsers = plan.access.users.flatMap(({ name, application }) => (application === 'patroni' ? name : []));
+  if (replacesAll) return { ...result, patroniUsers };
   return { ...result, staleTokenUsers: plan.access.users.flatMap(({ name, password }) => (password ? name : [])) };
 }
 

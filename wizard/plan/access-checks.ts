@@ -33,6 +33,7 @@ export const userChecks: readonly PlanCheck[] = [
   keysElsewhere,
   passwordsNeeded,
   applicationKits,
+  applicationPrefixes,
 ];
 
 /**
@@ -190,6 +191,19 @@ function applicationKits({ users }: PlanParts): PlanFinding[] {
     if (value.application !== undefined && value.key !== undefined)
       return [errorFinding(at, `an application's kit needs its key, which is not possible with key: ${value.key}`)];
     return isGatewayUser(value) && !value.password ? [errorFinding(at, 'needs password: true')] : [];
+  });
+}
+
+function applicationPrefixes({ users }: PlanParts): PlanFinding[] {
+  return users.flatMap(({ path, value: { application, prefix } }) => {
+    const at = [...path, 'prefix'];
+    if (prefix === undefined) return [];
+    if (/^$|\p{Cc}/u.test(prefix)) return [errorFinding(at, 'must not be empty or contain control characters')];
+    if (application === undefined || application === 'http')
+      return [warningFinding(at, 'has no effect unless application is kubernetes, patroni, coredns or traefik')];
+    return application === 'traefik' && /^\/+$/.test(prefix)
+      ? [errorFinding(at, "Traefik's root key needs a name")]
+      : [];
   });
 }
 

@@ -39,6 +39,7 @@ export const applications: Readonly<Record<ApplicationName, Application>> = {
     file: 'patroni-etcd.yml',
     target: 'patroni.yml',
     account: 'postgres',
+    note: 'All nodes of a Patroni cluster need the same namespace. If patroni.yml has one already, compare it first: a node with another namespace can become a second primary.',
   },
   coredns: {
     title: 'CoreDNS',
@@ -47,13 +48,38 @@ export const applications: Readonly<Record<ApplicationName, Application>> = {
     target: 'a server block of the Corefile',
     account: 'coredns',
   },
-  traefik: { title: 'Traefik', user: 'traefik', file: 'traefik-etcd.yml', target: 'traefik.yml', account: 'traefik' },
+  traefik: {
+    title: 'Traefik',
+    user: 'traefik',
+    file: 'traefik-etcd.yml',
+    target: 'traefik.yml',
+    account: 'traefik',
+    note: 'If traefik.yml has the section "providers" already, add "etcd" to that section.',
+  },
+  http: {
+    title: 'HTTP client',
+    user: 'http',
+    usesGateway: true,
+    file: 'http-etcd.yml',
+    target: 'its configuration',
+    account: 'root',
+    note: 'Each client has its own names for these settings.',
+  },
 };
+
+/** For use in a sentence. */
+export const programName = (name: ApplicationName): string =>
+  name === 'http' ? 'your HTTP client' : applications[name].title;
+
+/** The applications whose keys are known, and which therefore have usual permissions. */
+export const knownApplications = applicationNames.filter((name) => name !== 'http');
+
+const httpPreset = { permissions: [{ access: 'readwrite', prefix: '/app/' }] } as const;
 
 /** Its user, with the role of its preset. The API server is root, as with `quorate kubeadm`. */
 export function applicationAccess(name: ApplicationName): Plan['access'] {
   const { user, usesGateway = false } = applications[name];
-  const preset = rolePresets[name];
+  const preset = name === 'http' ? httpPreset : rolePresets[name];
   return {
     roles: preset === undefined ? [] : [{ name, permissions: preset.permissions }],
     users: [
@@ -74,7 +100,7 @@ export const isGatewayUser = (user: User): user is ApplicationUser =>
 /** The first application that has a user. In plans of 0.5.0 and earlier, only the user's name shows it. */
 export const applicationOf = ({ access }: Plan): ApplicationName | undefined =>
   access.users.find(hasApplication)?.application ??
-  applicationNames.find((name) => {
+  knownApplications.find((name) => {
     const { user, usesGateway } = applications[name];
     return access.users.some((each) => each.name === user && each.key === undefined && (each.password || !usesGateway));
   });

@@ -129,6 +129,8 @@ export const userSchema = z.strictObject({
   needsPassword: z.boolean().exactOptional(),
   /** The kit also has this application's settings, and the files that they name. */
   application: z.enum(applicationNames).exactOptional(),
+  /** Where the application keeps its keys. Without it, existing settings keep their prefix. */
+  prefix: z.string().exactOptional(),
   /** For applications: the certificate lasts as long as the CA, instead of `pki.certDays`. */
   longLived: z.boolean().exactOptional(),
   /** Key type of the certificate; by default the plan's. */

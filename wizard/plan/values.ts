@@ -37,4 +37,4 @@ export const defaultJobMinutes = 15;
 export const defaultCheckMinutes = 60;
 export const defaultSignIn = { user: 'preferred_username', groups: 'groups' } as const;
 
-export const applicationNames = ['kubernetes', 'patroni', 'coredns', 'traefik'] as const;
+export const applicationNames = ['kubernetes', 'patroni', 'coredns', 'traefik', 'http'] as const;

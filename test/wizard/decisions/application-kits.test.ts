@@ -11,7 +11,12 @@ import { runHere } from '../../support/quorate.js';
 import { createPlan, membersAt, prepareDir, readPlan, run, writePlan } from './fixtures.js';
 
 const users = [
-  ...applicationNames.map((name) => ({ name, roles: ['root'], application: name, password: name === 'patroni' })),
+  ...applicationNames.map((name) => ({
+    name,
+    roles: ['root'],
+    application: name,
+    password: applications[name].usesGateway === true,
+  })),
   { name: 'db_2', roles: ['root'] },
 ];
 const sections = { access: { users }, pki: { nameConstraints: true } };

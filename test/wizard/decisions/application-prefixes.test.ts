@@ -1,8 +1,11 @@
+import assert from 'node:assert';
 import test from 'ava';
 import { withSettingsPassword } from '#templates';
-import { applicationSettings } from '../../../wizard/artifacts/application-kit.js';
-import { requireUsableApplications } from '../../../wizard/operations/users/application-checks.js';
-import { parseApplicationSettings } from '../../../wizard/operations/users/application-settings.js';
+import { applicationArtifacts } from '../../../wizard/artifacts/application-kit.js';
+import { keyLayouts, permissionsOf, proposePrefix } from '../../../wizard/artifacts/application-prefix.js';
+import { parseApplicationSettings } from '../../../wizard/artifacts/application-settings.js';
+import { settingsText } from '../../../wizard/artifacts/kinds/settings.js';
+import { requireLogin, requireUsablePrefix } from '../../../wizard/operations/users/application-checks.js';
 import { type ApplicationName, applicationUsersOf } from '../../../wizard/plan/applications.js';
 import { createPlan } from './fixtures.js';
 
@@ -14,13 +17,18 @@ function settingsFor(application: ApplicationName, grants: string, needsPassword
   });
   const users = [{ name: 'svc', roles: ['own'], application, password: true, needsPassword }];
   const plan = createPlan({ access: { roles: [{ name: 'own', permissions }], users } });
-  requireUsableApplications(plan, ['svc']);
-  return applicationUsersOf(plan)
-    .map((user) => applicationSettings(plan, user))
-    .join('');
+  const [user] = applicationUsersOf(plan);
+  const layout = keyLayouts[application];
+  assert(user && layout);
+  const held = permissionsOf(plan.access.roles, user);
+  requireLogin(user);
+  requireUsablePrefix(user, layout, proposePrefix(layout, held), held);
+  const settings = applicationArtifacts(plan, user).find((artifact) => artifact.kind === 'settings');
+  assert(settings);
+  return settingsText(settings);
 }
 
-test("an application's prefix follows from its user's permissions", (t) => {
+test("an application's first prefix follows from its user's permissions", (t) => {
   for (const [application, grants, prefix] of [
     ['patroni', 'readwrite:/pg/', '/pg/'],
     ['patroni', 'readwrite:/pg', '/pg/'],
@@ -45,6 +53,7 @@ test('a kit from which its application could not start is refused', (t) => {
     ['patroni', 'readwrite:pg/', /read and write the prefix \/pg\/,/],
     ['patroni', 'write:/pg/', /read and write the prefix \/pg\/,/],
     ['coredns', 'read:dns', /read the prefix \/dns\/,/],
+    ['coredns', 'read:/team/dns/', /wrong targets for SRV records/],
     ['traefik', 'read:edge/', /read the prefix edge,/],
     ['kubernetes', 'read:/registry/', /read and write the prefix \/registry\/,/],
   ] as const)

@@ -78,6 +78,7 @@ test('a new user keeps every field', (t) => {
     password: true,
     needsPassword: true,
     application: 'patroni',
+    prefix: '/db/',
     longLived: true,
     keyType: 'ed25519',
     key: 'portal',

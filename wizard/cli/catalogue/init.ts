@@ -16,7 +16,7 @@ export const setupCommands = {
       '--name <name>': 'name of the cluster; by default demo',
       '--engine <engine>': 'included, which is the default, or etcd',
       '--for <application>':
-        'create the user and role for app, which is the default, kubernetes, patroni, coredns or traefik',
+        'create the user and role for app, which is the default, kubernetes, patroni, coredns, traefik or http',
       '--port <port>': 'client port, by default 2379; peers use the next one',
       '--data-dir <folder>': 'where the members keep their data',
       '--san <names...>': "more DNS names or IPs for the members' certificates",

@@ -14,7 +14,7 @@ export const userCommands = {
     arguments: { '<names...>': 'user names' },
     options: {
       '--for <application>':
-        'kubernetes, patroni, coredns or traefik: adds its settings to the kit, and gives its usual access unless you name another',
+        'kubernetes, patroni, coredns or traefik: adds its settings to the kit, and gives its usual access unless you name another; http: a password and a certificate for any client of the HTTP gateway',
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
       ...newRoleOptions,
       ...expiryOptions,

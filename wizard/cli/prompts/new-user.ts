@@ -2,7 +2,7 @@
 
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
-import { applicationNames, applications } from '../../plan/applications.js';
+import { applications, knownApplications } from '../../plan/applications.js';
 import { parsePlan } from '../../plan/parse.js';
 import { type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
@@ -91,7 +91,7 @@ export function answeredOptions(answers: Answers): AnsweredOptions {
 const optionWords = (options: AnsweredOptions): readonly string[] =>
   Object.entries(options).map(([option, value]) => `--${option}=${value}`);
 
-const applicationChoices = applicationNames.map(
+const applicationChoices = knownApplications.map(
   (name): ChoiceRow => [
     applicationPrefix + name,
     `those that ${applications[name].title} needs`,

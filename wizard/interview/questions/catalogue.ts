@@ -6,7 +6,7 @@ import {
   type Question,
   type TextQuestion,
 } from '../../cli/prompts/question.js';
-import { applicationNames } from '../../plan/applications.js';
+import { knownApplications } from '../../plan/applications.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { defaultPlan } from '../../plan/plan.js';
 import { limitsValidity } from '../../plan/typed-edits.js';
@@ -63,7 +63,7 @@ const nameQuestion = (answers: Answers, proposal: string): Question =>
   planQuestion(answers, 'cluster', 'Cluster name', proposal);
 
 const permanentNameQuestion = (answers: Answers): Question => ({
-  ...nameQuestion(answers, applicationNames.find((name) => name === answers.purpose) ?? 'main'),
+  ...nameQuestion(answers, knownApplications.find((name) => name === answers.purpose) ?? 'main'),
   explanation: "The name can't be changed once the cluster runs.",
 });
 

@@ -3,7 +3,7 @@
 import { newAccessQuestions, rootExistsFinding } from '../../cli/prompts/new-user.js';
 import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.js';
 import { validatePassword } from '../../dir/passwords.js';
-import { applicationNames, applications } from '../../plan/applications.js';
+import { applications, knownApplications } from '../../plan/applications.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
 import { accessOf, answeredUsers, isDefaultUser, noUserAnswer, planQuestion } from './answers.js';
@@ -12,7 +12,7 @@ const ownApplications = 'app';
 
 const purposeQuestion = createChoiceQuestion('purpose', 'What will use it?', [
   [ownApplications, 'my own applications', 'a user app, who reads and writes the keys below /app/'],
-  ...applicationNames.map(
+  ...knownApplications.map(
     (name) =>
       [
         name,
@@ -20,6 +20,7 @@ const purposeQuestion = createChoiceQuestion('purpose', 'What will use it?', [
         `a user for ${rolePresets[name]?.summary ?? 'the API server, and the settings for kubeadm'}`,
       ] as const,
   ),
+  ['http', 'an HTTP client', 'a user http for the keys below /app/, with a password and a gateway certificate'],
 ]);
 
 /** The id of the question that adds a user. */

@@ -11,7 +11,7 @@ import { unverified, type Verification } from '../../probes/verification.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
 import { certificatesOutsideKit, hasRevokedKit } from '../credentials/certificates.js';
-import { requireUsableApplications } from './application-checks.js';
+import { decidePrefixes } from './application-choice.js';
 import { applicationProbe } from './application-probe.js';
 import { type AccessResult, commitAccess } from './commit.js';
 import { warnOfIneffectiveEndDate } from './grant.js';
@@ -55,12 +55,12 @@ export async function addUsers(
   const state = await readStateOfUsers(workspace, names.filter(Boolean));
   const login = await chooseLogin(workspace, state, request, names);
   const decision = decideNewUsers(state, request, names, { ...(placeCsr && { key: 'elsewhere' }), ...login });
+  await decidePrefixes(workspace, decision);
   const result = await commitAccess(workspace, decision, {
     admits: true,
     newCsr: placeCsr && kitFiles(request.name).csr,
     passwords: new Map(typeof password === 'string' ? [[request.name, password]] : []),
-    async prepare(next) {
-      requireUsableApplications(next.plan, names);
+    async prepare() {
       for (const name of names) if (!placeCsr && state.facts.plan?.users.has(name)) await refuseRevokedKit(dir, name);
       if (placeCsr) await unlockCa(workspace);
       await revokeAccessOfReusedNames(workspace, names, 'portal');

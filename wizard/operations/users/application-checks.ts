@@ -1,14 +1,22 @@
 // Refuses a kit from which its application could not start.
 
 import { quoteShellIfNeeded } from '#templates';
-import { candidatePrefixes, keyLayouts, permissionsOf, usablePrefix } from '../../artifacts/application-prefix.js';
+import {
+  accessVerb,
+  candidatePrefixes,
+  effectOf,
+  type KeyLayout,
+  mayIncludeScope,
+  usablePart,
+} from '../../artifacts/application-prefix.js';
 import { WizardError } from '../../errors/errors.js';
-import { type ApplicationUser, applications, applicationUsersOf } from '../../plan/applications.js';
-import type { Plan } from '../../plan/plan.js';
+import { type ApplicationUser, applications } from '../../plan/applications.js';
+import type { PlanPermission } from '../../plan/permissions.js';
 
 const refusal = (what: string, hint: string): WizardError => new WizardError('answer-refused', what, { hint });
 
-function requireLogin({ application, needsPassword }: ApplicationUser): void {
+/** @throws {@link WizardError} `answer-refused` */
+export function requireLogin({ application, needsPassword }: ApplicationUser): void {
   if (application !== 'kubernetes' || needsPassword !== true) return;
   throw refusal(
     "this etcd ignores the names in certificates, and Kubernetes can't sign in with a password",
@@ -16,28 +24,27 @@ function requireLogin({ application, needsPassword }: ApplicationUser): void {
   );
 }
 
-function requirePrefix(plan: Plan, user: ApplicationUser): void {
-  if (usablePrefix(plan, user) !== undefined) return;
-  const { title, usesGateway } = applications[user.application];
-  const permissions = permissionsOf(plan, user);
-  // Such a kit is for another HTTP client, such as a dashboard.
+/** @throws {@link WizardError} `answer-refused` */
+export function requireUsablePrefix(
+  { name, application }: ApplicationUser,
+  layout: KeyLayout,
+  prefix: string,
+  permissions: readonly PlanPermission[],
+): void {
+  // CoreDNS removes only the first segment when it turns a key into a name.
+  if (application === 'coredns' && mayIncludeScope(layout, prefix))
+    throw refusal(
+      `with the path ${quoteShellIfNeeded(prefix)}, CoreDNS would return wrong targets for SRV records`,
+      'use a path with one segment, such as --read /dns/; to use this one anyway, add the user to the plan with "prefix"',
+    );
+  if (usablePart(layout, prefix, effectOf(permissions)) !== undefined) return;
+  const { title, usesGateway } = applications[application];
+  // Up to 0.7.0, this was the way to get a kit for another HTTP client.
   if (usesGateway && permissions.every(({ access }) => access === 'read')) return;
-  const { access, defaultPrefix } = keyLayouts[user.application];
-  const [prefix = defaultPrefix] = candidatePrefixes(user.application, permissions).map(quoteShellIfNeeded);
-  const verb = access === 'read' ? 'read' : 'read and write';
-  const otherwise = usesGateway
-    ? 'for another HTTP client, give --read now, and grant the rest afterwards'
-    : 'for another client, omit --for';
+  const [wanted = prefix] = candidatePrefixes(layout, permissions).map(quoteShellIfNeeded);
+  const otherwise = usesGateway ? 'for another HTTP client, use --for http' : 'for another client, omit --for';
   throw refusal(
-    `${title} would ${verb} the prefix ${prefix}, which the permissions of ${user.name} don't cover`,
-    `give the user --${access} ${prefix}; ${otherwise}`,
+    `${title} would ${accessVerb(layout)} the prefix ${wanted}, which the permissions of ${name} don't cover`,
+    `give the user --${layout.access} ${wanted}; ${otherwise}`,
   );
-}
-
-/** @param plan with the new users @throws WizardError `answer-refused` */
-export function requireUsableApplications(plan: Plan, names: readonly string[]): void {
-  for (const user of applicationUsersOf(plan).filter(({ name }) => names.includes(name))) {
-    requireLogin(user);
-    requirePrefix(plan, user);
-  }
 }

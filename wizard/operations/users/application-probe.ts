@@ -1,10 +1,11 @@
 // Makes an application's first requests, with the prefix and the credentials in its settings file.
 
 import { basename, join } from 'node:path';
-import { hasCode, keyFromLatin1, withTimeout } from '#cluster';
+import { hasCode, withTimeout } from '#cluster';
 import { readText } from '#pki';
 import { applicationFiles } from '../../artifacts/application-kit.js';
-import { allowsPrefix, keyLayouts } from '../../artifacts/application-prefix.js';
+import { keyLayouts, usablePart } from '../../artifacts/application-prefix.js';
+import { type ApplicationSettings, parseApplicationSettings } from '../../artifacts/application-settings.js';
 import { fetchPage, type TlsCredentials } from '../../client/pages.js';
 import { type EffectivePermissions, readRolePermissions } from '../../client/permissions.js';
 import { kitFolder } from '../../dir/layout.js';
@@ -14,7 +15,6 @@ import { clientUrl, type User } from '../../plan/plan.js';
 import { isDenial, type Probe, type ProbedMember, probeTimeoutMs, withNewConnection } from '../../probes/members.js';
 import { kitProbe, readRolesAt } from '../../probes/users.js';
 import { confirmed, type Outcome, refuted, unverified } from '../../probes/verification.js';
-import { type ApplicationSettings, parseApplicationSettings } from './application-settings.js';
 
 interface Attempt extends Pick<ApplicationSettings, 'username' | 'password'> {
   readonly user: ApplicationUser;
@@ -32,8 +32,9 @@ const wrongSettings = ({ name, application }: ApplicationUser, what: string): Ou
 
 /** A write could disturb a running application, so its permission is compared instead. */
 function checkPermission({ user, held, prefix }: Attempt): Outcome {
-  const { access } = keyLayouts[user.application];
-  return allowsPrefix(held, access, prefix) ? confirmed : wrongSettings(user, `needs ${access} access to ${prefix}`);
+  const layout = keyLayouts[user.application];
+  if (layout === undefined || usablePart(layout, prefix, held) !== undefined) return confirmed;
+  return wrongSettings(user, `needs ${layout.access} access to ${prefix}`);
 }
 
 function tryOverGrpc(attempt: Attempt, { member, call }: ProbedMember): Promise<Outcome> {
@@ -91,14 +92,22 @@ function gatewayFailure(user: ApplicationUser, action: string, { status, body }:
 }
 
 async function tryAtGateway(attempt: Attempt, at: ProbedMember): Promise<Outcome> {
-  const { user, tls, username, password, prefix, held } = attempt;
+  const { user, tls, username, password } = attempt;
   const login = await post(at, tls, 'auth/authenticate', { name: username, password });
   if (login.status !== 200 && !login.body.includes('authentication is not enabled'))
     return gatewayFailure(user, 'sign in', login);
+  const [, token] = /"token":\s*"([^"]+)"/.exec(login.body) ?? [];
+  if (user.application === 'patroni') return tryAsPatroni(attempt, at, token);
+  // The keys of other clients are unknown, but every user may read their own roles.
+  const roles = await post(at, tls, 'auth/user/get', { name: user.name }, token);
+  return roles.status === 200 ? confirmed : gatewayFailure(user, 'read its roles', roles);
+}
+
+async function tryAsPatroni(attempt: Attempt, at: ProbedMember, token: string | undefined): Promise<Outcome> {
+  const { user, tls, prefix, held } = attempt;
   if (held.write.length === 0)
     return unverified('it signs in, and suits HTTP clients that only read, but Patroni also has to write');
 
-  const [, token] = /"token":\s*"([^"]+)"/.exec(login.body) ?? [];
   const key = Buffer.from(prefix);
   const range = { key: key.toString('base64'), range_end: Buffer.from(prefixEnd(key)).toString('base64') };
   const read = await post(at, tls, 'kv/range', { ...range, limit: 1, keys_only: true, serializable: true }, token);
@@ -117,11 +126,9 @@ async function tryAtGateway(attempt: Attempt, at: ProbedMember): Promise<Outcome
 /** A scope or zone is in the application's own configuration, so the one that the user may read is assumed. */
 function requestedPrefix(user: ApplicationUser, { prefix }: ApplicationSettings, held: EffectivePermissions): string {
   const layout = keyLayouts[user.application];
-  if (prefix !== undefined) return layout.requestedPrefix(prefix);
-  const { access, defaultPrefix, hasScopes } = layout;
-  const starts = [...held.write, ...held.read].map(({ from }) => keyFromLatin1(from).toString());
-  const scope = starts.find((start) => start.startsWith(defaultPrefix) && allowsPrefix(held, access, start));
-  return hasScopes && scope !== undefined ? scope : defaultPrefix;
+  if (layout === undefined) return '';
+  const whole = layout.requestedPrefix(prefix ?? layout.defaultPrefix);
+  return usablePart(layout, whole, held) ?? whole;
 }
 
 async function trySettings(dir: string, user: ApplicationUser, at: ProbedMember): Promise<Outcome> {

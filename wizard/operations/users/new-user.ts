@@ -42,7 +42,7 @@ export function parseApplication(given: string | undefined): ApplicationName | u
   if (application !== undefined || given === undefined || given === 'app') return application;
   throw usageError(`${quoteValue(given)} is not one of ${applicationNames.join(', ')}`, [
     ...monitoringSteps(given),
-    { text: 'other gRPC clients use an ordinary kit; for an end date, use --until' },
+    { text: 'other HTTP clients use --for http, and gRPC clients an ordinary kit; for an end date, use --until' },
   ]);
 }
 
@@ -52,6 +52,8 @@ function withUsualAccess({ access }: Plan, request: UserRequest): UserRequest {
   if (application === undefined || roles.length + permissions.length > 0) return request;
   const known = access.users.find((user) => user.name === name);
   if (known !== undefined) return { ...request, roles: known.roles };
+  if (application === 'http')
+    throw usageError('an HTTP client needs permissions', 'add --read PREFIX, --readwrite PREFIX or --role ROLE');
   const preset = rolePresets[application];
   if (preset === undefined) return { ...request, roles: [rootUserAndRole] };
   const role = access.roles.find((each) => each.name === application);
@@ -91,7 +93,8 @@ export function requireValidName(name: string): void {
 export function mergeUser(known: User | undefined, user: User): User {
   if (known === undefined) return user;
   // This gives an existing client a kit.
-  if (known.key === 'existing' && haveSameRoles(known, user)) return { until: known.until ?? {}, ...user };
+  if (known.key === 'existing' && (known.roles.length === 0 || haveSameRoles(known, user)))
+    return { until: known.until ?? {}, ...(known.prefix && { prefix: known.prefix }), ...user };
   return updateKnownUser(known, user);
 }
 

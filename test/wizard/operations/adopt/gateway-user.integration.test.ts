@@ -16,7 +16,11 @@ test("no gateway certificate is issued while the members' name has a role", asyn
   const { run } = await adopted(t, { identity: 'member' });
   await run(0, 'user', 'add', 'app', '--role', 'root');
   await run(0, 'bootstrap', '--yes');
-  for (const line of ['user add pg --for patroni', 'cert issue proxy-client pg'])
+  for (const line of [
+    'user add pg --for patroni',
+    'user add web --for http --read /web/',
+    'cert issue proxy-client pg',
+  ])
     t.regex(await run(1, ...line.split(' ')), /permissions of the user app.*user remove app/s);
   await run(0, 'user', 'remove', 'app', '--yes');
   await run(0, 'user', 'add', 'pg', '--for', 'patroni');

@@ -5,7 +5,7 @@ import { applicationFiles } from '../../../../wizard/artifacts/application-kit.j
 import { applicationProbe } from '../../../../wizard/operations/users/application-probe.js';
 import { applicationUsersOf } from '../../../../wizard/plan/applications.js';
 import { probeMembers } from '../../../../wizard/probes/members.js';
-import { startStore } from '../../../interop/application-stores.js';
+import { passedProbe, startStore } from '../../../interop/application-stores.js';
 import { judge } from '../../../support/required-tools.js';
 import { readPlan } from '../../decisions/fixtures.js';
 
@@ -50,7 +50,8 @@ serial("the probe fails with a wrong or missing prefix in an application's setti
 serial("the probe fails with a wrong or missing password in an application's settings", async (t) => {
   const { dir, run } = await startStore(t, 'adopted');
   for (const name of ['patroni', 'coredns', 'traefik'] as const)
-    t.regex(await run(`user add ${name} --for ${name} ${grants[name]}`), /^verified/m);
+    t.regex(await run(`user add ${name} --for ${name} ${grants[name]}`), passedProbe('adopted'));
+  t.regex(await run('user add web --for http --read web'), /^verified/m);
   await expectRefuted(t, dir, /(password:|credentials \S+) .*/, '$1 wrong');
   await expectRefuted(t, dir, /.*(username|password|credentials).*\n/g, '');
   t.regex(await run('user add api --for kubernetes', 1), /can't sign in with a password/);

@@ -178,7 +178,7 @@ export async function reviewLockout(
   terminal.say(`there may be other clients; to check their certificates: ${command('bootstrap --clients PATH…')}`);
   if (users.size + prepared.size === 0)
     terminal.warn(
-      `a client of the HTTP API, such as Patroni or APISIX, is locked out unless it has a password and a certificate without a common name: ${command('user add NAME --for patroni')} creates both`,
+      `a client of the HTTP API, such as Patroni or APISIX, is locked out unless it has a password and a certificate without a common name: ${command('user add NAME --for http --role ROLE')} creates both`,
     );
   if (hasKubernetes)
     terminal.warn(

@@ -11,11 +11,11 @@ import {
   writeNewFile,
 } from '#pki';
 import { loadKitLine, quoteShellIfNeeded } from '#templates';
-import { testKit } from '../../../access/try-kit.js';
 import { kitFolder } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { packedKitFolderName } from '../../../operations/portal/kit-name.js';
+import { testKitAndSettings } from '../../../operations/users/application-login.js';
 import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
 import { requestAccess } from '../../../operations/users/request.js';
 import { quoteValue } from '../../../util/format.js';
@@ -34,7 +34,7 @@ export async function userKitCommand(context: Context, given: Options<'user kit'
   await installKitKey(found, resolveOptionalPath(given.key));
   const { name, folder } = found;
   const client = await connectWithKit(context, found);
-  const trials = await testKit(client, name, signal).finally(() => client.close());
+  const trials = await testKitAndSettings(client, found, signal).finally(() => client.close());
   if (given.json === true) terminal.json({ name, folder, trials });
   else printKitChecks(terminal, trials);
   if (trials.some(({ outcome }) => outcome === 'failed')) return exitCodes.failed;

@@ -1,6 +1,8 @@
 import { newPasswordOf } from '../../../access/difference.js';
+import { applicationFiles, signsInWithPassword } from '../../../artifacts/application-kit.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { changePassword } from '../../../operations/users/change-password.js';
+import { applicationUsersOf } from '../../../plan/applications.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
@@ -32,6 +34,10 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
   const place = file === undefined ? 'not stored, as the user has no client kit' : `in ${terminal.path(file)}`;
   terminal.done(`set the password of ${who}; it is ${place}`);
   terminal.say('clients that have the old password fail until they get the new one');
+  for (const user of applicationUsersOf(workspace.plan).filter(
+    (each) => each.name === name && signsInWithPassword(each),
+  ))
+    terminal.say(`replace the copies of ${applicationFiles(user).settings}, which has it too`);
   if (!workspace.engine.closesRevokedConnections)
     terminal.say('note: watches that were opened with the old password continue until the members restart');
   return reportVerifications(context.report, verifications);

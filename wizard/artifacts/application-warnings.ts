@@ -1,0 +1,35 @@
+// Reports the applications that a change of permissions has left without access to their keys.
+
+import { quoteShellIfNeeded } from '#templates';
+import { kitFolder } from '../dir/layout.js';
+import type { Session } from '../dir/session.js';
+import { command } from '../errors/hints.js';
+import { applications, applicationUsersOf } from '../plan/applications.js';
+import type { Plan } from '../plan/plan.js';
+import { readKitPrefix } from './application-kit.js';
+import { accessVerb, effectOf, keyLayouts, permissionsOf, usablePart } from './application-prefix.js';
+import type { ApplyStep } from './apply.js';
+
+/** Checks the kits that these steps have changed. A kit's README lists its permissions, and so changes with them. */
+export async function warnOfUnusablePrefixes(
+  { dir, report }: Session,
+  plan: Plan,
+  steps: readonly ApplyStep[],
+): Promise<void> {
+  for (const user of applicationUsersOf(plan)) {
+    const { name, application } = user;
+    if (!steps.some(({ artifact }) => artifact.path.startsWith(`${kitFolder(name)}/`))) continue;
+    const layout = keyLayouts[application];
+    const prefix = await readKitPrefix(dir, user);
+    if (layout === undefined || prefix === undefined) continue;
+    const part = usablePart(layout, prefix, effectOf(permissionsOf(plan.access.roles, user)));
+    if (application === 'coredns' && part !== undefined && part !== prefix)
+      report.warn(
+        `${name} can read only some zones in ${quoteShellIfNeeded(prefix)}, and CoreDNS fails for other names instead of forwarding them: list those zones in the Corefile, as in "etcd ZONE {"`,
+      );
+    if (part !== undefined) continue;
+    const need = `${applications[application].title} has to ${accessVerb(layout)} its prefix ${quoteShellIfNeeded(prefix)}`;
+    const grant = command('user grant', name, `--${layout.access}`, prefix);
+    report.warn(`${need}, which the plan's roles of ${name} don't allow; to allow it: ${grant}`);
+  }
+}
