@@ -29,10 +29,14 @@ const assignmentsOf = ({ set = [] }: Given): readonly string[] => set.flatMap(sp
 const clusterField = (given: Given, ...path: readonly string[]): unknown =>
   editedValue(assignmentsOf(given).map(parseAssignment), 'cluster', ...path);
 
+/** The portal's fields that name roles can be checked only once the plan has those roles. */
+const needsRoles = ([section, field]: readonly unknown[]): boolean =>
+  section === 'access' || (section === 'portal' && (field === 'requests' || field === 'signIn'));
+
 function editAnswers(given: Given): Answers {
   const { san, dataDir, keyType } = given;
   const all = assignmentsOf(given);
-  const ofAccess = all.filter((text) => parseAssignment(text).path[0] === 'access');
+  const ofAccess = all.filter((text) => needsRoles(parseAssignment(text).path));
   const asAnswer = (texts: readonly string[]): string | undefined =>
     texts.map(quoteShellIfNeeded).join(' ') || undefined;
   return definedAnswers({

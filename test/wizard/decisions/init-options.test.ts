@@ -404,6 +404,12 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
       pki: { certDays: 90, longLived: undefined },
       access: { users: [{ longLived: undefined }] },
     }),
+    plans(`${filesOnly} --for http`, { access: { users: [{ name: 'http', application: 'http', password: true }] } }),
+    plans(
+      '--set portal.host=127.0.0.1 portal.requests.roles={app-writer}',
+      { portal: { requests: { roles: ['app-writer'] } } },
+      3,
+    ),
     plans(`${filesOnly} --days 90 --set pki.longLived=true access.users.app.keyType=ed25519`, {
       access: { users: [{ longLived: true, keyType: 'ed25519' }] },
     }),
