@@ -95,7 +95,7 @@ export async function applyPlanFiles(
       });
       await recordDeclaredAccess(dir, written.access);
       if (hasPortalFiles) await warnOfStrandedKits(workspace, contact);
-      await warnOfUnusablePrefixes(workspace, plan, taken);
+      await warnOfUnusablePrefixes(workspace, written, taken);
       return taken;
     });
     if (createsAuthority(steps)) {

@@ -3,6 +3,7 @@
 import { basename, join } from 'node:path';
 import { dayMs, listFolder, readCertificate, readText } from '#pki';
 import { kitLoginLine } from '#templates';
+import { readKitPrefix } from '../../artifacts/application-kit.js';
 import { kitFiles, kitFolder } from '../../dir/layout.js';
 import { applications } from '../../plan/applications.js';
 import type { User } from '../../plan/plan.js';
@@ -36,7 +37,9 @@ export async function readKitFields(
   const needsPassword = (await readText(join(dir, files.environment))).includes(kitLoginLine(name));
   const hasKeyElsewhere = has(files.csr) && (planned?.key === 'elsewhere' || !has(files.key));
   const longLived = planned?.longLived && (await isLongLivedKit(workspace, name));
+  const prefix = (application && (await readKitPrefix(dir, { name, application }))) ?? planned?.prefix;
   return {
+    ...(prefix && { prefix }),
     ...(application && { application }),
     ...(needsPassword && { needsPassword }),
     ...(hasKeyElsewhere && { key: 'elsewhere' }),
