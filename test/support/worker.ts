@@ -1,6 +1,6 @@
 // AVA loads this into every test process.
 
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import test, { registerCompletionHandler } from 'ava';
 
@@ -20,7 +20,11 @@ function failOnLeftovers(): void {
 /** Makes the commands, members and portals that this file starts run on another Node.js. */
 function startProgramsWith(node: string): void {
   process.execPath = node;
-  process.env.PATH = `${dirname(node)}${delimiter}${process.env.PATH}`;
+  const folders = (process.env.PATH ?? '').split(delimiter);
+  // That Node.js may be in /usr/bin, whose etcd must not hide the one that PATH selects.
+  const ofEtcd = folders.find((folder) => existsSync(join(folder, 'etcd')));
+  const first = ofEtcd === undefined || existsSync(join(ofEtcd, 'node')) ? [] : [ofEtcd];
+  process.env.PATH = [...first, dirname(node), ...folders].join(delimiter);
 }
 
 /**

@@ -21,11 +21,10 @@ judge('openssl', 'etcdctl').serial(
     t.false(await isAllowed(asUser(cluster, 'ann'), 'get', '/app/a'));
     const { code, stdout } = await cluster.run(['doctor']);
     t.not(code, 0);
-    t.log(stdout);
     t.regex(stdout, /Go clients such as etcdctl can't verify Issuing/);
 
     issue(`${pss} -sigopt rsa_pss_saltlen:digest`);
-    t.log(await run('cert', 'ca-install', pki.path('ca.crt'), '--root', pki.path('root.crt')));
+    await run('cert', 'ca-install', pki.path('ca.crt'), '--root', pki.path('root.crt'));
     await run('apply', '--live', '--yes');
     t.true(await isAllowed(asUser(cluster, 'ann'), 'get', '/app/a'));
     t.notRegex((await cluster.run(['doctor'])).stdout, /Go clients/);

@@ -1,6 +1,7 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findInPath } from '../../../../wizard/util/find-in-path.js';
+import { execute } from '../../../support/programs.js';
 import { judge } from '../../../support/required-tools.js';
 import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.js';
 
@@ -22,13 +23,18 @@ for (const [from, to] of [
   ['etcd-3.5', 'etcd-3.5'],
   ['etcd-3.5', 'etcd'],
 ] as const)
-  judges.serial(`data of ${from} is restored for ${to}, and survives a crash and a start with 3.5`, async (t) => {
-    const cluster = await etcdCluster(t, 3);
-    await cluster.restore(await snapshotOfStoppedMember(t, from), [0, 1, 2], 1000);
-    const kill = await cluster.start(to);
-    t.is(JSON.parse(await cluster.etcdctl(0)('put', 'b', '2', '--write-out=json')).header.revision, 1003);
-    await kill();
-    await cluster.start('etcd-3.5');
-    for (const at of [0, 1, 2]) t.is(await cluster.etcdctl(at)('get', 'a', 'c'), 'a\n1\nb\n2\n');
-    t.regex(await cluster.etcdctl(1)('get', 'a', '--rev=2'), /has been compacted/);
-  });
+  judges.serial(
+    `data of ${from} is restored for ${to}, and survives a crash and a start with 3.5 or later`,
+    async (t) => {
+      const cluster = await etcdCluster(t, 3);
+      await cluster.restore(await snapshotOfStoppedMember(t, from), [0, 1, 2], 1000);
+      const kill = await cluster.start(to);
+      t.is(JSON.parse(await cluster.etcdctl(0)('put', 'b', '2', '--write-out=json')).header.revision, 1003);
+      await kill();
+      // Once a later version has run on the data, 3.5 refuses it.
+      const { stdout } = await execute(to, ['--version']);
+      await cluster.start(stdout.includes('etcd Version: 3.4.') ? 'etcd-3.5' : to);
+      for (const at of [0, 1, 2]) t.is(await cluster.etcdctl(at)('get', 'a', 'c'), 'a\n1\nb\n2\n');
+      t.regex(await cluster.etcdctl(1)('get', 'a', '--rev=2'), /has been compacted/);
+    },
+  );
