@@ -251,6 +251,10 @@ function unstartedHint(
 const fixedByMembershipChange: readonly DoctorFinding['code'][] = ['even-voters', 'is-learner'];
 
 function urlFindings(name: string, member: MemberInfo, all: readonly MemberInfo[], usesTls: boolean): DoctorFinding[] {
+  // Members on one machine reach each other at loopback addresses, whatever their clients use.
+  const clientHosts = all.map(({ clientUrls }) => clientUrls.map(hostOf).sort().join());
+  const isOneMachine =
+    new Set(clientHosts).size === 1 && all.every((each) => each.peerUrls.map(hostOf).every(isLoopback));
   // Nothing connects to the default peer URL of a single member.
   const peerUrls = member.peerUrls.filter((url) => all.length > 1 || !isLoopback(hostOf(url)));
   const urls = [...member.clientUrls, ...peerUrls];
@@ -258,7 +262,9 @@ function urlFindings(name: string, member: MemberInfo, all: readonly MemberInfo[
   const isHere = (url: string): boolean => isLoopback(hostOf(url));
   // Members may advertise loopback addresses if all of them do: then they run on one machine.
   const allHere = all.every(({ clientUrls, peerUrls }) => [...clientUrls, ...peerUrls].every(isHere));
-  const dead = urls.filter((url) => isUnspecified(hostOf(url)) || (!allHere && isHere(url)));
+  const dead = (isOneMachine ? member.clientUrls : urls).filter(
+    (url) => isUnspecified(hostOf(url)) || (!allHere && isHere(url)),
+  );
   return [
     ...plain.map((url) => doctorErrorFinding('plain-url', name, `advertises ${url}`)),
     ...dead.map((url) => doctorErrorFinding('dead-address', name, `advertises ${url}`)),

@@ -31,4 +31,6 @@ serial('after init --yes, one invite lets a user on another machine connect', as
   t.regex((await execute('env', [...wrapper, 'sh', '-c', script], { cwd: home })).stdout, /^OK$/m);
   t.is((await inKit(kit, 'app', 'etcdctl put /app/a 1')).stdout, 'OK\n');
   t.like(await runHere(['plan', '--live', '--dir', dir]), { code: 0 });
+  const doctor = await runHere(['doctor', '--dir', dir]);
+  t.not(doctor.code, 1, doctor.stdout);
 });

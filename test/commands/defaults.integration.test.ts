@@ -1,0 +1,30 @@
+// The default answers of the wizard and of invite, which the table's cluster of one member does not show.
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { stopBackgroundPortal } from '../../wizard/operations/portal/background.js';
+import { stopAllMembers } from '../../wizard/runtime/local/member-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { main, runHere } from '../support/quorate.js';
+import { judge } from '../support/required-tools.js';
+import { openPane } from '../support/tmux.js';
+
+const { serial: test } = judge('tmux');
+
+test('doctor finds no error after the default answers of the wizard and of invite', async (t) => {
+  const dir = join(temporaryFolder(t), 'quorate');
+  t.teardown(async () => void (await Promise.all([stopBackgroundPortal(dir), stopAllMembers(dir)])));
+  const acceptDefaults = async (words: string, questions: readonly string[]): Promise<void> => {
+    const pane = openPane(t, `'${process.execPath}' '${main}' ${words} --dir '${dir}'`);
+    for (const question of questions) {
+      await pane.shows(new RegExp(`^\\? ${question}`, 'm'), 120_000);
+      pane.press('Enter');
+    }
+    t.regex(await pane.shows(/ended with/, 240_000), /ended with 0/);
+    const doctor = await runHere(['doctor', '--dir', dir]);
+    t.not(doctor.code, 1, doctor.stdout);
+  };
+  await acceptDefaults('', ['Where will the cluster run', 'How many members', 'Start it now']);
+  await acceptDefaults('invite kim --read /shop/', ['Restart it to listen at']);
+  t.regex(readFileSync(join(dir, 'users/app/app.env'), 'utf8'), /(https:\/\/(?!127\.).*){3}/);
+});
