@@ -150,6 +150,10 @@ async function writeScripts(
   architecture: string | undefined,
 ): Promise<void> {
   const folder = resolve(String(given.script));
+  if (given.dryRun === true)
+    return terminal.say(
+      `would write the installers of ${members.map(({ name }) => name).join(', ')} to ${terminal.path(folder)}`,
+    );
   for (const path of await writeInstallers(workspace, members, folder, parseReleaseOptions(given), architecture))
     terminal.result(terminal.path(path));
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
