@@ -1,3 +1,4 @@
+import { type KeyObject, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import {
   type Authority,
@@ -7,7 +8,9 @@ import {
   keyFromPem,
   keyIdOf,
   type LeafRequest,
+  type Ledger,
   readCertificates,
+  stateOf,
 } from '#pki';
 import { issuedFolder, pkiFolder } from '../dir/layout.js';
 import { hasCaMarker, outgoingCaFolders, rotationReplacesKeys, serverCaFolder } from '../dir/rotation-stage.js';
@@ -52,6 +55,21 @@ export async function needsNewKey(run: ArtifactRunContext, path: string, issuer:
     issuer === (await run.authority()) &&
     !(await hasCaMarker(dir, pkiFolder, 'leaked'))
   );
+}
+
+/**
+ * Whether the key's access was revoked: its latest certificate is revoked, and no other is valid. A new certificate would let
+ * the holder of a lost key back in, because certificates are not secret.
+ */
+export function isRevokedKey(ledger: Ledger, subject: string, key: KeyObject, now: Date): boolean {
+  const all = [...ledger.select({ now, subject })];
+  if (all.every(({ revocation }) => revocation === undefined)) return false;
+  const own = all.filter(({ serial }) => {
+    const pem = ledger.certificateOf(serial);
+    return pem !== undefined && keyIdOf(new X509Certificate(pem).publicKey) === keyIdOf(key);
+  });
+  const latest = own.toSorted((a, b) => a.at.localeCompare(b.at)).at(-1);
+  return latest?.revocation !== undefined && own.every((entry) => stateOf(entry, now) !== 'issued');
 }
 
 /** Whether `issuer` would refuse this private key. @param path names it in errors */

@@ -4,6 +4,7 @@ import {
   certificatesOf,
   dayMs,
   keyIdOf,
+  type Ledger,
   type LedgerEntry,
   pathExists,
   profileName,
@@ -11,11 +12,11 @@ import {
   replaceKeyPair,
   resolveProfile,
 } from '#pki';
-import { openIssuer } from '../artifacts/issuer.js';
+import { isRevokedKey, openIssuer } from '../artifacts/issuer.js';
 import type { KeyPairArtifact } from '../artifacts/kinds/certificate.js';
 import { handlerOf } from '../artifacts/kinds.js';
 import { ArtifactRunContext } from '../artifacts/run-context.js';
-import { withDirLedger } from '../dir/authority.js';
+import { withDirLedger, withDirLedgers } from '../dir/authority.js';
 import { requireRevocationRecords } from '../dir/compromised-keys.js';
 import { issuedFolder, membersFolder } from '../dir/layout.js';
 import { takeLock } from '../dir/lock.js';
@@ -32,7 +33,7 @@ interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'si
   readonly held: readonly ManagedCertificate[];
   /** Validity; by default the plan's. */
   readonly days: number | undefined;
-  /** Creates new keys; otherwise the keys are kept. */
+  /** Creates new keys; otherwise only revoked keys are replaced. */
   readonly newKey: boolean;
   readonly progress: (done: number, name: string) => void;
 }
@@ -77,6 +78,7 @@ export async function renewManagedCertificates(options: RenewOptions): Promise<r
   if (newKey) refuseElsewhere(held);
   else if (held.length > 0) refuseCompromised(held, await requireRevocationRecords(dir));
   refuseMissing(held);
+  await refuseRevokedElsewhere(dir, held, now());
   for (const { artifact } of held)
     if (artifact.path.startsWith(membersFolder)) await requirePeerNameKept(dir, artifact.request.names);
   const lock = await takeLock(dir);
@@ -116,6 +118,24 @@ function refuseElsewhere(held: readonly ManagedCertificate[]): void {
   const what = `can't create new keys for ${elsewhere.join(', ')}: these users keep their own`;
   const hint = 'ask them to run quorate user request NAME, or renew without --new-key';
   throw new WizardError('key-elsewhere', what, { elsewhere, hint });
+}
+
+/** A revoked key is replaced, which only its user can do if DIR does not have it. */
+async function refuseRevokedElsewhere(dir: string, held: readonly ManagedCertificate[], now: Date): Promise<void> {
+  for (const { name, artifact, certificate, standing } of held) {
+    const key = certificate && publicKeyOf(certificate);
+    if (artifact.kind !== 'certificate' || standing !== 'revoked' || key === undefined) continue;
+    const isRevoked = (ledger: Ledger): boolean => isRevokedKey(ledger, artifact.request.commonName, key, now);
+    if (!(await withDirLedgers({ dir }, (ledgers) => ledgers.some(isRevoked)))) continue;
+    throw new WizardError(
+      'key-elsewhere',
+      `all certificates for the key of ${name} are revoked, and only ${name} can create a new key`,
+      {
+        elsewhere: [name],
+        hint: `ask ${name} to run quorate user request ${name}, and approve that request with ${command('user approve FILE --role ROLE')}`,
+      },
+    );
+  }
 }
 
 /** Names all keys that the CA would refuse, before any certificate is renewed. */

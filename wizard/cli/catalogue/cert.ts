@@ -110,7 +110,7 @@ export const certCommands = {
     options: {
       '--all': 'renew all certificates whose keys are in DIR, even if they are not due; revoked ones are skipped',
       '--days <n>': "validity; by default the plan's certDays",
-      '--new-key': 'create new keys; by default the keys are kept',
+      '--new-key': 'create new keys; by default only revoked keys are replaced',
       '--dry-run': 'only list what would be renewed',
       '--check':
         "renew nothing; exit code 0: none is due, 2: one is due, 1: one is expired, revoked, missing or doesn't match its key",

@@ -93,7 +93,7 @@ export const userCommands = {
     examples: { 'quorate user show ann': 'what ann can do, and everything that ann can authenticate with' },
   }),
   'user renew': defineCommand({
-    summary: 'renew the certificate of a user, for the same key',
+    summary: 'renew the certificate of a user, for the same key unless that is revoked',
     arguments: { '<name>': 'user name' },
     options: {
       '--request <file>': 'a new signing request, which proves that the user still has the key',

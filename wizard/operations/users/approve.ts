@@ -147,7 +147,7 @@ async function checkEarlierRequest(
     if (keyIdOf(await readCertifiedKey(dir, name)) !== keyIdOf(csr.publicKey)) return;
     throw invalidAnswerError(
       `${csr.where} has the key for which ${name}'s certificate is revoked`,
-      `ask the user for a request with a new key; to certify this one again: ${command('cert renew', name)}`,
+      `ask the user for a request with a new key: quorate user request ${name}`,
     );
   }
   const path = join(dir, kitFiles(name).csr);

@@ -1,5 +1,6 @@
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { readTextIfPresent } from '#pki';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { kitFiles, kitFolder } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
@@ -46,13 +47,16 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   const { name, application } = requireUser(plan, given.name);
   const request = resolveOptionalPath(given.request);
   if (request !== undefined) await verifyKeyPossession(dir, name, request);
+  const keyFile = join(dir, kitFiles(name).key);
+  const oldKey = await readTextIfPresent(keyFile);
   // Only this form of the command changes DIR.
   const code = await runGuarded({ name: 'user renew', changesDir: true }, context, given, () =>
     renewCertificates(context, { names: [name], days: given.days }),
   );
   if (code !== exitCodes.done) return code;
-  const renewed = application === undefined ? kitFiles(name).certificate : kitFolder(name);
-  terminal.say(`send ${join(dir, renewed)} to the user; the key stays the same`);
+  const hasNewKey = oldKey !== (await readTextIfPresent(keyFile));
+  const renewed = application === undefined && !hasNewKey ? kitFiles(name).certificate : kitFolder(name);
+  terminal.say(`send ${join(dir, renewed)} to the user; ${hasNewKey ? 'it has a new key' : 'the key stays the same'}`);
   return exitCodes.done;
 }
 
