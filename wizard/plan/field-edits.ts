@@ -6,6 +6,7 @@ import { quoteValue } from '../util/format.js';
 import { asRecord, valueAt } from '../util/input.js';
 import { entrySchema, everyEntry, type FieldSchema, findField, formatFieldPath } from './field-paths.js';
 import type { ParsedPlan } from './parse.js';
+import { isMapping } from './parse.js';
 import { planSchema } from './schema.js';
 import { readYaml } from './yaml-text.js';
 
@@ -60,16 +61,28 @@ export const splitAssignments = (text: string): readonly string[] => text.split(
 const selects = (step: unknown, item: unknown, at: number): boolean =>
   [everyEntry, at, valueAt(item, 'name')].includes(step);
 
+/** Replaces the entry with this name, or adds it. */
+function withEntry(list: readonly unknown[], name: string, fields: object): readonly unknown[] {
+  const entry = { name, ...fields };
+  const position = list.findIndex((item) => valueAt(item, 'name') === name);
+  if (position >= 0) return list.with(position, entry);
+  if (entry.name === name) return [...list, entry];
+  throw usageError(`the new entry [${name}] has the name ${quoteValue(entry.name)}`, 'leave out its field "name"');
+}
+
 function editList(list: readonly unknown[], edit: FieldEdit, depth: number): readonly unknown[] {
   const step = edit.path[depth];
   if (step === list.length && edit.value !== null) return [...list, editValue(undefined, edit, depth + 1)];
   const isSelected = (item: unknown, at: number): boolean => selects(step, item, at);
+  const isNamedEntry = typeof step === 'string' && step !== everyEntry && depth === edit.path.length - 1;
+  if (isNamedEntry && isMapping(edit.value)) return withEntry(list, step, edit.value);
   // Deleting a field of every entry needs none.
   if (!list.some(isSelected) && !(step === everyEntry && edit.value === null)) {
     const entries = list.map((item, at) => valueAt(item, 'name') ?? at).join(', ');
+    const hasNames = list.some((item) => valueAt(item, 'name') !== undefined);
     throw usageError(
       `${formatFieldPath(edit.path.slice(0, depth))} has no entry ${quoteValue(step)}`,
-      `it has ${entries || 'none'}; positions count from 0, and [${list.length}] adds an entry`,
+      `it has ${entries || 'none'}; positions count from 0, and ${hasNames ? '[NAME]={ FIELDS }' : `[${list.length}]`} adds an entry`,
     );
   }
   const edited = list.map((item, at) => (isSelected(item, at) ? editValue(item, edit, depth + 1) : item));

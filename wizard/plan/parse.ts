@@ -62,7 +62,7 @@ export function parsePlanSource(source: PlanSource, isIgnored?: FindingFilter): 
   return { plan, warnings };
 }
 
-const isMapping = (value: unknown): value is object =>
+export const isMapping = (value: unknown): value is object =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Fills in an omitted `pki.keyType`. Leaves invalid values for the schema to report. */

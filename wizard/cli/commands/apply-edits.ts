@@ -1,10 +1,12 @@
 // The edits of `apply --set` and `apply --listen`.
 
+import { byName } from '../../access/desired/facts.js';
 import { draftPlan, noEdit, type PlanEdit, parseDirPlan } from '../../dir/plan-store.js';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { withValue } from '../../plan/edit-text.js';
-import { parseAssignment, splitAssignments } from '../../plan/field-edits.js';
+import { type FieldEdit, parseAssignment, splitAssignments } from '../../plan/field-edits.js';
+import type { Plan } from '../../plan/plan.js';
 import { applyTypedEdits, firstMistake, resolveSshFile } from '../../plan/typed-edits.js';
 import { readYamlValue } from '../../plan/yaml-text.js';
 import { allowTunnels } from '../../runtime/runtimes.js';
@@ -33,6 +35,21 @@ function asUsageError(error: unknown): unknown {
   return usageError(what, hint);
 }
 
+/** A removal is permanent, so options that add a user remove another only if they say so with `null`. */
+function refuseReplacedUsers(before: Plan, after: Plan, edits: readonly FieldEdit[]): void {
+  const [oldUsers, newUsers] = [byName(before.access.users), byName(after.access.users)];
+  const added = after.access.users.find(({ name }) => !oldUsers.has(name));
+  const deleted = edits.flatMap(({ path, value }) => (value === null ? path.join('.') : []));
+  const isDeleted = (selector: string | number): boolean => deleted.includes(`access.users.${selector}`);
+  const replaced = before.access.users.find(({ name }, at) => !newUsers.has(name) && ![name, at].some(isDeleted));
+  if (added === undefined || replaced === undefined) return;
+  const addition = `access.users[${added.name}]={ roles: [${added.roles.join(', ')}] }`;
+  throw usageError(`adding ${added.name} in this way would remove the user ${replaced.name}`, [
+    { text: `to keep ${replaced.name}`, command: ['apply', '--set', addition] },
+    { text: 'otherwise, first', command: ['user', 'remove', replaced.name] },
+  ]);
+}
+
 /** Reads the plan as the options would change it, and writes nothing. @throws WizardError `usage`, and like `readPlan` */
 export async function readApplyTarget(context: Context, given: Options<'apply'>): Promise<ApplyTarget> {
   const unedited = async (): Promise<ApplyTarget> => ({
@@ -50,6 +67,7 @@ export async function readApplyTarget(context: Context, given: Options<'apply'>)
   const { text } = await draftPlan(context, edit, asUsageError);
   if (text === undefined) return unedited();
   const { plan, warnings } = await parseDirPlan(context, text);
+  refuseReplacedUsers(before, plan, edits);
   for (const warning of warnings) printPlanFinding(context.terminal, warning);
   allowTunnels(plan, context.dir);
   return { workspace: openWorkspace(context, plan), edit };
