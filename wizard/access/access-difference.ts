@@ -5,7 +5,7 @@ export interface AccessDifference {
   readonly user: string;
   /** `keeps` changes only the end date. */
   readonly change: 'gains' | 'loses' | 'keeps';
-  /** `readwrite prefix /app/`, or `a new password`. */
+  /** `readwrite prefix /app/`, `the role root`, or `a new password`. */
   readonly access: string;
   /** The end date afterwards. */
   readonly until?: string;

@@ -8,6 +8,7 @@ import {
   unionPermissions,
 } from '../client/permissions.js';
 import type { Reporter } from '../dir/session.js';
+import { rootUserAndRole } from '../plan/plan.js';
 import { formatEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
 import { formatNames, quoteIfNeeded } from '../util/format.js';
 import type { AccessDifference } from './access-difference.js';
@@ -74,10 +75,22 @@ function compareTerms(user: string, before: readonly Term[], after: readonly Ter
   ];
 }
 
+/** The role root also administers users and members, so one entry replaces those for the keys that it gives. */
+function compareUser(user: string, before: AccessFacts, after: AccessFacts): readonly AccessDifference[] {
+  const ofKeys = compareTerms(user, termsOf(before, user), termsOf(after, user));
+  const isRoot = ({ store }: AccessFacts): boolean => store.users.get(user)?.includes(rootUserAndRole) === true;
+  if (isRoot(before) === isRoot(after)) return ofKeys;
+  const change = isRoot(after) ? 'gains' : 'loses';
+  const end = heldRoles(after, user).find(({ role }) => role === rootUserAndRole)?.until;
+  const until = end && toPlanExpiry(end);
+  const others = ofKeys.filter((entry) => entry.change !== change || entry.until !== until);
+  return [{ user, change, access: 'the role root', ...(until && { until }) }, ...others];
+}
+
 /** Both facts have to be read for the same users, with all roles. */
 export function compareUserAccess(before: AccessFacts, after: AccessFacts): readonly AccessDifference[] {
   const users = new Set([...before.store.users.keys(), ...after.store.users.keys()]);
-  return [...users].flatMap((user) => compareTerms(user, termsOf(before, user), termsOf(after, user)));
+  return [...users].flatMap((user) => compareUser(user, before, after));
 }
 
 export const formatTerm = (until: string | undefined): string =>
