@@ -47,6 +47,12 @@ export function resultingAccess(facts: AccessFacts, name: string): UserAccess {
   return { name, roles, proposedUntil: hasPassed ? undefined : end, endedAt: hasPassed ? end : undefined };
 }
 
+/** The end date of the user's oldest role, which shows that the user is temporary despite later permanent roles. */
+export function firstEndDate({ log }: AccessFacts, name: string): string | undefined {
+  const until = log.users.get(name)?.open[0]?.until;
+  return until && toPlanExpiry(until);
+}
+
 /** For a grant without an end date. Undefined unless the user's access is temporary. */
 export function missingEndDateWarning({ name, endedAt, proposedUntil }: UserAccess): string | undefined {
   const confirm = `--until ${noEndDate} confirms that it has none`;

@@ -1,7 +1,7 @@
 import { dayMs } from '#pki';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
-import { quoteValue } from '../util/format.js';
+import { pluralize, quoteValue } from '../util/format.js';
 import type { ValidationRule } from './rules.js';
 
 // The expiry of a grant: a date (inclusive, in UTC), or a time with its zone.
@@ -44,6 +44,15 @@ const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_
 export function parseDuration(text: string): number {
   const [, count, unit = ''] = /^(\d{1,5})([smhd])$/.exec(text.trim()) ?? [];
   return Number(count) * (units[unit] ?? Number.NaN);
+}
+
+const maxLikelyMonths = 24;
+
+/** Explains a duration such as `6m`, which may be meant as months. Undefined for any other text. */
+export function describeAmbiguousDuration(text = ''): string | undefined {
+  const count = Number(/^(\d+)m$/.exec(text.trim())?.[1]);
+  if (!(count > 0 && count <= maxLikelyMonths)) return undefined;
+  return `${count}m means ${pluralize(count, 'minute')}; for ${pluralize(count, 'month')}, write a date or ${count * 30}d`;
 }
 
 /** The end date of a permanent role. */

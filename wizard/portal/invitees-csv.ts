@@ -8,7 +8,14 @@ import { command } from '../errors/hints.js';
 import type { Invitee } from '../operations/users/invitees.js';
 import { confusableSkeleton } from '../plan/look-alikes.js';
 import { userNameRule } from '../plan/rules.js';
-import { expiryRule, noEndDate, parseDuration, parseExpiry, resolveEndDate } from '../plan/until.js';
+import {
+  describeAmbiguousDuration,
+  expiryRule,
+  noEndDate,
+  parseDuration,
+  parseExpiry,
+  resolveEndDate,
+} from '../plan/until.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
 import { mayBeFutureDate, normalizeDate } from './spreadsheet-dates.js';
@@ -172,6 +179,7 @@ export interface ReadInviteesOptions {
   readonly defaults: Omit<Invitee, 'name'>;
   readonly knownRoles: readonly string[];
   readonly knownUsers: readonly string[];
+  readonly formerUsers?: readonly string[];
   readonly now: Date;
   /** Receives what is ignored. */
   warn(text: string): void;
@@ -191,25 +199,31 @@ function spellingMistake(name: string, spellings: ReadonlyMap<string, string>): 
 
 /** Takes what `--until` takes, and the unambiguous dates of spreadsheets. */
 function endDateIn(cell: string | undefined, now: Date): string | undefined {
-  if (cell === undefined || cell === noEndDate) return undefined;
+  if (cell === undefined || cell.toLowerCase() === noEndDate) return undefined;
   if (parseDuration(cell) > 0) return resolveEndDate('until', cell, now);
   return normalizeDate(cell);
 }
 
-function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: Date): string | undefined {
+/** @param users the present and former users. A row of theirs that has ended is skipped later, and is no mistake. */
+function mistakeOf(
+  { name, until }: Invitee,
+  earlier: ReadonlySet<string>,
+  users: ReadonlySet<string>,
+  now: Date,
+): string | undefined {
   if (earlier.has(name)) return `${name} is listed twice`;
   const finding = userNameRule(name);
   if (finding !== undefined) return [finding.what, finding.hint ?? []].flat().join('; ');
   if (until === undefined) return undefined;
   // 01/02/2030 is ambiguous, so other formats are not guessed.
   if (expiryRule(until) !== undefined) return `${expiryRule(until)?.what}; format the column as YYYY-MM-DD`;
-  return parseExpiry(until) <= now.getTime() ? `${until} is in the past` : undefined;
+  return parseExpiry(until) <= now.getTime() && !users.has(name) ? `${until} is in the past` : undefined;
 }
 
 /** @throws WizardError `files-refused` listing all problems · PkiError if it can't be read */
 export async function readInvitees(
   path: string,
-  { defaults, knownRoles, knownUsers, now, warn }: ReadInviteesOptions,
+  { defaults, knownRoles, knownUsers, formerUsers = [], now, warn }: ReadInviteesOptions,
 ): Promise<readonly Invitee[]> {
   const refused = (what: string, hint = formatHint): WizardError =>
     new WizardError('files-refused', `${path} ${what}`, { path, hint });
@@ -226,6 +240,7 @@ export async function readInvitees(
   if (rows.length === 0) throw refused('lists no users');
   if (rows.length > maxInvitees) throw refused(`lists more than ${maxInvitees} users`, 'split it');
   const names = new Set<string>();
+  const users = new Set([...knownUsers, ...formerUsers]);
   const mistakes = [] as string[];
   const spellings = new Map(knownUsers.map((name) => [confusableSkeleton(name), name]));
   const invitees = rows.map(({ record, info }) => {
@@ -233,13 +248,17 @@ export async function readInvitees(
       .split(/[,;\n]/)
       .map((role) => role.trim())
       .filter(Boolean);
+    const date = record[columns.until];
+    const isDuration = date ? parseDuration(date) > 0 : defaults.isDuration;
     const invitee = {
       name: record[columns.name] ?? '',
       roles: roles.length > 0 ? roles : defaults.roles,
-      until: endDateIn(record[columns.until] || defaults.until, now),
+      until: endDateIn(date || defaults.until, now),
+      ...(isDuration && { isDuration }),
     };
     const mistake =
-      mistakeOf(invitee, names, now) ??
+      mistakeOf(invitee, names, users, now) ??
+      describeAmbiguousDuration(date) ??
       spellingMistake(invitee.name, spellings) ??
       unknownRoleMistake(roles, knownRoles);
     if (mistake !== undefined) mistakes.push(`  line ${info.lines}: ${mistake}`);

@@ -30,7 +30,7 @@ export async function chooseEndDate(
   { until, yes }: EndDateOptions,
   present: UserAccess | undefined,
 ): Promise<string | undefined> {
-  if (until !== undefined) return parseUntilOption({ until }, now());
+  if (until !== undefined) return parseUntilOption({ until }, { now, report: terminal });
   const asks = terminal.interactive && yes !== true;
   const warning = present && missingEndDateWarning(present);
   if (present === undefined || warning === undefined) return undefined;

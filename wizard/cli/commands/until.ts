@@ -1,11 +1,18 @@
-import { formatEndDate, resolveEndDate } from '../../plan/until.js';
+import type { Session } from '../../dir/session.js';
+import { describeAmbiguousDuration, formatEndDate, resolveEndDate } from '../../plan/until.js';
 import type { Options } from '../catalogue/options.js';
 
 export { explainGrantExpiry } from '../../operations/timer/grant-expiry.js';
 export { noEndDate } from '../../plan/until.js';
 
 /** Converts `--until`, a date or a duration, to the plan's format. @throws WizardError `usage` */
-export const parseUntilOption = ({ until }: Pick<Options<'user grant'>, 'until'>, now: Date): string | undefined =>
-  resolveEndDate('--until', until, now);
+export function parseUntilOption(
+  { until }: Pick<Options<'user grant'>, 'until'>,
+  { now, report }: Pick<Session, 'now' | 'report'>,
+): string | undefined {
+  const ambiguity = describeAmbiguousDuration(until);
+  if (ambiguity !== undefined) report.warnOnce(`--until ${ambiguity}`);
+  return resolveEndDate('--until', until, now());
+}
 
 export const formatGrantExpiry = (until: string): string => `until ${formatEndDate(until)}`;

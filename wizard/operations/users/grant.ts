@@ -4,7 +4,7 @@ import type { AccessFacts } from '../../access/desired/facts.js';
 import type { RoleReport } from '../../access/desired/report.js';
 import { endOf, heldRoles } from '../../access/difference.js';
 import { formatPermissionDifference, formatPermissions } from '../../access/format-keys.js';
-import { missingEndDateWarning, resultingAccess } from '../../access/resulting.js';
+import { firstEndDate, missingEndDateWarning, resultingAccess } from '../../access/resulting.js';
 import { effectiveRolePermissions, effectiveUserPermissions } from '../../access/users-and-roles.js';
 import {
   type EffectivePermissions,
@@ -89,7 +89,9 @@ export async function grantAccess(
   const decision = decideGrant(await readState(workspace, request), request);
   await requireStoreOnceStarted(workspace, decision.state);
   const result = requireInStore(await commitAccess(workspace, decision));
-  const missingDate = missingEndDateWarning(resultingAccess(result.before.facts, user));
+  const present = resultingAccess(result.before.facts, user);
+  const proposedUntil = present.proposedUntil ?? firstEndDate(result.after.facts, user);
+  const missingDate = missingEndDateWarning({ ...present, proposedUntil });
   if (until === undefined && !isPermanent && missingDate !== undefined) report.warn(missingDate);
   warnOfIneffectiveEndDate(report, result.after, request);
   const probes = roles.length === 0 ? [] : [userRolesProbe(user, 'granted', roles)];

@@ -24,6 +24,8 @@ export interface Invitee {
   readonly permissions?: readonly PlanPermission[];
   /** When the access ends. Without it, an existing user keeps their end dates. */
   readonly until?: string | undefined;
+  /** Whether `until` was given as a duration, which means a later date in each run. */
+  readonly isDuration?: boolean;
   /** Deletes those end dates instead. */
   readonly isPermanent?: boolean;
 }
@@ -58,6 +60,13 @@ export function decideInvitations(
   return decision;
 }
 
+/** A duration in a file counts from the user's first invitation, so a temporary user keeps their end date. */
+export function withFirstEndDate({ facts }: AccessState, row: Invitee): Invitee {
+  const planned = facts.plan?.users.get(row.name);
+  const isTemporary = planned?.roles.every((role) => grantExpiry(planned, role) !== undefined);
+  return row.isDuration && isTemporary ? { ...row, until: undefined } : row;
+}
+
 /** A file may be older than the last decision about a user. @returns why its row is left out, if it is */
 export function findLaterDecision(
   { facts }: AccessState,
@@ -71,7 +80,8 @@ export function findLaterDecision(
   if (givesAccess(row) && !haveSameRoles(planned, row)) return `has other roles: ${planned.roles.join(', ') || 'none'}`;
   if (planned.roles.length > 0 && activeRoles(planned, facts.now).length === 0) return 'had access, which has ended';
   const differs = (role: string): boolean => endOf(grantExpiry(planned, role)) !== endOf(row.until);
-  return setsEndDate(row) && planned.roles.some(differs) ? 'has another end date' : undefined;
+  const hasPassed = endOf(row.until) <= facts.now.getTime();
+  return hasPassed || (setsEndDate(row) && planned.roles.some(differs)) ? 'has another end date' : undefined;
 }
 
 /** For a new user, or another device of an existing one. */
@@ -123,8 +133,8 @@ function replaceAccess(decision: AccessDecision, invitee: Invitee): void {
     );
   const earlier = [...planned.roles, ...present.roles.flatMap(({ role, source }) => (source === 'plan' ? role : []))];
   for (const role of new Set(earlier)) if (!roles.includes(role)) decision.revokeRole(name, role);
-  const { open, ended } = facts.log.users.get(name) ?? unloggedUser;
-  const wasGranted = (role: string): boolean => ended.has(role) || open.some((grant) => grant.role === role);
+  const { ended } = facts.log.users.get(name) ?? unloggedUser;
+  const wasGranted = (role: string): boolean => ended.has(role) || present.roles.some((held) => held.role === role);
   decision.putUser({ ...planned, roles, until }, givesAccess(invitee) ? roles : roles.filter(wasGranted));
 }
 

@@ -120,7 +120,7 @@ export async function approvePendingRequest(
 ): Promise<ExitCode> {
   const { terminal, dir } = context;
   const name = given.file;
-  const hasEndDate = parseUntilOption(given, context.now()) !== undefined;
+  const hasEndDate = parseUntilOption(given, context) !== undefined;
   const { pending, desk } = await readPending(context, plan);
   const waiting = waitingOf(pending, name);
   const role = parseApprovedRole(plan, given, waiting, hasEndDate);

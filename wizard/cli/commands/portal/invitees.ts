@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path';
 import { pathExists } from '#pki';
+import { readRoster } from '../../../access/records/roster.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
@@ -10,6 +11,7 @@ import { ownersOutsidePlan } from '../../../operations/credentials/name-owner.js
 import type { Invitee } from '../../../operations/users/invitees.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
+import { parseDuration } from '../../../plan/until.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
 import { quoteValue } from '../../../util/format.js';
 import { reopenWorkspace } from '../../../workspace.js';
@@ -72,7 +74,7 @@ export async function chooseInvitees(
   const given = await completeOptions(context, typed, mayAsk);
   const { name = '', from, role: roles = [] } = given;
   const now = context.now();
-  const defaults = { roles, until: parseUntilOption(given, now) };
+  const defaults = { roles, until: parseUntilOption(given, context) };
   const permissions = parsePrefixOptions(context, given);
   if ((from === undefined) === (given.name === undefined))
     throw usageError(
@@ -91,9 +93,10 @@ export async function chooseInvitees(
   if (from === undefined) return [{ name, ...defaults, permissions, isPermanent }];
   const { plan } = await reopenWorkspace(context);
   const invitees = await readInvitees(resolve(from), {
-    defaults,
+    defaults: { ...defaults, isDuration: parseDuration(given.until ?? '') > 0 },
     knownRoles: [rootUserAndRole, ...plan.access.roles.map((role) => role.name)],
     knownUsers: usersOf(plan).map((user) => user.name),
+    formerUsers: (await readRoster(plan, context.dir, now)).removed.map((user) => user.name),
     now,
     warn: (text) => context.terminal.warn(text),
   });

@@ -32,7 +32,12 @@ export async function requestRoleCommand(
       `${folder} is not a client kit from a portal`,
       'give the folder that quorate join or the portal created; without such a kit, ask the administrator for the role',
     );
-  const sent = await requestRole(folder, portal, { role, reason, until: parseUntilOption(given, now()) ?? '' }, signal);
+  const sent = await requestRole(
+    folder,
+    portal,
+    { role, reason, until: parseUntilOption(given, { now, report: terminal }) ?? '' },
+    signal,
+  );
   if (given.json === true) return terminal.json(sent);
   const until = sent.until === undefined ? '' : ` ${formatGrantExpiry(sent.until)}`;
   terminal.done(`requested the role ${quoteIfNeeded(sent.role)} for ${quoteIfNeeded(sent.name)}${until}`);
