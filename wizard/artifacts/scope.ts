@@ -1,10 +1,12 @@
 // The files that a command for some users or roles writes. All others may have edits that await a review.
 
 import { join } from 'node:path';
-import { pathExists } from '#pki';
+import { certificatesOf, dayMs, leafDaysMax, pathExists, readCertificate } from '#pki';
 import { byName } from '../access/desired/facts.js';
-import { kitFiles, kitsFolder } from '../dir/layout.js';
+import { readKnownChains } from '../certificates/ca-checks.js';
+import { kitFiles, kitsFolder, memberFiles, memberFolder } from '../dir/layout.js';
 import { kitUsersOf, type Plan, type Role, type User, usersOf } from '../plan/plan.js';
+import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { readWrittenMember } from '../runtime/written.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -48,6 +50,26 @@ export function planInScope(plan: Plan, scope: FileScope): Plan {
   return { ...plan, access };
 }
 
+/**
+ * Whether a certificate lasts as long as it can, which shows that `longLived` has been applied.
+ * @param path relative to DIR
+ * @returns undefined if it can't be read
+ */
+export async function isLongLivedFile(dir: string, path: string): Promise<boolean | undefined> {
+  const found = await readCertificate(join(dir, path)).catch(() => undefined);
+  if (found === undefined) return undefined;
+  const authorities = (await readKnownChains(dir)).flatMap(certificatesOf);
+  const hasFullLifetime = +found.notAfter - +found.notBefore > (leafDaysMax - 1) * dayMs;
+  return hasFullLifetime || authorities.some(({ notAfter }) => +notAfter === +found.notAfter);
+}
+
+/** Unlike other validity periods, a pending `pki.longLived` would replace existing certificates. */
+async function withAppliedValidity(plan: Plan, dir: string): Promise<Plan> {
+  const ofMember = join(memberFolder(plan.members[0]?.name ?? ''), memberFiles.peerCertificate);
+  const isPending = isLongLived(plan) && (await isLongLivedFile(dir, ofMember)) === false;
+  return isPending ? { ...plan, pki: { ...plan.pki, longLived: false } } : plan;
+}
+
 /** Whether the members have got their files. Until then, there is nothing that an edit could disturb. */
 export async function hasMemberFiles(plan: Plan, dir: string): Promise<boolean> {
   const { layout } = runtimeFor(plan);
@@ -78,7 +100,7 @@ export async function artifactsInScope(
   scope: FileScope,
 ): Promise<readonly Artifact[] | undefined> {
   if (!(await hasMemberFiles(whole, dir))) return undefined;
-  const plan = planInScope(whole, scope);
+  const plan = planInScope(await withAppliedValidity(whole, dir), scope);
   const named = new Set(scope.users);
   const ofPortal = scope.portal ? portalArtifacts(plan).map(({ path }) => path) : [];
   const isInScope = ({ kind, path }: Artifact): boolean =>

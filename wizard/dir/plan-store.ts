@@ -44,13 +44,14 @@ export async function parseDirPlan({ dir, planView }: PlanReader, text: string):
 /** @throws WizardError `answer-refused`, `plan-refused` · PkiError for file system errors */
 export async function draftPlan(reader: PlanReader, edit: PlanEdit, explain?: Explain): Promise<PlanDraft> {
   const original = (await readTextIfPresent(join(reader.dir, planFile))) ?? '';
-  const { plan: before, hasMistakes, accessError } = await parseDirPlan(reader, original);
-  if (accessError !== undefined && edit !== noEdit) throw accessError;
+  const { plan: before, skipped } = await parseDirPlan(reader, original);
+  // An entry that was left out would keep what the edit revokes.
+  if (edit !== noEdit && skipped?.sections.includes('access')) throw skipped.error;
   const text = edit(original, before);
   if (text === original) return { before, plan: before, text: undefined };
   try {
     // An edit must not add the first mistake.
-    const planView = hasMistakes ? reader.planView : 'edited';
+    const planView = skipped ? reader.planView : 'edited';
     return { before, text, plan: (await parseDirPlan({ dir: reader.dir, planView }, text)).plan };
   } catch (error) {
     throw explain === undefined ? error : explain(error);

@@ -23,7 +23,7 @@ export interface Reporter {
 /**
  * How a command sees edits of the members that are not applied yet.
  * - `in-effect`: not at all
- * - `tolerant`: not at all, and it works despite a mistake under `access` or `portal`, as backups and revocations must
+ * - `tolerant`: not at all, and it works despite a mistake under `access`, `portal` or `upkeep`
  * - `compared`: it reports them, and works despite a mistaken setting
  * - `edited`: it applies them
  */

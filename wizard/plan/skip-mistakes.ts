@@ -8,10 +8,8 @@ import type { KeyType } from './plan.js';
 import { readYamlValue } from './yaml-text.js';
 
 export interface UsablePlan extends ParsedPlan {
-  /** Set if its warnings would stop `apply`. */
-  readonly hasMistakes?: true;
-  /** Set if entries under `access` were left out. A command that edits them has to throw it. */
-  readonly accessError?: unknown;
+  /** Set if the plan has mistakes: their error, and the sections from which something was left out. */
+  readonly skipped?: { readonly error: unknown; readonly sections: readonly unknown[] };
 }
 
 const startOnlyFields: readonly unknown[] = ['settings', 'systemd', 'pod', 'cipherSuites'];
@@ -24,11 +22,10 @@ function settingsPath(path: PlanPath): PlanPath | undefined {
   return path.slice(0, depth + (path[depth] === 'systemd' ? 3 : 2));
 }
 
-/** The user, role or section to leave out. The settings for backups are never skipped, because they include encryption. */
+/** The user, role or section to leave out. */
 function tolerablePath(path: PlanPath): PlanPath | undefined {
   if (path[0] === 'access') return path.slice(0, 3);
-  if (path[0] === 'portal') return ['portal'];
-  return path.join('.') === 'upkeep.onHosts' ? path : settingsPath(path);
+  return path[0] === 'portal' || path[0] === 'upkeep' ? path.slice(0, 1) : settingsPath(path);
 }
 
 /** An unknown role gives no access, so the entry that names it can stay as it is. */
@@ -44,7 +41,7 @@ interface SkipOptions {
   readonly text: string;
   readonly file: string;
   readonly keyType: KeyType;
-  /** Also skips mistakes in users, roles and the portal. */
+  /** Also skips mistakes in users, roles, the portal and upkeep. */
   readonly isTolerant: boolean;
 }
 
@@ -61,8 +58,7 @@ export function skipMistakes(error: unknown, { text, file, keyType, isTolerant }
   while (deletions.length <= maxSkippedParts) {
     try {
       const { plan } = parsePlan(applyFieldEdits(readYamlValue(text), deletions), file, keyType, isIgnored);
-      const lacksAccess = deletions.some(({ path }) => path[0] === 'access');
-      return { plan, warnings, hasMistakes: true, ...(lacksAccess && { accessError: error }) };
+      return { plan, warnings, skipped: { error, sections: deletions.map(({ path }) => path[0]) } };
     } catch (remaining) {
       const path = partOf(mistakesIn(remaining)[0]?.path ?? []);
       if (path === undefined) break;

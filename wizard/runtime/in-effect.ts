@@ -2,7 +2,8 @@
 
 import { join } from 'node:path';
 import { listSubfolders } from '#pki';
-import { acceptsConnections } from '../client/health.js';
+import { withRootClient } from '../client/client.js';
+import { acceptsConnections, responseTimeoutMs } from '../client/health.js';
 import { membersFolder } from '../dir/layout.js';
 import { clientUrl, type Member, type Plan, peerUrl } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -64,6 +65,15 @@ async function withoutPendingMove(plan: Plan, dir: string, member: Member, writt
   return hasMoved ? member : previous;
 }
 
+/** A member that was removed with etcdctl still has its files. A cluster that does not respond may have them all. */
+async function filterListed(plan: Plan, dir: string, members: readonly Member[]): Promise<readonly Member[]> {
+  if (members.length === 0) return [];
+  allowTunnels(plan, dir);
+  const options = { serializable: true, timeoutMs: responseTimeoutMs };
+  const list = await withRootClient(plan, dir, (client) => client.memberList(options)).catch(() => undefined);
+  return members.filter((member) => list?.some(({ name }) => name === member.name) ?? true);
+}
+
 /** Kits list the members in this order. */
 function inWrittenOrder(members: readonly Member[], { variables }: WrittenMember): readonly Member[] {
   const names = (variables.get('ETCD_INITIAL_CLUSTER') ?? '').split(',').map((entry) => entry.split('=')[0]);
@@ -94,6 +104,8 @@ export async function planInEffect(plan: Plan, dir: string): Promise<Plan> {
     if (renamed === undefined) return memberFromFiles(dir, name, files);
     return written.has(renamed.name) ? undefined : withoutPendingMove(running, dir, { ...renamed, name }, files);
   });
-  const members = [...existing, ...restored].filter((member) => member !== undefined);
+  const planned = existing.filter((member) => member !== undefined);
+  const others = restored.filter((member) => member !== undefined);
+  const members = [...planned, ...(await filterListed({ ...running, members: planned }, dir, others))];
   return members.length === 0 ? plan : { ...running, members: inWrittenOrder(members, first) };
 }

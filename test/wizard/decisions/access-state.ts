@@ -10,6 +10,7 @@ import { toUsersAndRoles } from '../../../wizard/access/users-and-roles.js';
 import { fromPlanPermission, type Permission } from '../../../wizard/client/permissions.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
 import { type AccessDecision, planEditOf } from '../../../wizard/operations/users/decision.js';
+import { dropUnstatedAccess } from '../../../wizard/operations/users/limit.js';
 import type { AccessState } from '../../../wizard/operations/users/state.js';
 import type { PlanPermission } from '../../../wizard/plan/permissions.js';
 import type { Access, Plan, PortalSettings, Role, User } from '../../../wizard/plan/plan.js';
@@ -149,6 +150,7 @@ interface Changes {
 }
 
 function changesOf(decision: AccessDecision): Changes {
+  dropUnstatedAccess(decision);
   const { storedRoles, granted, revoked, events, notes } = decision;
   const parts = {
     plan: changesOfPlan(decision),

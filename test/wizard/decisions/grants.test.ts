@@ -171,10 +171,16 @@ testDecisions('grant', (state, text: string) => decideGrant(state, requestOf(tex
     { plan: 'ann-reader: read /, read /d/', store: 'ann-reader: read /c/, read /d/; ann + ann-reader' },
   ],
   [
-    'a role that the store lacks is created whole',
+    'an own role that is only planned stays pending',
     { ...reader('read /c/'), storedRoles: { 'ann-reader': null }, storedUsers: { ann: '' } },
     'ann: read /d/',
-    { plan: 'ann-reader: read /c/, read /d/', store: 'ann-reader: read /c/, read /d/; ann + ann-reader' },
+    { plan: 'ann-reader2: read /d/; ann: ann-reader, ann-reader2', store: 'ann-reader2: read /d/; ann + ann-reader2' },
+  ],
+  [
+    'the role that an interrupted run has planned is used',
+    { ...reader('read /d/'), storedRoles: { 'ann-reader': null }, storedUsers: { ann: '' } },
+    'ann: read /d/',
+    { store: 'ann-reader: read /d/; ann + ann-reader' },
   ],
   ['a half-created role is completed', partOfTeam, 'ann: team', { store: 'team: read /b/, readwrite /a/; ann + team' }],
   [

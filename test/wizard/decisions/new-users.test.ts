@@ -114,7 +114,7 @@ testDecisions('the access of an application', addOne, [
       store: 'bob-reader: read /c/; bob + ops, bob-reader',
     },
   ],
-  ['the roles that the user has', { users: { bob: 'ops' } }, forDns, dnsWith('ops')],
+  ['the roles that the user has', { users: { bob: 'ops' } }, forDns, { ...dnsWith('ops'), store: 'bob + none' }],
   [
     'root for Kubernetes',
     {},

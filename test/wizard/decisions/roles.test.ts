@@ -1,11 +1,12 @@
 import test from 'ava';
 import { fromPlanPermission } from '../../../wizard/client/permissions.js';
-import { AccessDecision } from '../../../wizard/operations/users/decision.js';
+import type { AccessDecision } from '../../../wizard/operations/users/decision.js';
 import { decideUserRemoval } from '../../../wizard/operations/users/remove.js';
 import {
   decideRoleAddition,
   decideRoleNarrowing,
   decideRoleRemoval,
+  decideRoleWidening,
 } from '../../../wizard/operations/users/role-decisions.js';
 import type { AccessState } from '../../../wizard/operations/users/state.js';
 import type { Role } from '../../../wizard/plan/plan.js';
@@ -42,12 +43,7 @@ testDecisions('role add', (state, text: string) => decideRoleAddition(state, rol
   ],
 ]);
 
-function widen(state: AccessState, text: string): AccessDecision {
-  const { name, permissions } = roleOf(text);
-  const decision = new AccessDecision(state);
-  decision.widenRole(name, permissions);
-  return decision;
-}
+const widen = (state: AccessState, text: string): AccessDecision => decideRoleWidening(state, roleOf(text));
 
 testDecisions('role grant', widen, [
   ['a permission that it has', {}, 'team: read /b/', { store: 'team: readwrite /a/, read /b/' }],

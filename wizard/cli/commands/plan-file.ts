@@ -20,15 +20,18 @@ import { noteOtherKit } from './other-kit.js';
 interface ReadOptions {
   /** Also print the warnings that most commands omit. */
   readonly allWarnings?: boolean;
+  /** A section whose mistakes must not be skipped. */
+  readonly needs?: keyof Plan;
 }
 
 /** Reads the plan in DIR and prints its warnings; returns undefined if there is none. @throws WizardError `plan-refused` */
-export async function findPlan(context: Context, { allWarnings }: ReadOptions = {}): Promise<Plan | undefined> {
+export async function findPlan(context: Context, { allWarnings, needs }: ReadOptions = {}): Promise<Plan | undefined> {
   const { dir, terminal } = context;
   const path = join(dir, planFile);
   const text = await readTextIfPresent(path);
   if (text === undefined) return undefined;
-  const { plan: edited, warnings } = await parseDirPlan(context, text);
+  const { plan: edited, warnings, skipped } = await parseDirPlan(context, text);
+  if (skipped?.sections.includes(needs)) throw skipped.error;
   const plan = await viewPlan(context, edited);
   for (const warning of warnings) if (allWarnings || !warning.isMinor) printPlanFinding(terminal, warning);
   if (!context.hasDirOption) noteOtherKit(context, plan, 'dir');
@@ -52,8 +55,8 @@ export const readWorkspace = async (context: Context, options?: ReadOptions): Pr
  * @param needsCa false if the command creates it
  * @throws like `readPlan`, also if DIR has lost the plan of its members
  */
-export async function readPlanOrStandalone(context: Context, needsCa = true): Promise<Plan> {
-  const plan = await findPlan(context);
+export async function readPlanOrStandalone(context: Context, needsCa = true, options?: ReadOptions): Promise<Plan> {
+  const plan = await findPlan(context, options);
   if (plan !== undefined) return plan;
   const has = (folder: string): Promise<boolean> => pathExists(join(context.dir, folder));
   if ((await has(membersFolder)) || (await has(kitsFolder)) || (needsCa && !(await has(pkiFolder))))

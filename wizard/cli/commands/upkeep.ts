@@ -50,19 +50,20 @@ import { findHostInstallation } from './on-host.js';
 import { readPlanOrStandalone } from './plan-file.js';
 import { runUpkeepGuarded } from './upkeep-guard.js';
 
+/** Without its own section, upkeep would delete backups that are to be kept, or leave new ones unencrypted. */
+const readUpkeepPlan = (context: Context): Promise<Plan> => readPlanOrStandalone(context, true, { needs: 'upkeep' });
+
 /** `quorate upkeep`: exit code 1 if a task failed. */
 export async function upkeepCommand(context: Context, given: Options<'upkeep'>): Promise<ExitCode> {
   refuseMixtures(given);
   const installation = await findHostInstallation(context);
   if (installation !== undefined) return withoutCaller(() => upkeepOnHost(context, given, installation));
-  const plan = await readPlanOrStandalone(context);
+  const plan = await readUpkeepPlan(context);
   if (given.uninstall === true) return uninstall(context, plan);
   if (given.status === true) return showStatus(context, given, plan);
   if (given.ifDue === true && !(await isUpkeepDue(plan, context.dir, context.now()))) return skipRun(context, given);
   const run = given.install === true ? install : runTasks;
-  const code = await runUpkeepGuarded(context, given, async () =>
-    run(context, given, await readPlanOrStandalone(context)),
-  );
+  const code = await runUpkeepGuarded(context, given, async () => run(context, given, await readUpkeepPlan(context)));
   // Outside the guard, which holds the lease on the hosts that the timer's run needs.
   if (given.install === true && hasSystemd()) await verifyTimer(context, plan);
   return code;

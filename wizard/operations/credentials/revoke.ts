@@ -223,17 +223,13 @@ export async function recordPlannedUsers(
   if (!isDeepStrictEqual((await recordedRoster(dir))?.users, users)) await writeRoster(dir, { ...roster, users });
 }
 
-/**
- * Revokes those of these users whose entries were deleted from the plan. Needs DIR's lock.
- * @returns undefined if there are none
- */
-async function revokeUsersDeletedFromPlan(
-  workspace: Workspace,
-  among: readonly string[],
-  now: Date,
-): Promise<RevokedUsers | undefined> {
-  const names = (await usersMissingFromPlan(workspace.plan, workspace.dir, now)).filter((name) => among.includes(name));
-  return names.length === 0 ? undefined : revokeUsers(workspace, names, false, now);
+/** A deleted entry may be an accident, such as an older revision of the plan. Adding a user must not make it permanent. */
+async function refuseMissingUsers({ plan, dir }: Workspace, among: readonly string[], now: Date): Promise<void> {
+  const name = (await usersMissingFromPlan(plan, dir, now)).find((each) => among.includes(each));
+  if (name === undefined) return;
+  throw new WizardError('answer-refused', `${name} is missing from the plan, but is still a user`, {
+    hint: `put the entry back; to give the name to a new user, first run ${command('user remove', name)}`,
+  });
 }
 
 /**
@@ -259,15 +255,13 @@ export async function revokeFormerHolders(
   const owners = ownersOutsidePlan(plan, view);
   refuseLookAlikes(plan, names, owners);
   for (const [name, owner] of owners) if (names.includes(name)) throw nameOwnedError(name, owner);
-  // A line may have been deleted from the plan without `quorate apply`.
-  const deleted = await revokeUsersDeletedFromPlan(workspace, names, now);
+  await refuseMissingUsers(workspace, names, now);
   const ofPortal = new Set(view.issued.map(({ serial }) => serial));
   const isHeld = (ledger: Ledger, name: string): boolean =>
     view.renewable.some((each) => each.name === name) ||
     validUserCertificates(ledger, { name, plan }, now).some(({ serial }) => issuedBy === 'any' || ofPortal.has(serial));
   const held = await withDirLedger(workspace, (ledger) =>
-    fresh.map(({ name }) => name).filter((name) => !deleted?.names.includes(name) && isHeld(ledger, name)),
+    fresh.map(({ name }) => name).filter((name) => isHeld(ledger, name)),
   );
-  const revoked = held.length === 0 ? undefined : await revokeUsers(workspace, held, false, now);
-  return [deleted, revoked].filter((each) => each !== undefined);
+  return held.length === 0 ? [] : [await revokeUsers(workspace, held, false, now)];
 }

@@ -132,7 +132,7 @@ export class AccessDecision {
       return;
     }
     const end = until && new Date(parseExpiry(until)).toISOString();
-    const present = this.#requestedGrant(user, role);
+    const present = this.#loggedGrant(user, role, 'request');
     if (present === undefined || present.until !== end)
       this.events.push({ kind: 'granted', user, role, until: end, by: currentUsername(), source: 'request' });
   }
@@ -140,8 +140,11 @@ export class AccessDecision {
   revokeRole(user: string, role: string): void {
     const planned = this.user(user);
     this.revoked.set(user, [...(this.revoked.get(user) ?? []), role]);
-    if (this.#requestedGrant(user, role) !== undefined)
+    if (this.#loggedGrant(user, role, 'request') !== undefined)
       this.events.push({ kind: 'revoked', user, role, by: currentUsername(), source: 'request' });
+    // If an edit has deleted the user's entry, the history still grants its roles.
+    else if (planned === undefined && this.#loggedGrant(user, role, 'plan') !== undefined)
+      this.events.push({ kind: 'revoked', user, role, by: currentUsername() });
     if (planned === undefined) return;
     const { [role]: _, ...until } = planned.until ?? {};
     this.users.set(user, { ...planned, roles: planned.roles.filter((name) => name !== role), until });
@@ -155,10 +158,8 @@ export class AccessDecision {
     return this.#storedRole(name) ?? this.state.recordedRoles?.get(name);
   }
 
-  #requestedGrant(user: string, role: string): RoleGrant | undefined {
-    return this.state.facts.log.users
-      .get(user)
-      ?.open.find((grant) => grant.role === role && grant.source === 'request');
+  #loggedGrant(user: string, role: string, source: 'plan' | 'request'): RoleGrant | undefined {
+    return this.state.facts.log.users.get(user)?.open.find((grant) => grant.role === role && grant.source === source);
   }
 
   #editRole(name: string, change: (planned: readonly PlanPermission[]) => readonly PlanPermission[]): void {

@@ -5,7 +5,13 @@ import { toPlanPermission } from '../../access/export.js';
 import { unloggedUser } from '../../access/history/log.js';
 import { readRoster } from '../../access/records/roster.js';
 import type { FileScope } from '../../artifacts/scope.js';
-import { arePermissionsEqual, coversPermissions, toEffectivePermissions } from '../../client/permissions.js';
+import {
+  arePermissionsEqual,
+  coversPermissions,
+  fromPlanPermission,
+  type Permission,
+  toEffectivePermissions,
+} from '../../client/permissions.js';
 import { type Role, rootUserAndRole, type User } from '../../plan/plan.js';
 import { grantExpiry } from '../../plan/until.js';
 import { mapConcurrent } from '../../util/concurrent.js';
@@ -13,6 +19,7 @@ import type { Workspace } from '../../workspace.js';
 import { filterUsersWithPassword } from '../credentials/password.js';
 import type { AccessDecision } from './decision.js';
 import { readKitFields } from './kit-fields.js';
+import { isSameRange } from './prefixes.js';
 import { rolesInEffect } from './state.js';
 
 /** The roles of each user when their files were last written. */
@@ -31,7 +38,30 @@ function roleAfter(decision: AccessDecision, name: string): Role | undefined {
     .filter((each) => coversPermissions(declared, toEffectivePermissions([each])));
   const isAsPlanned = arePermissionsEqual(toEffectivePermissions(inEffect), toEffectivePermissions(planned));
   if (isAsPlanned || name === rootUserAndRole) return decision.role(name);
-  return { name, permissions: inEffect.flatMap((each) => toPlanPermission(each) ?? []) };
+  // A narrowed permission of the plan lies within the one that it has yet to replace.
+  const applied = [
+    ...(earlier ?? []),
+    ...(state.facts.store.roles.get(name) ?? []),
+    ...decision.allowed.permissions.map(fromPlanPermission),
+  ];
+  const isPending = (permission: Permission): boolean =>
+    !applied.some((each) => isSameRange(each, permission)) &&
+    coversPermissions(
+      toEffectivePermissions(inEffect.filter((each) => each !== permission)),
+      toEffectivePermissions([permission]),
+    );
+  return {
+    name,
+    permissions: inEffect.filter((each) => !isPending(each)).flatMap((each) => toPlanPermission(each) ?? []),
+  };
+}
+
+/** The plan need not declare root. A user whose entry was deleted gets new roles through the history. */
+function grantsWithoutEntry({ events }: AccessDecision, name: string): Pick<User, 'roles' | 'until'> {
+  if (name === rootUserAndRole) return { roles: [rootUserAndRole] };
+  const grants = events.filter(({ kind, user }) => kind === 'granted' && user === name);
+  const dates = grants.flatMap(({ role, until }) => (until === undefined ? [] : [[role, until]]));
+  return { roles: grants.flatMap(({ role }) => role ?? []), until: Object.fromEntries(dates) };
 }
 
 /** An added or deleted role counts once the store or the files have that edit. */
@@ -41,7 +71,7 @@ function grantsAfter(
   written: readonly string[],
 ): Pick<User, 'roles' | 'until'> {
   const { state, granted, revoked, redated } = decision;
-  const planned = decision.user(name) ?? { roles: name === rootUserAndRole ? [name] : [] };
+  const planned = decision.user(name) ?? grantsWithoutEntry(decision, name);
   const held = rolesInEffect(state, name) ?? written;
   const { open, ended } = state.facts.log.users.get(name) ?? unloggedUser;
   const isGranted = (role: string): boolean => granted.get(name)?.includes(role) === true;
@@ -51,8 +81,8 @@ function grantsAfter(
   const kept = written.filter((role) => held.includes(role) && !revoked.get(name)?.includes(role));
   const roles = [...new Set([...planned.roles.filter((role) => isGranted(role) || isApplied(role)), ...kept])];
   const dates = roles.flatMap((role) => {
-    const logged = redated.get(name)?.includes(role) ? undefined : open.find((grant) => grant.role === role)?.until;
-    const until = grantExpiry(planned, role) ?? logged;
+    const logged = redated.get(name)?.includes(role) ? undefined : open.find((grant) => grant.role === role);
+    const until = logged !== undefined && logged.source !== 'store' ? logged.until : grantExpiry(planned, role);
     return until === undefined ? [] : [[role, until]];
   });
   return { roles, until: Object.fromEntries(dates) };
@@ -88,7 +118,7 @@ export async function fileScopeOf(
     // The files of a former user with this name say nothing about the new one.
     const isNewUser = planned !== undefined && !state.facts.plan?.users.has(name);
     if (isNewUser) return planned;
-    const ofKit = await readKitFields(workspace, name, planned);
+    const ofKit = await readKitFields(dir, name, planned);
     const isNewKit = ofKit === undefined && named.has(name);
     const password = withPassword.has(name) || (isNewKit ? planned : kits.get(name))?.password === true;
     const grants = grantsAfter(decision, name, written.get(name)?.roles ?? []);

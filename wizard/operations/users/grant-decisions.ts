@@ -61,7 +61,9 @@ function findHolder({ plan, facts, history, unreachable }: AccessState, name: st
   if (name === rootUserAndRole) throw invalidAnswerError('root always has all permissions', 'choose another user');
   const approved = [...approvedUsers(history).keys()];
   const [found] = reportAccess(facts, unreachable === undefined, [name]);
-  const owner = approved.includes(name) && (found?.owner ?? 'store') === 'store' ? 'request' : found?.owner;
+  const logged = unreachable === undefined ? undefined : facts.log.users.get(name)?.claim?.owner;
+  const known = found?.owner ?? (logged === 'plan' ? logged : undefined);
+  const owner = approved.includes(name) && (known ?? 'store') === 'store' ? 'request' : known;
   if (owner !== undefined) return { name, owner, grants: found?.grants ?? [], own: ownRolesOf(plan, facts, name) };
   const meant = facts.plan?.roles.has(name)
     ? 'that is a role: name the user first, and then their roles'

@@ -1,34 +1,23 @@
 // Reads the fields of a user's entry from their existing kit, since the plan's may have pending edits.
 
 import { basename, join } from 'node:path';
-import { dayMs, listFolder, readCertificate, readText } from '#pki';
+import { listFolder, readText } from '#pki';
 import { kitLoginLine } from '#templates';
 import { readKitPrefix } from '../../artifacts/application-kit.js';
+import { isLongLivedFile } from '../../artifacts/scope.js';
 import { kitFiles, kitFolder } from '../../dir/layout.js';
 import { applications } from '../../plan/applications.js';
 import type { User } from '../../plan/plan.js';
 import { applicationNames } from '../../plan/values.js';
-import type { Workspace } from '../../workspace.js';
 
 type KitFields = Omit<User, 'name' | 'roles' | 'until' | 'password'>;
-
-/** Only a certificate that outlasts `pki.certDays` shows that `longLived` has been applied. */
-async function isLongLivedKit({ plan, dir }: Workspace, name: string): Promise<boolean> {
-  const found = await readCertificate(join(dir, kitFiles(name).certificate)).catch(() => undefined);
-  return found !== undefined && +found.notAfter - +found.notBefore > (plan.pki.certDays + 1) * dayMs;
-}
 
 /**
  * A field that this does not return is unset, until the plan is applied.
  * @param planned the user's entry, unless an edit has deleted it
  * @returns undefined if the user has no complete kit
  */
-export async function readKitFields(
-  workspace: Workspace,
-  name: string,
-  planned?: User,
-): Promise<KitFields | undefined> {
-  const { dir } = workspace;
+export async function readKitFields(dir: string, name: string, planned?: User): Promise<KitFields | undefined> {
   const files = kitFiles(name);
   const present = await listFolder(join(dir, kitFolder(name)));
   const has = (path: string): boolean => present.includes(basename(path));
@@ -36,8 +25,8 @@ export async function readKitFields(
   const application = [planned?.application, ...applicationNames].find((each) => each && has(applications[each].file));
   const needsPassword = (await readText(join(dir, files.environment))).includes(kitLoginLine(name));
   const hasKeyElsewhere = has(files.csr) && (planned?.key === 'elsewhere' || !has(files.key));
-  const longLived = planned?.longLived && (await isLongLivedKit(workspace, name));
   const prefix = (application && (await readKitPrefix(dir, { name, application }))) ?? planned?.prefix;
+  const longLived = planned?.longLived && (await isLongLivedFile(dir, files.certificate));
   return {
     ...(prefix && { prefix }),
     ...(application && { application }),

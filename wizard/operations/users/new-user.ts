@@ -154,8 +154,8 @@ export function decideNewUsers(
       password: Boolean(password) || usesGateway(request),
       ...fields,
     };
-    const named = namedRoles(decision, request, user);
-    decision.putUser(mergeUser(decision.user(name), user), named);
+    const entry = mergeUser(decision.user(name), user);
+    decision.putUser(entry, namedRoles(decision, request, entry));
     decision.kits.set(name, user);
     if (user.until !== undefined) decision.redated.set(name, roles);
   }

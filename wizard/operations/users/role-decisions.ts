@@ -1,4 +1,4 @@
-// What `role add`, `role revoke` and `role remove` change, or why they are refused. Pure.
+// What `role add`, `role grant`, `role revoke` and `role remove` change, or why they are refused. Pure.
 
 import { arePermissionsEqual, type Permission, toEffectivePermissions } from '../../client/permissions.js';
 import type { WizardError } from '../../errors/errors.js';
@@ -42,6 +42,15 @@ export function decideRoleAddition(state: AccessState, role: Role): AccessDecisi
     );
   decision.allow([], permissions);
   decision.createRole(role);
+  return decision;
+}
+
+/** A role that the store lacks is created as the plan has it. */
+export function decideRoleWidening(state: AccessState, { name, permissions }: Role): AccessDecision {
+  requireRole(state.plan, name);
+  const decision = new AccessDecision(state);
+  decision.allow(state.facts.store.roles.has(name) ? [] : [name], permissions);
+  decision.widenRole(name, permissions);
   return decision;
 }
 

@@ -3,9 +3,7 @@
 import { isFilesOnly, type Role } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { type AccessResult, commitAccess, requireInStore } from './commit.js';
-import { AccessDecision } from './decision.js';
-import { requireRole } from './refusals.js';
-import { decideRoleAddition, decideRoleNarrowing, decideRoleRemoval } from './role-decisions.js';
+import { decideRoleAddition, decideRoleNarrowing, decideRoleRemoval, decideRoleWidening } from './role-decisions.js';
 import { readAccessState, requireStoreOnceStarted } from './state.js';
 
 /** The store may lack it afterwards. @throws WizardError `answer-refused` if it exists with other permissions, `not-running` */
@@ -16,12 +14,8 @@ export async function addRole(workspace: Workspace, role: Role): Promise<AccessR
 }
 
 /** @throws WizardError `answer-refused`, `not-running` */
-export async function grantPermissions(workspace: Workspace, { name, permissions }: Role): Promise<AccessResult> {
-  requireRole(workspace.plan, name);
-  const decision = new AccessDecision(await readAccessState(workspace));
-  // A role that the store lacks is created as the plan has it.
-  decision.allow(decision.state.facts.store.roles.has(name) ? [] : [name], permissions);
-  decision.widenRole(name, permissions);
+export async function grantPermissions(workspace: Workspace, role: Role): Promise<AccessResult> {
+  const decision = decideRoleWidening(await readAccessState(workspace), role);
   await requireStoreOnceStarted(workspace, decision.state);
   return requireInStore(await commitAccess(workspace, decision));
 }

@@ -1,0 +1,56 @@
+// The guard has to hold for any decision, so these are deliberately wrong.
+
+import { fromPlanPermission, type Permission } from '../../../wizard/client/permissions.js';
+import { AccessDecision } from '../../../wizard/operations/users/decision.js';
+import type { AccessState } from '../../../wizard/operations/users/state.js';
+import { permissionsIn, testDecisions } from './access-state.js';
+
+type Change = (decision: AccessDecision) => void;
+
+function decide(state: AccessState, change: Change): AccessDecision {
+  const decision = new AccessDecision(state);
+  change(decision);
+  return decision;
+}
+
+const stored = (text: string): Permission[] => permissionsIn(text).map(fromPlanPermission);
+
+testDecisions<Change>('limit', decide, [
+  ['an unnamed role is not granted', {}, ({ granted }) => granted.set('ann', ['ops', 'root']), { store: 'ann + none' }],
+  [
+    'access to every key does not allow root',
+    { roles: { team: 'readwrite' } },
+    ({ granted }) => granted.set('ann', ['root']),
+    { store: 'ann + none' },
+  ],
+  [
+    'a role gets only the named permissions',
+    {},
+    (decision) => {
+      decision.allow([], permissionsIn('read /c/'));
+      decision.storedRoles.set('ops', stored('read /ops/, read /c/, read /secret/'));
+    },
+    { store: 'ops: read /ops/, read /c/' },
+  ],
+  [
+    'access that the user has may move to another role',
+    {},
+    ({ storedRoles, granted }) => {
+      storedRoles.set('copy', stored('read /b/, read /secret/'));
+      granted.set('ann', ['copy']);
+    },
+    { store: 'copy: read /b/; ann + copy' },
+  ],
+  [
+    'it may not move to a role that another user has',
+    { users: { ann: 'team, ops', bob: 'ops' } },
+    ({ storedRoles }) => storedRoles.set('ops', stored('read /ops/, read /b/')),
+    { store: 'ops: read /ops/' },
+  ],
+  [
+    'the history gets no unnamed role either',
+    {},
+    (decision) => decision.grantRole('kim', 'ops', undefined),
+    { store: 'kim + none' },
+  ],
+]);
