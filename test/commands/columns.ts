@@ -1,12 +1,14 @@
 // The situations in which each command is run. A column returns what is wrong with the result.
 
+import { readdirSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { commands } from '../../wizard/cli/catalogue/catalogue.js';
 import type { ParsedCommand } from '../../wizard/cli/command.js';
+import { digests, readTree } from '../lifecycle/processes.js';
 import { freePort } from '../support/ports.js';
 import type { Ended } from '../support/quorate.js';
 import { changesBetween } from '../support/refusals.js';
-import type { Fixture, Observation } from './fixture.js';
+import type { Fixture, Observation, RunOptions } from './fixture.js';
 import type { Row } from './rows.js';
 
 type Column = (fixture: Fixture, row: Row) => Promise<readonly string[]>;
@@ -17,9 +19,9 @@ interface Result extends Ended {
   readonly changed: readonly string[];
 }
 
-async function runAndCompare(fixture: Fixture, line: string, passphrase?: string): Promise<Result> {
+async function runAndCompare(fixture: Fixture, line: string, options?: RunOptions): Promise<Result> {
   const before = await fixture.observe();
-  const ended = await fixture.run(line, passphrase);
+  const ended = await fixture.run(line, options);
   const after = await fixture.observe();
   const changed = [
     ...changesBetween(before.files, after.files),
@@ -52,13 +54,25 @@ export const commandOf = ({ line }: Pick<Row, 'line'>): ParsedCommand | undefine
 /** Runs the command once. If it needs the passphrase, that takes two attempts. */
 async function runAfterMistyping(fixture: Fixture, { line, code }: Row): Promise<readonly string[]> {
   fixture.encryptCa();
-  const mistyped = await runAndCompare(fixture, line, 'a mistyped passphrase');
+  const mistyped = await runAndCompare(fixture, line, { passphrase: 'a mistyped passphrase' });
   if (mistyped.code === 0) return [];
   return [
     ...unchanged(mistyped),
     ...expect(/passphrase/.test(mistyped.stderr), mistyped.stderr),
     ...succeeded(await fixture.run(line), code),
   ];
+}
+
+/** The files and folders outside DIR. */
+async function readHome({ home }: Fixture): Promise<ReadonlyMap<string, string>> {
+  const files = digests(await readTree(home, new RegExp(`^${home}/quorate$`)));
+  return new Map([...readdirSync(home).map((name) => [name, 'exists'] as const), ...files]);
+}
+
+async function findDoctorErrors(fixture: Fixture, { line }: Row): Promise<readonly string[]> {
+  if (line === 'down') return [];
+  const { code, stdout, stderr } = await fixture.run('doctor');
+  return expect(code !== 1, `doctor finds an error: ${stdout}${stderr}`);
 }
 
 const columns: Readonly<Record<string, Column>> = {
@@ -77,17 +91,23 @@ const columns: Readonly<Record<string, Column>> = {
   async '--dry-run'(fixture, row) {
     if (commandOf(row)?.options?.['--dry-run'] === undefined) return [];
     await fixture.reset('running');
-    return unchanged(await runAndCompare(fixture, `${row.line} --dry-run`));
+    const before = await readHome(fixture);
+    const result = await runAndCompare(fixture, `${row.line} --dry-run`);
+    return unchanged({ ...result, changed: [...result.changed, ...changesBetween(before, await readHome(fixture))] });
   },
 
-  async 'a wrong CA passphrase, the right one, and a second run'(fixture, row) {
-    const { line, code, second } = row;
+  async 'a wrong CA passphrase, the right one, doctor, and a second run an hour later'(fixture, row) {
+    const { line, code, second, prints = /^/ } = row;
     await fixture.reset('running');
-    const first = await runAfterMistyping(fixture, row);
+    const first = [...(await runAfterMistyping(fixture, row)), ...(await findDoctorErrors(fixture, row))];
     if (first.length > 0) return first;
-    const result = await runAndCompare(fixture, line);
+    const result = await runAndCompare(fixture, line, { hoursLater: 1 });
     if (second === 'refused') return refused(result);
-    return [...succeeded(result, code), ...unchanged(result, second === 'repeats' ? /^quorate.yaml|^the store/ : /./)];
+    return [
+      ...succeeded(result, code),
+      ...expect(prints.test(result.stdout), result.stderr),
+      ...unchanged(result, second === 'repeats' ? /^quorate.yaml|^the store/ : /./),
+    ];
   },
 
   async 'a pending edit of a role'(fixture, { line, code, applies = [] }) {

@@ -28,9 +28,17 @@ export interface Observation {
   readonly members: string;
 }
 
+export interface RunOptions {
+  readonly passphrase?: string;
+  /** Moves the command's clock. */
+  readonly hoursLater?: number;
+}
+
 /** A cluster whose user app has the role writer, for /app/. */
 export interface Fixture {
-  run(line: string, passphrase?: string): Promise<Ended>;
+  run(line: string, options?: RunOptions): Promise<Ended>;
+  /** The working folder and HOME of the commands. FILES stands for it. */
+  readonly home: string;
   /** Begins a row: returns to the first state, and runs these commands. */
   begin(given: readonly string[]): Promise<void>;
   /** Returns to the beginning of the row. */
@@ -77,16 +85,27 @@ export function encryptCaKeys(dir: string): void {
 export const environmentFor = (line: string, secret = passphrase): NodeJS.ProcessEnv =>
   line === 'cert passphrase' ? { QUORATE_CA_NEW_PASSPHRASE: passphrase } : { QUORATE_CA_PASSPHRASE: secret };
 
+async function inHome(home: string, work: () => Promise<Ended>): Promise<Ended> {
+  const previous = process.cwd();
+  process.env.HOME = home;
+  process.chdir(home);
+  return work().finally(() => process.chdir(previous));
+}
+
 /** One member on this machine. */
 export async function localFixture(t: ExecutionContext): Promise<Fixture> {
   const home = temporaryFolder(t);
   const cluster = await appliedCluster(t, { dir: join(home, 'quorate'), keyType: 'ecdsa-p256' });
   const second = `127.0.0.1:${await freePort()},${await freePort()}`;
-  const run = (line: string, secret?: string): Promise<Ended> => {
+  const run = (line: string, { passphrase: secret, hoursLater = 0 }: RunOptions = {}): Promise<Ended> => {
     const words = line.split(' ').map((word) => word.replace('FILES', home).replace('SECOND', second));
     const args = [...words, '--yes', '--dir', cluster.dir];
     const environment = environmentFor(line, secret);
-    return line.includes('-stdin') ? quorate(args, 'a chosen password', environment) : runHere(args, 0, environment);
+    return inHome(home, () =>
+      line.includes('-stdin')
+        ? quorate(args, 'a chosen password', environment)
+        : runHere(args, hoursLater / 24, environment),
+    );
   };
   let output = '';
   const prepare = async (line: string): Promise<void> => {
@@ -122,6 +141,7 @@ export async function localFixture(t: ExecutionContext): Promise<Fixture> {
   let ofRow = first;
   const observeAll = async (): Promise<unknown> => [await observe(), readdirSync(home)];
   return {
+    home,
     run,
     observe,
     editPlan: cluster.writePlan,

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { programOf, withCommandHost } from '../servers/quorate.js';
@@ -30,11 +30,12 @@ async function hostFixture(t: ExecutionContext): Promise<Fixture> {
   };
   return {
     begin: async () => {},
-    run: (line, secret) =>
-      network.runCommand(
-        [...line.replace('FILES', files).split(' '), '--yes', '--dir', dir],
-        environmentFor(line, secret),
-      ),
+    home: files,
+    run: (line, { passphrase } = {}) =>
+      network.runCommand([...line.replace('FILES', files).split(' '), '--yes', '--dir', dir], {
+        ...environmentFor(line, passphrase),
+        HOME: files,
+      }),
     editPlan: (edit) => writeFileSync(plan, edit(readFileSync(plan, 'utf8'))),
     encryptCa: () => encryptCaKeys(dir),
     observe: async () => ({
@@ -44,6 +45,7 @@ async function hostFixture(t: ExecutionContext): Promise<Fixture> {
       members: await host.run('cat /etc/quorate/*.env; systemctl show -p InvocationID etcd'),
     }),
     async reset(state) {
+      for (const name of readdirSync(files)) rmSync(join(files, name), { recursive: true });
       rmSync(dir, { recursive: true });
       await execute('cp', ['-a', saved, dir]);
       await host.run(`systemctl stop etcd && rm -r ${paths} && tar -xPf saved.tar && systemctl daemon-reload`);

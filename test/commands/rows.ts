@@ -17,6 +17,8 @@ export interface Row {
   readonly code?: number;
   /** By default, a second run succeeds and changes nothing. One that `repeats` may change files besides the plan. */
   readonly second?: 'refused' | 'repeats';
+  /** What the second run has to print. */
+  readonly prints?: RegExp;
 }
 
 const invited = ['invite kim --role writer --json'];
@@ -49,7 +51,7 @@ export const accessRows: readonly Row[] = [
   { line: 'role remove unused', second: 'refused' },
   { line: 'invite kim --role writer', bad: 'typo', second: 'repeats' },
   { line: 'invite kim --approve --read /k/', given: invited, bad: '--role typo', second: 'repeats' },
-  { line: 'invite --from FILES/people.csv', bad: '--for 99d', second: 'repeats' },
+  { line: 'invite --from FILES/people.csv --until 90d', bad: '--for 99d', second: 'repeats', prints: /^lee,.*^max,/ms },
   { line: 'invite kim --withdraw', given: invited, second: 'refused' },
   { line: 'user approve kim', given: waiting, bad: '--role typo', second: 'refused' },
   { line: 'user reject kim', given: waiting, second: 'refused' },

@@ -20,6 +20,7 @@ const resolve = (value: Value, cluster: Cluster): unknown =>
   typeof value === 'function' ? value(cluster) : structuredClone(value);
 
 function positionIn(list: readonly unknown[], selector: unknown): number {
+  assert(Array.isArray(list), `${JSON.stringify(list)} is not a list`);
   const position = list.findIndex((entry, index) => [entry, (entry as Fields).name, String(index)].includes(selector));
   assert(position >= 0, `${JSON.stringify(list)} has no entry ${selector}`);
   return position;
@@ -58,15 +59,18 @@ export const add = (path: string, entry: Value): Edit =>
   editOf<unknown[] | undefined>('add', path, (list, cluster) => [...(list ?? []), resolve(entry, cluster)]);
 
 export const remove = (path: string, selector: Value): Edit =>
-  editOf<unknown[]>('remove', path, (list, cluster) => list.toSpliced(positionIn(list, resolve(selector, cluster)), 1));
+  editOf<unknown[] | undefined>('remove', path, (list = [], cluster) =>
+    list.toSpliced(positionIn(list, resolve(selector, cluster)), 1),
+  );
 
 /** Replaces a text entry, or the field that identifies any other entry. */
 export const rename = (path: string, selector: Value, to: Value, field = 'name'): Edit =>
-  editOf<unknown[]>('rename', path, (list, cluster) => {
+  editOf<unknown[] | undefined>('rename', path, (list = [], cluster) => {
     const position = positionIn(list, resolve(selector, cluster));
     const entry = list[position];
     const name = resolve(to, cluster);
     return list.with(position, typeof entry === 'object' ? { ...entry, [field]: name } : name);
   });
 
-export const reorder = (path: string): Edit => editOf<unknown[]>('reorder', path, (list) => list.toReversed());
+export const reorder = (path: string): Edit =>
+  editOf<unknown[] | undefined>('reorder', path, (list) => list?.toReversed());

@@ -1,0 +1,150 @@
+// Ordinary mistakes, which must neither give nor take away more access than was meant.
+
+import { X509Certificate } from 'node:crypto';
+import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { testEngine } from '../support/engines.js';
+import { asUser, isAllowed } from '../support/etcdctl.js';
+import { temporaryFolder } from '../support/folders.js';
+import { appliedCluster } from '../support/local-cluster.js';
+import { type Ended, runHere } from '../support/quorate.js';
+import { judge } from '../support/required-tools.js';
+import { shared } from '../support/shared-fixture.js';
+
+const { serial } = judge('etcdctl');
+
+const clusterOf = shared(async (t: ExecutionContext) => {
+  const cluster = await appliedCluster(t, { engine: testEngine(), keyType: 'ecdsa-p256' });
+  await cluster.run(['apply', '--live', '--yes']);
+  return cluster;
+});
+
+async function setUp(t: ExecutionContext) {
+  const cluster = await clusterOf(t);
+  const attempt = (line: string, daysAhead = 0): Promise<Ended> =>
+    runHere([...line.split(/(?<!:) /), '--yes', '--dir', cluster.dir], daysAhead);
+  const run = async (line: string, daysAhead = 0): Promise<Ended> => {
+    const ended = await attempt(line, daysAhead);
+    t.is(ended.code, 0, ended.stderr);
+    return ended;
+  };
+  const reads = (user: string): Promise<boolean> => isAllowed(asUser(cluster, user), 'get', '/app/a');
+  const read = (path: string): string => readFileSync(cluster.at(path), 'utf8');
+  return { cluster, attempt, run, reads, read };
+}
+
+serial('a renewal replaces a key once all its certificates are revoked', async (t) => {
+  const { cluster, run, reads, read } = await setUp(t);
+  await run('user add ann --role writer');
+  const first = read('users/ann/ann.key');
+  await run('cert renew ann');
+  await run(`cert revoke ${new X509Certificate(read('users/ann/ann.crt')).serialNumber} --reason superseded`);
+  await run('cert renew ann');
+  t.is(read('users/ann/ann.key'), first);
+  for (const renewal of ['cert renew ann', 'user renew ann', 'apply']) {
+    const lost = read('users/ann/ann.key');
+    await run('cert revoke ann');
+    if (renewal === 'apply') rmSync(cluster.at('users/ann/ann.crt'));
+    await run(renewal);
+    t.not(read('users/ann/ann.key'), lost, renewal);
+    t.true(await reads('ann'));
+  }
+});
+
+serial('a revoked key that only its user has needs a new request', async (t) => {
+  const { attempt, run } = await setUp(t);
+  const approveNewKey = async (): Promise<void> => {
+    const folder = temporaryFolder(t);
+    await run(`user request joe --out ${folder}`);
+    await run(`user approve ${folder}/joe.csr --role writer`);
+  };
+  await approveNewKey();
+  await run('cert revoke joe');
+  for (const renewal of ['cert renew joe', 'user renew joe'])
+    t.regex((await attempt(renewal)).stderr, /^error:.*user request joe/s);
+  await approveNewKey();
+  await run('cert renew joe');
+});
+
+serial('apply --set adds a user by name, and never in the place of another', async (t) => {
+  const { attempt, run, reads } = await setUp(t);
+  const zoe = '{name: zoe,roles: [writer]}';
+  for (const edit of [`[0]=${zoe}`, `[app]=${zoe}`, `=[${zoe}]`, '[app].name=zoe', `[zed]=${zoe}`])
+    t.like(await attempt(`apply --set access.users${edit}`), { code: 2 }, edit);
+  await run('apply --set access.users[zoe]={roles: [writer]}');
+  t.deepEqual([await reads('app'), await reads('zoe')], [true, true]);
+  await run('apply --set access.users[zoe]=null --set access.users[zed]={roles: [writer]}');
+  t.true(await reads('zed'));
+});
+
+serial('a mistake under access stops neither a backup nor a revocation', async (t) => {
+  const { cluster, attempt, run, reads, read } = await setUp(t);
+  await run('user add bob --role writer');
+  const valid = read('quorate.yaml');
+  t.teardown(() => cluster.writePlan(() => valid));
+  const mistakes = [
+    ['[writer]', '[writr]'],
+    ['name: app,', 'name: app, pasword: true,'],
+    ['readwrite', 'rw'],
+    ['users:', 'user:'],
+  ] as const;
+  for (const [right, wrong] of mistakes) {
+    cluster.writePlan(() => valid.replace(right, wrong));
+    t.like(await attempt('access apply --prune'), { code: 1 }, wrong);
+    await run(`snapshot save ${temporaryFolder(t)}/saved.db`);
+    await run('upkeep');
+  }
+  t.true(readdirSync(cluster.at('backups')).some((name) => name.endsWith('.db')));
+  t.like(await attempt('user revoke bob writer'), { code: 1 }, 'its entry would give the role back');
+  await run('cert revoke bob');
+  t.deepEqual([await reads('app'), await reads('bob')], [true, false]);
+  cluster.writePlan(() => `${valid}upkeep: { backups: { encrypt: maybe } }\n`);
+  t.like(await attempt('upkeep'), { code: 1 }, 'it would save a backup that is not encrypted');
+});
+
+serial('each permanent grant to a temporary user gets a warning, as does an end date in a few minutes', async (t) => {
+  const { run } = await setUp(t);
+  t.regex((await run('user add tom --read /a/ --until 20m')).stderr, /warning: --until 20m means 20 minutes/);
+  for (const access of ['--read /b/', '--readwrite /c/'])
+    t.regex((await run(`user grant tom ${access}`)).stderr, /warning: .*has no end date/);
+});
+
+serial('becoming an administrator is one difference', async (t) => {
+  const { run } = await setUp(t);
+  for (const [verb, change] of [
+    ['grant', 'gains'],
+    ['revoke', 'loses'],
+  ]) {
+    const { difference } = JSON.parse((await run(`user ${verb} app root --json`)).stdout);
+    t.deepEqual(difference, [{ user: 'app', change, access: 'the role root' }]);
+  }
+});
+
+serial('upkeep ends a role whose extension is not applied', async (t) => {
+  const { cluster, attempt, run, reads } = await setUp(t);
+  const tomorrow = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
+  await run(`user add una --role writer --until ${tomorrow}`);
+  cluster.writePlan((text) => text.replace(new RegExp(`${tomorrow}(?!T)`), '2098-01-31'));
+  await attempt('upkeep', 3);
+  t.false(await reads('una'));
+});
+
+serial('one spreadsheet keeps working after a contract has ended', async (t) => {
+  const { attempt, run } = await setUp(t);
+  const file = join(temporaryFolder(t), 'people.csv');
+  const tomorrow = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
+  writeFileSync(file, `name,role,until\nlee,writer,${tomorrow}\nmax,writer,90d\n`);
+  const first = JSON.parse((await run(`invite --from ${file} --json`)).stdout);
+  appendFileSync(file, 'ned,writer,Never\n');
+  const second = JSON.parse((await run(`invite --from ${file} --json`, 3)).stdout);
+  t.like(second, {
+    skipped: [{ name: 'lee' }],
+    invitations: [
+      { name: 'max', until: first.invitations[1].until },
+      { name: 'ned', until: undefined },
+    ],
+  });
+  appendFileSync(file, 'oli,writer,6m\n');
+  t.regex((await attempt(`invite --from ${file}`)).stderr, /line 5: 6m means 6 minutes/);
+});

@@ -1,0 +1,121 @@
+// Revocations in a cluster that has a member which the plan lacks.
+
+import assert from 'node:assert/strict';
+import { cp, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { peerName } from '#pki';
+import type { EngineName } from '../../../wizard/plan/plan.js';
+import type { Verification } from '../../../wizard/probes/verification.js';
+import { type EtcdctlOptions, etcdctlFor, isAllowed, kitIn, runEtcdctl } from '../../support/etcdctl.js';
+import { main } from '../../support/quorate.js';
+import { until } from '../../support/wait.js';
+import { Cluster, type Member } from '../cluster.js';
+import { add, remove, set } from '../edit.js';
+import { clientUrl, oldKit, request } from '../observe.js';
+import { startCluster } from '../run.js';
+import type { SiteKind } from '../site.js';
+
+const connectionOf = (cluster: Cluster, user: string, member: Member): EtcdctlOptions => ({
+  ...kitIn(cluster.file(`kits/${user}`), user),
+  endpoints: [clientUrl(member)],
+  on: cluster.site.onAdminMachine,
+});
+
+/** Revokes the user's certificate. Returns what the command reports, and through which members etcdctl still writes. */
+async function revoke(cluster: Cluster, user: string) {
+  const { code, stdout, stderr } = await cluster.attempt('cert', 'revoke', user, '--yes', '--json');
+  assert(stdout !== '', stderr);
+  const verifications: readonly Verification[] = JSON.parse(stdout).verifications;
+  const unconfirmed = verifications.flatMap(({ member, outcome }) =>
+    outcome === 'confirmed' ? [] : `${outcome} ${member}`,
+  );
+  const accepting = await cluster.atEveryMember(async (member) =>
+    (await isAllowed(connectionOf(cluster, user, member), 'put', '/app/a', 'b')) ? member.name : [],
+  );
+  return { code, unconfirmed, accepting: accepting.flat() };
+}
+
+const everywhere = { code: 0, unconfirmed: [], accepting: [] };
+const missed = (member: string) => ({ code: 1, unconfirmed: [`refuted ${member}`], accepting: [member] });
+
+const peerUrlOf = ({ host, peerPort }: Member): string => `https://${host}:${peerPort}`;
+
+/** Starts a member beside m1, without a revocation list. */
+async function startByHand(cluster: Cluster, member: Member): Promise<void> {
+  const [server] = cluster.site.servers;
+  const folder = server === undefined ? cluster.file('m4') : '/srv/m4';
+  await cp(join(cluster.dir, 'members/m1/etc/quorate'), join(server?.disk ?? '', folder), { recursive: true });
+  await cluster.quorate([
+    'cert',
+    'issue',
+    'peer',
+    'm4',
+    member.host,
+    peerName,
+    '--out',
+    join(server?.disk ?? '', folder),
+  ]);
+  const quorate = server === undefined ? `${process.execPath} ${main}` : 'quorate';
+  const line = [
+    cluster.engine === 'etcd' ? 'etcd' : `${quorate} serve`,
+    '--name m4 --data-dir data --initial-cluster-state existing',
+    `--initial-cluster ${[...cluster.members, member].map((each) => `${each.name}=${peerUrlOf(each)}`).join()}`,
+    `--listen-client-urls ${clientUrl(member)} --advertise-client-urls ${clientUrl(member)}`,
+    `--listen-peer-urls ${peerUrlOf(member)} --initial-advertise-peer-urls ${peerUrlOf(member)}`,
+    '--cert-file server.crt --key-file server.key --trusted-ca-file ca.crt --client-cert-auth',
+    '--peer-cert-file m4.crt --peer-key-file m4.key --peer-trusted-ca-file ca.crt --peer-client-cert-auth',
+  ];
+  await cluster.onHost('m1', `cd ${folder}; setsid -f ${line.join(' ')} </dev/null >log 2>&1`);
+}
+
+async function checkOldPlan(t: ExecutionContext, cluster: Cluster): Promise<void> {
+  const complete = await readFile(cluster.planFile);
+  await cluster.edit([remove('members', 'm3'), set('cluster.settings[snapshot-count]', 4321)]);
+  t.deepEqual(await revoke(cluster, 'ann'), everywhere);
+  const removal = await cluster.quorate(['user', 'remove', 'eve', '--yes', '--json']);
+  await request(cluster, oldKit(cluster, 'eve'), 'get /app/a', 'rejected');
+  const isLocal = cluster.site.kind === 'local';
+  t.is(JSON.parse(removal.stdout).watchesEnded, isLocal || cluster.engine === 'included');
+
+  await cluster.edit([set('cluster.settings', undefined)]);
+  await cluster.quorate(['apply', '--yes']);
+  // That apply has retired the files for m3's host. A member on this machine keeps its files while it runs.
+  t.deepEqual(await revoke(cluster, 'bob'), isLocal ? everywhere : missed('m3'));
+  await writeFile(cluster.planFile, complete);
+  await cluster.edit([remove('access.users', 'eve')]);
+  await cluster.quorate(['apply', '--live', '--yes']);
+  await request(cluster, oldKit(cluster, 'bob'), 'get /app/a', 'rejected');
+}
+
+async function checkForeignMember(t: ExecutionContext, cluster: Cluster): Promise<void> {
+  const first = cluster.member('m1');
+  const added = { name: 'm4', host: first.host, clientPort: cluster.port('client'), peerPort: cluster.port('peer') };
+  const root = connectionOf(cluster, 'root', first);
+  const succeeds = (...words: readonly string[]): Promise<unknown> =>
+    until(words.join(' '), async () => (await runEtcdctl(root, ...words)).outcome === 'allowed');
+  await succeeds('member', 'add', 'm4', '--learner', `--peer-urls=${peerUrlOf(added)}`);
+  t.deepEqual(await revoke(cluster, 'cy'), { ...everywhere, unconfirmed: [`unverified ${peerUrlOf(added)}`] });
+
+  const [, id = ''] = /^(\w+), unstarted/m.exec(await etcdctlFor(root)('member', 'list')) ?? [];
+  await startByHand(cluster, added);
+  await succeeds('member', 'promote', id);
+  await until(
+    'm4 serves',
+    async () => (await runEtcdctl(connectionOf(cluster, 'app', added), 'get', '/app/a')).outcome === 'allowed',
+  );
+  cluster.members = [...cluster.members, added];
+  t.deepEqual(await revoke(cluster, 'dee'), missed('m4'));
+  const status = await cluster.attempt('status', '--json');
+  t.regex(status.stdout, /revoked certificate of cy still works at m4/);
+}
+
+export async function checkMissingMembers(t: ExecutionContext, kind: SiteKind, engine: EngineName): Promise<void> {
+  const cluster = await Cluster.create(t, kind, engine);
+  await cluster.edit(
+    ['ann', 'bob', 'cy', 'dee', 'eve'].map((name) => add('access.users', { name, roles: ['writer'] })),
+  );
+  await startCluster(cluster);
+  await checkOldPlan(t, cluster);
+  await checkForeignMember(t, cluster);
+}

@@ -1,0 +1,99 @@
+// What commands can change, without random values, times and the order of lists.
+
+import { X509Certificate } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { join, relative } from 'node:path';
+import { EtcdClient } from '#cluster';
+import { formatPermissions } from '../../../wizard/access/format-keys.js';
+import { openHistoryFile } from '../../../wizard/access/history/file.js';
+import { activeGrants } from '../../../wizard/access/history/grants.js';
+import { readAccess } from '../../../wizard/access/live.js';
+import { effectiveUserPermissions } from '../../../wizard/access/users-and-roles.js';
+import { readTree } from '../../lifecycle/processes.js';
+import type { Cluster } from '../cluster.js';
+
+/** Values by subject, such as `store user ann` or `users/ann/README.md`. */
+export type Observation = ReadonlyMap<string, string>;
+
+type Entry = readonly [subject: string, value: string];
+
+async function readStore({ dir, members }: Cluster): Promise<Entry[]> {
+  const read = (file: string): Promise<string> => readFile(join(dir, 'users/root', file), 'utf8');
+  const client = EtcdClient.connect({
+    endpoints: members.map(({ host, clientPort }) => `https://${host}:${clientPort}`),
+    tls: { ca: await read('ca.crt'), cert: await read('root.crt'), key: await read('root.key') },
+  });
+  const access = await readAccess(client, AbortSignal.timeout(60_000)).finally(() => client.close());
+  return [
+    ...[...access.users].flatMap(([name, roles]): Entry[] => [
+      [`store user ${name} roles`, roles.join('\n')],
+      [`store user ${name} access`, formatPermissions(effectiveUserPermissions(access, name)).join('\n')],
+    ]),
+    ...[...access.roles].map(([name, permissions]): Entry => [`store role ${name}`, JSON.stringify(permissions)]),
+  ];
+}
+
+/** The portal and the hosts enforce the dates in the history. */
+async function readEndDates({ dir }: Cluster): Promise<Entry[]> {
+  const grants = activeGrants(await openHistoryFile(dir).read());
+  return grants.flatMap(({ user, role, until }) => (until ? [[`store user ${user} end of ${role}`, until]] : []));
+}
+
+const sortLines = (text: string): string => text.split(/,?\n/).sort().join('\n');
+
+function describeCertificate(path: string, content: Buffer): Entry[] {
+  const { subject, subjectAltName, publicKey, validFrom, validTo } = new X509Certificate(content);
+  const days = Math.round((Date.parse(validTo) - Date.parse(validFrom)) / 86_400_000);
+  return [
+    [`${path} names`, `${subject} ${subjectAltName}`],
+    [`${path} key type`, `${publicKey.asymmetricKeyType} ${publicKey.asymmetricKeyDetails?.namedCurve}`],
+    [`${path} days`, String(days)],
+  ];
+}
+
+function describeInitialAccess(path: string, content: Buffer): Entry[] {
+  const access = JSON.parse(content.toString(), (key, value) => (key === 'passwordHash' ? value !== '' : value));
+  const entries = (kind: string, list: readonly { readonly name: string }[]): Entry[] =>
+    list.map((each) => [`${path} ${kind} ${each.name}`, sortLines(JSON.stringify(each, undefined, 1))]);
+  return [...entries('user', access.users), ...entries('role', access.roles)];
+}
+
+/** Follows one sequence of commands. A file with random content is described by how often it has changed. */
+export class Observer {
+  readonly #cluster: Cluster;
+  readonly #isRunning: boolean;
+  readonly #versions = new Map<string, { content: Buffer; count: number; entries: readonly Entry[] }>();
+
+  constructor(cluster: Cluster, isRunning: boolean) {
+    this.#cluster = cluster;
+    this.#isRunning = isRunning;
+  }
+
+  async observe(): Promise<Observation> {
+    const { dir } = this.#cluster;
+    const trees = await Promise.all(['users', 'members', 'portal'].map((folder) => readTree(join(dir, folder))));
+    const files = trees.flatMap((tree) => [...tree]);
+    return new Map([
+      ...files.flatMap(([path, content]) => this.#describe(relative(dir, path), content)),
+      ...(await readEndDates(this.#cluster)),
+      ...(this.#isRunning ? await readStore(this.#cluster) : []),
+    ]);
+  }
+
+  #describe(path: string, content: Buffer): readonly Entry[] {
+    const last = this.#versions.get(path);
+    if (last?.content.equals(content)) return last.entries;
+    const count = (last?.count ?? 0) + 1;
+    const entries = describeFile(path, content, count);
+    this.#versions.set(path, { content, count, entries });
+    return entries;
+  }
+}
+
+function describeFile(path: string, content: Buffer, count: number): Entry[] {
+  const version: Entry = [path, `version ${count}`];
+  if (path.endsWith('.crt')) return [version, ...describeCertificate(path, content)];
+  if (/\.(key|der|password)$/.test(path)) return [version];
+  if (path.endsWith('initial-access.json')) return describeInitialAccess(path, content);
+  return [[path, sortLines(content.toString().replace(/^( *password:) .*/m, '$1'))]];
+}
