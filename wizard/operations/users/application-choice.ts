@@ -16,13 +16,14 @@ import { withRootClient } from '../../client/client.js';
 import { isAdopted } from '../../dir/adoption.js';
 import { type ApplicationUser, hasApplication } from '../../plan/applications.js';
 import type { PlanPermission } from '../../plan/permissions.js';
-import { rootUserAndRole } from '../../plan/plan.js';
+import { rootUserAndRole, type User } from '../../plan/plan.js';
 import { toFlowYaml } from '../../plan/yaml-cuts.js';
 import type { Workspace } from '../../workspace.js';
 import { requireLogin, requireUsablePrefix } from './application-checks.js';
 import { findPatroniNamespaces, selectPrefixesWithKeys } from './application-keys.js';
 import type { AccessDecision } from './decision.js';
-import { type AccessState, requireStore } from './state.js';
+import { roleAfter } from './file-scope.js';
+import { type AccessState, requireStore, rolesInEffect } from './state.js';
 
 /** Where to search for the keys of a user in the store: each of their ranges, as a prefix. */
 function storedPrefixes({ facts: { store } }: AccessState, name: string): readonly PlanPermission[] {
@@ -53,6 +54,14 @@ function askForPrefix({ plan }: AccessState, user: ApplicationUser, layout: KeyL
   throw unknownPrefixError(user, layout, `add ${entry} to access.users`);
 }
 
+/** The choice is permanent, so a pending edit of the user or their roles must not affect it. */
+function permissionsAfter(decision: AccessDecision, user: User): readonly PlanPermission[] {
+  const inEffect = [...(rolesInEffect(decision.state, user.name) ?? []), ...(decision.granted.get(user.name) ?? [])];
+  const roles = user.roles.filter((role) => inEffect.includes(role));
+  const defined = roles.flatMap((role) => roleAfter(decision, role) ?? []);
+  return permissionsOf(defined, { ...user, roles });
+}
+
 async function choosePrefix(
   workspace: Workspace,
   decision: AccessDecision,
@@ -60,8 +69,7 @@ async function choosePrefix(
   layout: KeyLayout,
 ): Promise<string> {
   const { state } = decision;
-  const roles = user.roles.flatMap((name) => decision.role(name) ?? []);
-  const permissions = [...permissionsOf(roles, user), ...storedPrefixes(state, user.name)];
+  const permissions = [...permissionsAfter(decision, user), ...storedPrefixes(state, user.name)];
   const proposed = proposePrefix(layout, permissions);
   const exists =
     state.facts.store.users.has(user.name) || state.plan.access.users.some(({ name }) => name === user.name);

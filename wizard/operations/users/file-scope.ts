@@ -26,7 +26,7 @@ import { rolesInEffect } from './state.js';
 type WrittenUsers = ReadonlyMap<string, { readonly roles: readonly string[] }>;
 
 /** The plan's entry if that is in effect. Otherwise the permissions in effect, without direct grants. */
-function roleAfter(decision: AccessDecision, name: string): Role | undefined {
+export function roleAfter(decision: AccessDecision, name: string): Role | undefined {
   const { state, storedRoles } = decision;
   if (storedRoles.has(name) && storedRoles.get(name) === undefined) return undefined;
   const planned = decision.plannedPermissions(name);
