@@ -1,11 +1,11 @@
 /** All error codes of this module. */
 export type PkiErrorCode =
-  // requests
+  // Certificate requests
   | 'name-refused'
   | 'request-refused'
   | 'request-unreadable'
   | 'key-compromised'
-  // the authority
+  // The CA
   | 'authority-absent'
   | 'authority-exists'
   | 'authority-broken'
@@ -16,16 +16,16 @@ export type PkiErrorCode =
   | 'passphrase-needed'
   | 'passphrase-wrong'
   | 'passphrase-refused'
-  // keys on tokens
+  // Keys on PKCS#11 tokens
   | 'token-refused'
   | 'token-failed'
-  // files that were read
+  // The content of input files
   | 'certificate-unreadable'
   | 'key-unreadable'
   | 'bundle-refused'
   | 'list-unreadable'
   | 'text-unreadable'
-  // the file system
+  // The file system
   | 'file-missing'
   | 'file-exists'
   | 'permission-denied'

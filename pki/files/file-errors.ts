@@ -1,4 +1,4 @@
-// Explains errors of the file system.
+// Converts Node's file system errors to PkiErrors that have an explanation and a hint.
 import { PkiError, type PkiErrorCode } from '../errors.js';
 
 export const errnoOf = (error: unknown): string =>

@@ -6,7 +6,9 @@ import { ignoreMissing, withFileErrors } from './file-errors.js';
 import { isTemporary } from './temporary-files.js';
 import { decodeText } from './text.js';
 
-/** The default limit for text files that users write. A plan with 10,000 users has half a megabyte. */
+/**
+ * The default size limit, in bytes, for text files that users write. A plan with 10,000 users takes half a megabyte.
+ */
 export const textSizeMax = 16 * 1024 ** 2;
 
 interface SizeLimit {
@@ -14,18 +16,22 @@ interface SizeLimit {
 }
 
 /**
- * Reads a text, with any byte-order mark.
- * @throws PkiError `text-unreadable` for another encoding, `file-failed` for more than `bytesMax`
+ * Reads a text file in UTF-8 or UTF-16, and removes its byte-order mark.
+ * @throws {@link PkiError} `text-unreadable` if the file has another encoding.
+ * @throws {@link PkiError} `file-failed` if the file is larger than `bytesMax`.
  */
 export async function readText(path: string, { bytesMax = textSizeMax }: SizeLimit = {}): Promise<string> {
   return textOfFile(await readBytes(path, bytesMax), path, bytesMax);
 }
 
-/** Like `readText`, for what `readBytes` has returned. */
+/** Decodes the result of `readBytes` as text, with the same size and encoding checks as `readText`. */
 export const textOfFile = (bytes: Buffer, path: string, bytesMax: number): string =>
   decodeText(requireWhole(bytes, path, bytesMax), path);
 
-/** @throws PkiError `file-failed` for more than `bytesMax` */
+/**
+ * Reads a file as bytes.
+ * @throws {@link PkiError} `file-failed` if the file is larger than `bytesMax`.
+ */
 export const readWholeFile = async (path: string, bytesMax: number): Promise<Buffer> =>
   requireWhole(await readBytes(path, bytesMax), path, bytesMax);
 
@@ -36,15 +42,17 @@ function requireWhole(bytes: Buffer, path: string, bytesMax: number): Buffer {
   throw new PkiError('file-failed', what, { path, bytesMax, hint });
 }
 
-/** Paths that the shell uses for `<(command)`: pipes that end with their command. */
+/**
+ * Matches standard input and the paths that a shell passes for `<(command)`. These pipes close when the writer exits.
+ */
 const shellPipes = /^\/dev\/(?:stdin|fd\/\d+)$|^\/proc\/self\/fd\/\d+$/;
 
-/** By path, the inode of the pipe that was last read there. */
+/** Maps each path to the inode of the last pipe that was read from it. */
 const consumedPipes = new Map<string, number>();
 
 /**
- * Named pipes are rejected: reading one blocks until there is a writer, and cannot be interrupted. A pipe that was read
- * before would seem to be empty.
+ * Records that a pipe is about to be read, and throws if it is a named pipe or has been read before. Reading a named
+ * pipe blocks until there is a writer, and cannot be interrupted. A pipe that is read twice would appear to be empty.
  */
 function claimPipe(path: string, inode: number): void {
   if (!shellPipes.test(path)) {
@@ -59,9 +67,10 @@ function claimPipe(path: string, inode: number): void {
 }
 
 /**
- * Reads at most one byte more than `bytesMax`, so that callers notice larger files. Also works for devices and pipes.
- * Regular files are read synchronously: an asynchronous call takes ten times as much CPU, which is most of what it costs
- * to look at the files of 10,000 users.
+ * Reads a file, device or pipe. It returns at most `bytesMax + 1` bytes, so that callers can detect a larger file.
+ *
+ * Regular files are read synchronously. An asynchronous call takes ten times as much CPU, which would be most of the
+ * cost of inspecting the files of 10,000 users.
  */
 export const readBytes = (path: string, bytesMax: number): Promise<Buffer> =>
   withFileErrors('read', path, async () => {
@@ -109,11 +118,11 @@ export const readByteRange = (path: string, at: number, length: number): Promise
     }
   });
 
-/** Like stat(2): follows symbolic links. */
+/** Returns a file's status, or undefined if it is missing. Follows symbolic links, like stat(2). */
 const fileAt = (path: string): Promise<Stats | undefined> =>
   withFileErrors('look at', path, async () => statSync(path, { throwIfNoEntry: false }));
 
-/** The size in bytes. Undefined if nothing exists at `path`. */
+/** Returns a file's size in bytes, or undefined if nothing exists at `path`. */
 export const sizeOf = async (path: string): Promise<number | undefined> => (await fileAt(path))?.size;
 
 /**
@@ -122,16 +131,17 @@ export const sizeOf = async (path: string): Promise<number | undefined> => (awai
  */
 export const changeTimeOf = async (path: string): Promise<number | undefined> => (await fileAt(path))?.ctimeMs;
 
-/** Identifies a file, whatever its name. Undefined if nothing exists at `path`. */
+/**
+ * Returns the device and inode number, which identify a file under any of its names. Undefined if the file is missing.
+ */
 export async function fileIdOf(path: string): Promise<string | undefined> {
   const file = await fileAt(path);
   return file === undefined ? undefined : `${file.dev}:${file.ino}`;
 }
 
-/** The path with all symbolic links resolved. */
 export const realPath = (path: string): Promise<string> => withFileErrors('look at', path, () => realpath(path));
 
-/** The free space on the file system of `path`. */
+/** Returns the free space on the file system of the folder that contains `path`. */
 export const freeDiskBytes = (path: string): Promise<number> =>
   withFileErrors('look at', dirname(path), async () => {
     const { bavail, bsize } = await statfs(dirname(path));
@@ -160,16 +170,24 @@ export const isFolder = async (path: string): Promise<boolean> => (await fileAt(
 /** Whether `path` is, or links to, something other than a file: a folder, a device or a pipe. */
 export const isNonRegularFile = async (path: string): Promise<boolean> => (await fileAt(path))?.isFile() === false;
 
-/** In archives and on foreign file systems, macOS stores the attributes of `app.crt` in `._app.crt`. */
+/**
+ * Whether a file holds macOS metadata. In archives and on foreign file systems, macOS stores the attributes of
+ * `app.crt` in `._app.crt`.
+ */
 const isAppleDouble = (name: string): boolean => name.startsWith('._');
 
-/** The names in a folder. Empty if there is no folder. Omits temporary files of interrupted runs, and AppleDouble files. */
+/**
+ * Lists the names in a folder, or none if the folder is missing. Omits temporary files and AppleDouble files
+ * (`._NAME`), in which macOS stores metadata.
+ */
 export async function listFolder(path: string): Promise<string[]> {
   const names = (await ignoreMissing(withFileErrors('list', path, async () => readdirSync(path)))) ?? [];
   return names.filter((name) => !isTemporary(name) && !isAppleDouble(name));
 }
 
-/** Like `listFolder`, but only folders and links to folders. Users and file managers leave other files among them. */
+/**
+ * Lists only the folders, and links to folders, in `path`. Users and file managers may leave stray files among them.
+ */
 export async function listSubfolders(path: string): Promise<string[]> {
   const folders: string[] = [];
   for (const name of await listFolder(path)) if (await isFolder(join(path, name))) folders.push(name);

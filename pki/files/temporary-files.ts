@@ -6,8 +6,8 @@ import { errnoOf, ignoreMissing, withFileErrors } from './file-errors.js';
 // Files are first written under a temporary name. Later runs remove those left by killed processes.
 
 /**
- * `.NAME.PID-RANDOM.tmp`: hidden, and in the same folder, since rename and link need one file system. The PID tells
- * whether its writer still runs.
+ * Matches the name of a temporary file, `.NAME.PID-RANDOM.tmp`. The file is hidden, and is in the same folder as its
+ * target because rename(2) and link(2) work only within one file system. The PID shows whether its writer still runs.
  */
 const temporary = /^\..+\.(\d+)-[0-9a-f]{8}\.tmp$/;
 export const isTemporary = (name: string): boolean => temporary.test(name);
@@ -35,8 +35,8 @@ export async function removeStaleTempFiles(path: string): Promise<number> {
 const swept = new Set<string>();
 
 /**
- * Cleans a folder once per process, before the first write. Leftovers of earlier runs exist by then, and scanning a
- * large folder is slow.
+ * Removes stale temporary files from a folder, but only before this process first writes to it. Once is enough, because
+ * the leftovers of earlier runs exist by then, and scanning a large folder is slow.
  */
 export async function removeStaleTempFilesOnce(path: string): Promise<void> {
   const run = `${process.pid} ${path}`;

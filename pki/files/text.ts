@@ -12,13 +12,14 @@ function utf16Of(bytes: Buffer): 'utf-16le' | 'utf-16be' | undefined {
 
 export const hasUtf8Bom = (bytes: Buffer): boolean => bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
 
-/** Whether the text has the byte-order mark of UTF-16. etcd only accepts such text in its YAML. */
+/** Whether the bytes start with a UTF-16 byte-order mark. Of etcd's configuration files, only YAML may be UTF-16. */
 export const hasUtf16Bom = (bytes: Buffer): boolean => utf16Of(bytes) !== undefined;
 
 /**
- * Decodes the content of a text file, without its byte-order mark.
- * @param where the name of the file, for messages
- * @throws PkiError `text-unreadable` with the line
+ * Decodes the content of a text file, and removes its byte-order mark.
+ * @param where - The name of the file, for messages.
+ * @throws {@link PkiError} `text-unreadable` if the content is binary or has an unsupported encoding. For invalid
+ *   UTF-8, the message gives the line number.
  */
 export function decodeText(bytes: Buffer, where: string): string {
   const utf16 = utf16Of(bytes);
@@ -34,11 +35,11 @@ export function decodeText(bytes: Buffer, where: string): string {
   return body.toString('utf8');
 }
 
-/** Certificates and requests are read in DER, too. */
+/** The hint for a private key in a binary format. Only keys need it, because certificates and CSRs may be in DER. */
 export const derKeyHint = (where: string): string =>
   `it is not PEM; convert DER with "openssl pkey -inform DER -in ${shellWord(where)} -out KEY", PKCS#12 (.pfx) with "openssl pkcs12 -nocerts -nodes -in ${shellWord(where)} -out KEY"`;
 
-/** Latin letters in UTF-16 have a zero in every other byte. */
+/** Whether every other byte is zero, as in Latin text that is encoded as UTF-16. */
 const hasZeroInEachPair = (bytes: Buffer): boolean =>
   bytes.length > 1 &&
   bytes.every((byte, at) => (byte === 0) === (bytes[at % 2] === 0)) &&
@@ -70,7 +71,7 @@ function notUtf8(bytes: Buffer, where: string): PkiError {
 }
 
 function unreadable(where: string, what: string, encoding: string, cause?: unknown): PkiError {
-  // The legacy encoding cannot be detected from the content.
+  // The message calls Windows-1252 a guess, because a legacy encoding cannot be detected from the content.
   const guess =
     encoding === 'WINDOWS-1252' ? ' (the encoding is a guess; iconv -l lists others, such as SHIFT_JIS)' : '';
   const hint = `save it as UTF-8${guess}: iconv -f ${encoding} -t UTF-8 ${shellWord(where)}`;
@@ -80,8 +81,9 @@ function unreadable(where: string, what: string, encoding: string, cause?: unkno
 // Quotes untrusted text in messages.
 
 /**
- * Invisible characters: control, format and unassigned ones, also those that reverse the direction of text. Not the joiners
- * that Arabic and Indic scripts have between letters, as in ශ්‍රී: they follow an Arabic letter or a mark of the script itself.
+ * Matches invisible characters: control, format and unassigned characters, including those that reverse the direction
+ * of text. It does not match the joiners that Arabic and Indic scripts need between letters, as in ශ්‍රී. Such a joiner
+ * follows an Arabic letter, or a combining mark that belongs to a specific script.
  */
 export const invisibleCharacters =
   /(?<!\p{Script=Arabic}\p{M}*|(?!\p{Script=Inherited})\p{M})[\u200c\u200d]|(?![\u200c\u200d])[\p{C}\p{Zl}\p{Zp}]/gu;

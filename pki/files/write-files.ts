@@ -39,14 +39,13 @@ interface PathFile extends Omit<NewFile, 'name'> {
   readonly owner?: FileOwner | undefined;
 }
 
-/** Sets the permission bits of what is at `path`. */
 export const setMode = (path: string, mode: number): Promise<void> =>
   withFileErrors('set the permissions of', path, async () => chmodSync(path, mode));
 
 /**
- * Like mkdir -p, but with the system's error. Node's recursive mkdir reports another error on a read-only file system,
- * and never returns where nothing can be created (/proc).
- * @returns the topmost created folder
+ * Creates a folder and its parents like `mkdir -p`, and preserves the system's error. Node's recursive mkdir reports a
+ * different error on a read-only file system, and never returns where nothing can be created, such as in /proc.
+ * @returns The topmost folder that was created, or undefined if `path` already existed.
  */
 async function makeFolders(path: string): Promise<string | undefined> {
   try {
@@ -59,7 +58,7 @@ async function makeFolders(path: string): Promise<string | undefined> {
   return above ?? made;
 }
 
-/** Returns undefined if the folder already exists. */
+/** Creates one folder and returns its path. Returns undefined if the folder already exists. */
 async function makeOne(path: string): Promise<string | undefined> {
   // The folder usually exists, and a failing mkdir takes ten times as long as this check.
   if (await isFolder(path)) return undefined;
@@ -81,9 +80,9 @@ export const ensureFolder = (path: string): Promise<void> =>
   });
 
 /**
- * Creates a file, and never replaces one: link(2) fails if anything exists at `path`, including a dangling symbolic
- * link.
- * @throws PkiError `file-exists`
+ * Creates a file, and never replaces one. It uses link(2), which fails if anything exists at `path`, even a dangling
+ * symbolic link.
+ * @throws {@link PkiError} `file-exists` if `path` is taken.
  */
 export async function writeNewFile(path: string, content: string | Uint8Array, mode: number): Promise<void> {
   await viaTemporary([{ path, content, mode }], (temporaryPath) => {
@@ -93,10 +92,10 @@ export async function writeNewFile(path: string, content: string | Uint8Array, m
 }
 
 /**
- * Writes a file in place of an existing file or symbolic link. Only replace a key by the same key with other
- * encryption.
- * @param owner ignored if the process may not set it, or the file system has no owners
- * @throws PkiError `file-exists` for a device or a pipe, such as /dev/null
+ * Writes a file atomically, replacing any file or symbolic link at `path`. Callers must not replace a private key,
+ * except with the same key under different encryption.
+ * @param owner - Ignored if the process may not set the owner, or if the file system has no owners.
+ * @throws {@link PkiError} `file-exists` if `path` is a folder, a pipe or a device such as /dev/null.
  */
 export async function replaceFile(
   path: string,
@@ -124,8 +123,8 @@ export async function writeNewFiles(files: readonly PathFile[]): Promise<void> {
     try {
       await writeNewFile(path, content, mode);
     } catch (error) {
-      // On `file-exists` the file belongs to another run and must stay. After other errors, this run may have created
-      // it.
+      // After `file-exists`, the failing file belongs to another run and must stay. After any other error, this run may
+      // have created it, so it is removed too.
       const existed = error instanceof PkiError && error.code === 'file-exists';
       for (const file of files.slice(0, existed ? at : at + 1)) await removeIfWritten(file).catch(() => {});
       throw error;
@@ -141,10 +140,10 @@ async function removeIfWritten({ path, content }: PathFile): Promise<void> {
 const removeFile = (path: string): Promise<void> => withFileErrors('remove', path, () => unlink(path));
 
 /**
- * Creates a folder with all of `files` in one step: moves a complete folder into place with rename(2), which fails
- * unless `path` is free or an empty folder. An interrupted run therefore leaves no incomplete folder. `more` can write
- * further files.
- * @throws PkiError `file-exists`
+ * Creates a folder with all of `files` atomically. The folder is filled under a temporary name and then moved into
+ * place with rename(2), so an interrupted run leaves no incomplete folder.
+ * @param more - Writes additional files into the temporary folder before it is moved.
+ * @throws {@link PkiError} `file-exists` if `path` is a folder that is not empty.
  */
 export async function createFolderWithFiles(
   path: string,
@@ -169,7 +168,7 @@ export async function createFolderWithFiles(
   });
 }
 
-/** Replaces the temporary path in an error by the final one. */
+/** Returns the error with the temporary path in its message replaced by the final path. */
 function atFinalPath(error: unknown, staging: string, path: string): unknown {
   if (!(error instanceof PkiError)) return error;
   const { code, message, details, hint, cause } = error;
@@ -180,11 +179,13 @@ function atFinalPath(error: unknown, staging: string, path: string): unknown {
   });
 }
 
-/** Appends zeros to a file. */
 export const appendZeros = (path: string, count: number): Promise<void> =>
   withFileErrors('write', path, () => appendFile(path, Buffer.alloc(count)));
 
-/** @throws PkiError if a file of `count` bytes does not fit in the folder of `path` */
+/**
+ * Checks for free space by writing a temporary file of `count` bytes beside `path`.
+ * @throws {@link PkiError} `disk-full` if that file does not fit.
+ */
 export const checkFreeSpace = (path: string, count: number): Promise<void> =>
   withFileErrors('write', path, async () => {
     const probe = temporaryName(path);
@@ -196,8 +197,8 @@ export const checkFreeSpace = (path: string, count: number): Promise<void> =>
   });
 
 /**
- * Writes files of one folder under temporary names, and places them in this order. All are complete and durable before
- * the first one is placed, which keeps the time between the first and the last short.
+ * Writes files of one folder under temporary names, and then calls `place` to give each its final name, in order. All
+ * files are durable before the first is placed, which keeps the time between the first and the last short.
  */
 async function viaTemporary(
   files: readonly [PathFile, ...PathFile[]],
@@ -221,11 +222,14 @@ async function viaTemporary(
   });
 }
 
-// Only fsync runs asynchronously: for other calls, that takes ten times as much CPU as the synchronous form.
+// Only fsync is called asynchronously. The other calls take ten times as much CPU in their asynchronous form.
 const sync = (file: number): Promise<void> =>
   new Promise((resolve, reject) => fsync(file, (error) => (error === null ? resolve() : reject(error))));
 
-/** `wx` never follows an existing link. The mode is set on the open file, whatever the umask is. */
+/**
+ * Creates, writes and syncs a file. The flag `wx` never follows an existing link. The mode is set on the open file, so
+ * the umask does not affect it.
+ */
 async function writeWhole(path: string, content: string | Uint8Array, mode: number, owner?: FileOwner): Promise<void> {
   const file = openSync(path, 'wx', privateMode);
   try {
@@ -247,7 +251,7 @@ function setOwnerIfAllowed(file: number, { uid, gid }: FileOwner): void {
   }
 }
 
-/** A file name is durable once its folder is synced. */
+/** Flushes a folder to disk. The name of a new or renamed file is durable only after that. */
 export async function syncFolder(path: string): Promise<void> {
   // Windows can't sync a folder: https://github.com/nodejs/node/issues/3879
   if (process.platform === 'win32') return;

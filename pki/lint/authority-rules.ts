@@ -1,4 +1,4 @@
-// RFC 5280 4.2.1.3, 4.2.1.9, 4.2.1.10: key usages and the rules for CAs.
+// Lint rules for key usages and for CAs (RFC 5280 4.2.1.3, 4.2.1.9, 4.2.1.10).
 
 import { createPublicKey } from 'node:crypto';
 import { contextTag, derTags, readChildren, tryParseDer } from '../x509/der.js';

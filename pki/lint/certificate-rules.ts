@@ -1,4 +1,4 @@
-// RFC 5280 4.1: the fields of a certificate.
+// Lint rules for the basic fields of a certificate (RFC 5280 4.1).
 
 import { createPublicKey } from 'node:crypto';
 import { derTags, tryParseDer } from '../x509/der.js';
@@ -29,7 +29,7 @@ const stringTags = new Map<number, string>([
   [0x1c, 'UniversalString'],
 ]);
 
-/** Upper bounds in characters (RFC 5280 A.1). */
+/** The maximum length in characters of each attribute of a name, by object identifier (RFC 5280 A.1). */
 const bounds: Readonly<Record<string, readonly [name: string, max: number]>> = {
   '2.5.4.3': ['the common name', 64],
   '2.5.4.5': ['the serial number of the subject', 64],
@@ -41,7 +41,10 @@ const bounds: Readonly<Record<string, readonly [name: string, max: number]>> = {
 };
 
 const country = '2.5.4.6';
-/** domainComponent and emailAddress are IA5String (RFC 5280 A.1). All others are DirectoryString or PrintableString. */
+/**
+ * The attributes of type IA5String: domainComponent and emailAddress (RFC 5280 A.1). All others are a DirectoryString
+ * or a PrintableString.
+ */
 const ia5Attributes: readonly string[] = ['0.9.2342.19200300.100.1.25', '1.2.840.113549.1.9.1'];
 
 const both = ({ issuer, subject }: CertificateFields): Attribute[] => [
@@ -53,7 +56,9 @@ const both = ({ issuer, subject }: CertificateFields): Attribute[] => [
 const lengthOf = ({ tag, content }: Attribute): number =>
   tag === derTags.utf8String ? [...content.toString('utf8')].length : content.length;
 
-/** Empty if a name cannot be read, which the rule names-readable reports. */
+/**
+ * The attributes of the issuer and the subject. Empty if either is malformed, which the rule `names-readable` reports.
+ */
 const attributes = (fields: CertificateFields): Attribute[] => tryParseDer(() => both(fields)) ?? [];
 
 const serialOctetsMax = 20;
@@ -136,7 +141,7 @@ export const certificateRules: Rules<CertificateFields> = {
 
 const rsaBitsMin = 2048;
 
-/** Only checks for weak keys, since RFC 5280 does not prescribe key types. */
+/** Reports a public key that is weak or unreadable. Any key type is accepted, since RFC 5280 prescribes none. */
 function keyProblem({ publicKey }: CertificateFields): string | undefined {
   try {
     const key = createPublicKey({ key: publicKey, format: 'der', type: 'spki' });

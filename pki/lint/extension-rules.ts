@@ -1,4 +1,4 @@
-// RFC 5280 4.2: rules for all extensions, and which extensions are critical.
+// Lint rules for extensions (RFC 5280 4.2), including which of them must be critical.
 
 import { contextTag, derTags, readChildren, readOid, tryParseDer } from '../x509/der.js';
 import {
@@ -27,7 +27,10 @@ import {
   shouldRule,
 } from './rule.js';
 
-/** For certificates, revocation lists and their entries. @param section of RFC 5280 about these extensions */
+/**
+ * Builds the rules for any list of extensions, whether of a certificate, a revocation list or one of its entries.
+ * @param section - The section of RFC 5280 to cite.
+ */
 export const commonExtensionRules = (section: string): Rules<ExtensionHolder> => ({
   'extensions-once': mustRule(`RFC 5280 ${section}`, ({ extensions = [] }) => {
     const twice = extensions.find(({ oid }, index) => extensions.findIndex((each) => each.oid === oid) !== index);
@@ -63,7 +66,10 @@ export const criticalityRules = (rows: readonly Criticality[]): Rules<ExtensionH
     }),
   );
 
-/** @param section the section of RFC 5280 to cite */
+/**
+ * Builds the rule that requires an authorityKeyIdentifier with a key identifier.
+ * @param section - The section of RFC 5280 to cite.
+ */
 export const authorityKeyIdRule = (section: string): Rule<ExtensionHolder> =>
   mustRule(`RFC 5280 ${section}`, (subject) => {
     const field = findExtension(subject, 'authorityKeyIdentifier');
@@ -171,7 +177,7 @@ function notEmptyRules(...names: readonly ExtensionName[]): Rules<CertificateFie
   );
 }
 
-// RFC 5280 4.2.1.6: subject alternative names.
+// Lint rules for subject alternative names (RFC 5280 4.2.1.6).
 
 interface AltName {
   readonly tag: number;
@@ -190,7 +196,10 @@ const texts = (fields: CertificateFields, tag: number): string[] =>
     .map(({ content }) => content.toString('latin1'));
 
 const isAscii = (text: string): boolean => /^[\x21-\x7e]+$/.test(text);
-/** RFC 1034 3.5, with digits first (RFC 1123 2.1) and `*` for the first label (RFC 6125 6.4.3). */
+/**
+ * Whether a text is a DNS name by RFC 1034 3.5. Labels may also start with a digit (RFC 1123 2.1), and the first label
+ * may be `*` (RFC 6125 6.4.3).
+ */
 const isDnsName = (text: string): boolean =>
   text.length <= 253 &&
   /^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)*$/i.test(text);

@@ -27,20 +27,21 @@ export interface LintFinding {
   readonly message: string;
 }
 
-/** A certificate or revocation list of a file. */
+/** The lint findings for one certificate or revocation list in a file. */
 export interface LintResult {
-  /** Its number in the file, starting at 1. */
+  /** The position among the file's certificates and revocation lists, starting at 1. */
   readonly place: number;
   readonly kind: 'certificate' | 'revocation list' | 'unreadable';
   readonly findings: readonly LintFinding[];
 }
 
-/** A hundred thousand revoked certificates take five megabytes. */
+/** The size limit for a file, in bytes. For comparison, a list of 100,000 revoked certificates takes five megabytes. */
 const lintSizeMax = 67_108_864;
 
 /**
- * Checks all certificates and revocation lists in a file, in PEM or DER. Ignores other blocks such as keys.
- * @throws PkiError `certificate-unreadable` if there are none, or a file error
+ * Checks all certificates and revocation lists in a PEM or DER file. Ignores other blocks, such as keys.
+ * @throws {@link PkiError} `certificate-unreadable` if there is nothing to check, or a file error such as
+ *   `file-missing`.
  */
 export async function lintFile(path: string): Promise<readonly LintResult[]> {
   const bytes = await readBytes(path, lintSizeMax);
@@ -51,7 +52,10 @@ export async function lintFile(path: string): Promise<readonly LintResult[]> {
   return lintBytes(bytes, path);
 }
 
-/** Like lintFile, for the content of a file. @param where its source, for messages */
+/**
+ * Checks all certificates and revocation lists in the content of a PEM or DER file.
+ * @param where - The source of the content, for messages.
+ */
 export function lintBytes(bytes: Buffer, where: string): readonly LintResult[] {
   const wanted = {
     code: 'certificate-unreadable',

@@ -1,4 +1,4 @@
-// RFC 5280 5: revocation lists and their entries.
+// Lint rules for revocation lists and their entries (RFC 5280 5).
 
 import { derTags, expectTag } from '../x509/der.js';
 import { findExtension, readExtensionValue } from '../x509/extensions.js';
@@ -19,7 +19,7 @@ import {
 
 const numberOctetsMax = 20;
 
-/** Checks each entry, and reports the first that violates the rule. */
+/** Turns a check of one entry into a check of a whole list, which reports the first entry that fails. */
 const ofEach =
   (check: Check<CrlEntryFields>): Check<RevocationListFields> =>
   (list) => {

@@ -1,4 +1,4 @@
-// A lint rule: its source, and a function that checks it.
+// The types and helper functions that all lint rules share.
 
 import { DerError, derTags, readChildren, readOid, readValue, tryParseDer } from '../x509/der.js';
 import {
@@ -14,13 +14,15 @@ import { weakSignatureAlgorithms } from '../x509/signature-algorithms.js';
 export interface Rule<Subject> {
   /** The section with the rule: `RFC 5280 4.1.2.2`. */
   readonly source: string;
-  /** Error: MUST and MUST NOT. Warning: SHOULD and SHOULD NOT. */
+  /** `error` for a MUST or MUST NOT in the specification, and `warning` for a SHOULD or SHOULD NOT. */
   readonly severity: 'error' | 'warning';
-  /** Returns how the rule is violated, if it is. Throws a DerError for unreadable fields. */
+  /**
+   * Returns a message if the subject violates the rule, and otherwise false or undefined.
+   * @throws {@link DerError} if a field is unreadable.
+   */
   check(subject: Subject): string | false | undefined;
 }
 
-/** Rules by their ids. */
 export type Rules<Subject> = Readonly<Record<string, Rule<Subject>>>;
 
 export type Check<Subject> = Rule<Subject>['check'];
@@ -43,13 +45,13 @@ export const joinViolations = (...messages: readonly (string | undefined | false
   return said.length === 0 ? undefined : said.join('; ');
 };
 
-/** X.690 8.3.2: whether an integer has no unneeded octets. */
+/** Whether a DER integer is encoded in as few octets as possible (X.690 8.3.2). */
 export const isMinimalDerInteger = (octets: Buffer): boolean =>
   octets.length > 0 && !/^(00[0-7]|ff[89a-f])/.test(octets.toString('hex', 0, 2));
 
 const lastOfUtcTime = 2049;
 
-/** RFC 5280 4.1.2.5: the type and the form of times. */
+/** Returns what is wrong with the type or format of a time (RFC 5280 4.1.2.5), or undefined if nothing is. */
 export function timeProblem(what: string, time: TimeField | undefined): string | undefined {
   if (time === undefined) return undefined;
   const { kind, text, date } = time;
@@ -66,9 +68,9 @@ export function timeProblem(what: string, time: TimeField | undefined): string |
 export const isAfter = (one: TimeField | undefined, other: TimeField | undefined): boolean =>
   one?.date !== undefined && other?.date !== undefined && one.date > other.date;
 
-// Reads what rules check from the fields of a certificate or revocation list.
+// The following functions read the fields of a certificate or revocation list for the rules.
 
-/** Whether it is a CA certificate, as far as it can be read. */
+/** Whether a certificate is a CA. If basicConstraints is missing or malformed, the key usage keyCertSign decides. */
 export const isAuthority = (subject: ExtensionHolder): boolean =>
   tryParseDer(() => basicConstraints(subject)?.isAuthority) ??
   tryParseDer(() => keyUsages(subject)?.includes('keyCertSign')) ??
@@ -89,7 +91,10 @@ export interface Attribute {
   readonly content: Buffer;
 }
 
-/** @throws DerError */
+/**
+ * Parses a distinguished name in DER into its attributes.
+ * @throws {@link DerError} if the name is malformed.
+ */
 export const attributesOf = (name: Buffer): Attribute[] =>
   readChildren(readValue(name), derTags.sequence, 'a name').flatMap((part) => {
     const fields = readChildren(part, derTags.set, 'a part of a name');
@@ -109,7 +114,7 @@ export interface SignedObject extends SignedFields {
   readonly innerAlgorithm: AlgorithmField;
 }
 
-/** The required parameters of each algorithm: NULL, or none. */
+/** The parameters that each signature algorithm must have (NULL or none), and the specification that says so. */
 const parameters: Readonly<Record<string, readonly [wanted: 'NULL' | 'none', source: string]>> = {
   '1.2.840.113549.1.1.11': ['NULL', 'RFC 4055 5'],
   '1.2.840.113549.1.1.12': ['NULL', 'RFC 4055 5'],
@@ -123,8 +128,9 @@ const parameters: Readonly<Record<string, readonly [wanted: 'NULL' | 'none', sou
 };
 
 /**
- * @param section of RFC 5280 about the two algorithm fields: `4.1.1.2` for certificates
- * @param isExempt whether the signature is never verified, as on a self-signed certificate
+ * Builds the rules for the signature algorithm of a certificate or revocation list.
+ * @param section - The section of RFC 5280 to cite for the two algorithm fields, such as `4.1.1.2` for certificates.
+ * @param isExempt - Whether a weak signature is harmless because it is never verified, as on a self-signed certificate.
  */
 export const signatureRules = <Subject extends SignedObject>(
   section: string,
@@ -147,7 +153,7 @@ export const signatureRules = <Subject extends SignedObject>(
     const fine = wanted === 'none' ? given === undefined : given?.whole.toString('hex') === '0500';
     return !(fine && more.length === 0) && `the parameters of its signature algorithm are not ${wanted} (${source})`;
   }),
-  // From RFC 6151 and RFC 9155.
+  // RFC 6151 (MD5) and RFC 9155 (MD5 and SHA-1) say which digests are weak.
   'signature-strong': mustRule('RFC 9155', (subject) => {
     const weak = weakSignatureAlgorithms[subject.innerAlgorithm.oid];
     return weak !== undefined && !isExempt(subject) && `it is signed with ${weak}, which can be forged`;

@@ -1,5 +1,5 @@
-// The part of PKCS#11 2.40 that we use, through the optional package pkcs11js, a thin native layer over the C
-// functions. Its types are declared here, because the package is missing where it could not be built.
+// The part of PKCS#11 2.40 that we use. It is accessed through the optional package pkcs11js, a thin native layer over
+// the C functions. The types are declared here, because the package is not installed where it could not be built.
 import { PkiError } from '../errors.js';
 
 export type Handle = Buffer;
@@ -71,7 +71,7 @@ export const pkcs11Constants = {
   mechanism: { generateRsa: 0, sha256Rsa: 0x40, generateEc: 0x1040, ecdsa: 0x1041 },
   session: { serial: 4, readWrite: 2 },
   user: 1,
-  /** For keys that require the PIN for each signature. */
+  /** The user type CKU_CONTEXT_SPECIFIC, with which to log in for a key that requires the PIN for each signature. */
   contextSpecific: 2,
   result: {
     pinIncorrect: 0xa0,
@@ -93,7 +93,10 @@ export const pkcs11ErrorCode = (error: unknown): number | undefined =>
  */
 const modules = new Map<string, Cryptoki>();
 
-/** @throws PkiError `token-failed` */
+/**
+ * Loads and initialises the PKCS#11 library at `path`, once per process.
+ * @throws {@link PkiError} `token-failed` if pkcs11js is not installed, or the file is not a PKCS#11 library.
+ */
 export async function loadModule(path: string): Promise<Cryptoki> {
   const loaded = modules.get(path);
   if (loaded !== undefined) return loaded;

@@ -23,7 +23,7 @@ export interface TokenLogin {
   readonly create?: KeyType;
 }
 
-/** Named curves by CKA_EC_PARAMS in DER. */
+/** The names of the supported curves, by their CKA_EC_PARAMS attribute (DER, in hexadecimal). */
 const curves: Readonly<Record<string, string>> = { '06082a8648ce3d030107': 'P-256', '06052b81040022': 'P-384' };
 const curveOctets: Partial<Record<KeyType, string>> = {
   'ecdsa-p256': '06082a8648ce3d030107',
@@ -41,7 +41,10 @@ export class TokenKey {
   /** Kept only if the key requires the PIN for each signature, as on smart cards. */
   readonly #pin: string | undefined;
 
-  /** @internal Use openTokenKey. */
+  /**
+   * Call `openTokenKey` instead of this constructor.
+   * @internal
+   */
   constructor(uri: string, publicKey: KeyObject, session: OpenSession, key: Handle, pin: string | undefined) {
     this.uri = uri;
     this.publicKey = publicKey;
@@ -52,9 +55,9 @@ export class TokenKey {
   }
 
   /**
-   * Returns an ECDSA signature as r followed by s, an RSA signature as PKCS #1 1.5. Blocks the event loop: a session
-   * creates one signature at a time.
-   * @throws PkiError `token-failed`
+   * Signs on the token. An ECDSA signature is returned as r followed by s, and an RSA signature as PKCS #1 v1.5. The
+   * call blocks the event loop, because a session creates only one signature at a time.
+   * @throws {@link PkiError} `token-failed` if the token cannot sign.
    */
   sign(digest: string | null, octets: Uint8Array): Buffer {
     const isRsa = this.publicKey.asymmetricKeyType === 'rsa';
@@ -92,7 +95,9 @@ interface LoggedIn extends OpenSession {
   readonly where: string;
 }
 
-/** Logs in to the token. The session is closed if `use` throws, and otherwise belongs to it. */
+/**
+ * Opens a session, logs in and calls `use`. The session is closed on an error; otherwise `use` takes ownership of it.
+ */
 async function withLogin<Result>(
   { uri: text, pin, create }: TokenLogin,
   use: (opened: LoggedIn) => Result,
@@ -120,7 +125,9 @@ async function withLogin<Result>(
 
 /**
  * Logs in to the token and finds the key.
- * @throws PkiError `passphrase-needed` and `passphrase-wrong` for the PIN, `token-refused`, `token-failed`
+ * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the PIN is missing or incorrect.
+ * @throws {@link PkiError} `token-refused` if the URI is invalid.
+ * @throws {@link PkiError} `token-failed` if the token or the key cannot be used.
  */
 export function openTokenKey(login: TokenLogin): Promise<TokenKey> {
   const { uri: text, pin, create } = login;
@@ -139,7 +146,11 @@ export function openTokenKey(login: TokenLogin): Promise<TokenKey> {
   });
 }
 
-/** Only logs in, so the key need not exist yet. @throws as `openTokenKey` does */
+/**
+ * Checks that a login to the token succeeds. The key need not exist yet.
+ * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the PIN is missing or incorrect.
+ * @throws {@link PkiError} `token-refused` if the URI is invalid, or `token-failed` if the token cannot be used.
+ */
 export function checkTokenLogin(login: TokenLogin): Promise<void> {
   return withLogin(login, ({ cryptoki, session }) => cryptoki.C_CloseSession(session));
 }
@@ -268,7 +279,9 @@ export type AuthorityKey = KeyObject | TokenKey;
 
 export const isOnToken = (key: unknown): key is TokenKey => key instanceof TokenKey;
 
-/** The public key of a key. A private key in memory also serves as one. */
+/**
+ * Returns the public key of a key on a token. A key in memory is returned as it is, since it includes its public key.
+ */
 export const authorityPublicKey = (key: AuthorityKey): KeyObject => (isOnToken(key) ? key.publicKey : key);
 
 export const authorityKeyType = (key: AuthorityKey): KeyType | undefined => keyTypeOf(authorityPublicKey(key));

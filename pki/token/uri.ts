@@ -1,7 +1,7 @@
 // Parses URIs of keys on tokens: `pkcs11:token=NAME;object=NAME?module-path=/path.so` (RFC 7512).
 import { PkiError } from '../errors.js';
 
-/** A key on a token, and the library for the token. */
+/** Identifies a key on a token, and the PKCS#11 library that gives access to the token. */
 export interface TokenUri {
   /** The URI as it was written. */
   readonly text: string;
@@ -26,7 +26,10 @@ const tokenFields: Readonly<Record<string, keyof TokenUri['token']>> = {
   manufacturer: 'manufacturerID',
 };
 
-/** @throws PkiError `token-refused` with every reason */
+/**
+ * Parses a `pkcs11:` URI.
+ * @throws {@link PkiError} `token-refused` if the URI does not identify a key. The message lists every reason.
+ */
 export function parseTokenUri(text: string): TokenUri {
   const reasons = tokenUriProblems(text);
   if (reasons.length > 0) {
@@ -70,7 +73,9 @@ export function tokenUriProblems(text: string): string[] {
   return reasons;
 }
 
-/** Returns decoded attributes by name. Undefined for other texts. The last of several values counts. */
+/**
+ * Returns the decoded attributes of a URI by name, or undefined if one is malformed. The last of several values wins.
+ */
 function attributesOf(text: string): ReadonlyMap<string, Buffer> | undefined {
   const [path = '', query = ''] = text.slice('pkcs11:'.length).split('?');
   const pairs = [...path.split(';'), ...query.split('&')].filter((pair) => pair !== '').map((pair) => pair.split('='));

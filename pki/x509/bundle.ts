@@ -18,7 +18,7 @@ import { toPem } from './pem.js';
 export interface BundlePaths {
   /** The certificate in PEM or DER, optionally followed by intermediates. */
   readonly certificate: string;
-  /** Absent if the key is elsewhere. */
+  /** The private key file. Absent if the key is kept elsewhere. */
   readonly key?: string | undefined;
   /** Trusted CA certificates; several while a CA is being replaced. */
   readonly ca: string;
@@ -32,22 +32,26 @@ export interface Bundle {
   readonly authority: Certificate;
   /** All trusted certificates in the order of the file, including `authority`. */
   readonly trusted: readonly Certificate[];
-  /** PKCS#8. Absent for a CA's certificate: trusting a CA does not require its key. */
+  /** The private key in PKCS#8. Absent if no key file was given, or if `leaf` is a CA: trusting a CA needs no key. */
   readonly keyPem?: string;
 }
 
-/** Enough for some thousand certificates. */
+/** The size limit in bytes for certificate and key files. It is enough for a few thousand certificates. */
 const bundleSizeMax = 4_194_304;
 
 /**
- * Reads all certificates of a file, in PEM or DER, in order. Ignores other PEM blocks such as keys.
- * @throws PkiError `certificate-unreadable`, or a file error
+ * Reads all certificates of a PEM or DER file, in order. Ignores other PEM blocks, such as keys.
+ * @throws {@link PkiError} `certificate-unreadable` if the file has no valid certificate, or a file error such as
+ *   `file-missing`.
  */
 export async function readCertificates(path: string): Promise<readonly [Certificate, ...Certificate[]]> {
   return parseCertificates(await readCertificateBytes(path), path);
 }
 
-/** @throws PkiError `certificate-unreadable` if the file is too large, or a file error */
+/**
+ * Reads a certificate file without parsing it.
+ * @throws {@link PkiError} `certificate-unreadable` if the file is too large, or a file error such as `file-missing`.
+ */
 export async function readCertificateBytes(path: string): Promise<Buffer> {
   const bytes = await readBytes(path, bundleSizeMax);
   const code = 'certificate-unreadable';
@@ -58,7 +62,10 @@ export async function readCertificateBytes(path: string): Promise<Buffer> {
   return bytes;
 }
 
-/** Like readCertificates, for the content of a file. @throws PkiError `certificate-unreadable` */
+/**
+ * Parses all certificates in the content of a PEM or DER file. `path` names the file in messages.
+ * @throws {@link PkiError} `certificate-unreadable` if there is no certificate, or one is malformed.
+ */
 export function parseCertificates(bytes: Buffer, path: string): readonly [Certificate, ...Certificate[]] {
   const known = findParsedCertificate(bytes.toString('latin1'));
   if (known !== undefined) return [known];
@@ -69,7 +76,10 @@ export function parseCertificates(bytes: Buffer, path: string): readonly [Certif
   throw new PkiError(code, `${path} contains no certificate, only: ${describePemItems(items)}`, { where: path });
 }
 
-/** @throws PkiError `certificate-unreadable` */
+/**
+ * Parses the certificates among the items of a file, and ignores the other items.
+ * @throws {@link PkiError} `certificate-unreadable` if a certificate is malformed.
+ */
 export function certificatesFromItems(items: readonly PemItem[], path: string): readonly Certificate[] {
   const parsed = items
     .filter(({ kind }) => kind === 'certificate')
@@ -77,14 +87,19 @@ export function certificatesFromItems(items: readonly PemItem[], path: string): 
   return items.some(({ isUnordered }) => isUnordered) ? leafFirst(parsed) : parsed;
 }
 
-/** PKCS #7 has no order: the leaf is the one that signed none of the others. */
+/**
+ * Moves the leaf to the front, because PKCS #7 is unordered. A leaf is a certificate that signed none of the others.
+ */
 function leafFirst(certificates: readonly Certificate[]): readonly Certificate[] {
   const isLeaf = (each: Certificate): boolean =>
     !certificates.some((other) => other !== each && isSignedBy(other, each));
   return [...certificates.filter(isLeaf), ...certificates.filter((each) => !isLeaf(each))];
 }
 
-/** Parses the chain that a server presented, in DER. @throws PkiError `certificate-unreadable` */
+/**
+ * Parses the chain of DER certificates that a server presented.
+ * @throws {@link PkiError} `certificate-unreadable` if the chain is empty or a certificate is malformed.
+ */
 export function parseServedChain(chain: readonly Buffer[], where: string): readonly [Certificate, ...Certificate[]] {
   const [first, ...rest] = chain.map((der) => parseCertificate(der, where));
   if (first !== undefined) return [first, ...rest];
@@ -93,7 +108,8 @@ export function parseServedChain(chain: readonly Buffer[], where: string): reado
 
 /**
  * Reads a certificate with its key and chain, and checks that they belong together.
- * @throws PkiError `bundle-refused` with every reason, `certificate-unreadable`, `key-unreadable`, or a file error
+ * @throws {@link PkiError} `bundle-refused` if they don't. The message lists every reason.
+ * @throws {@link PkiError} `certificate-unreadable`, `key-unreadable` or a file error if a file cannot be read.
  */
 export async function readBundle(paths: BundlePaths): Promise<Bundle> {
   const [[leaf, ...rest], trusted] = await Promise.all([
@@ -127,8 +143,9 @@ function refused(reasons: readonly string[], paths: BundlePaths): PkiError {
 }
 
 /**
- * Builds the chain from the leaf up, by signatures and not by the order of the file. It ends at a trusted self-signed
- * certificate, or at a trusted one whose issuer is missing: a CA whose root is kept elsewhere.
+ * Builds the chain from the leaf up to a trusted CA, following signatures rather than the order of the file. The chain
+ * ends at a trusted self-signed certificate, or else at a trusted CA whose own issuer is kept elsewhere. Returns
+ * undefined if the chain reaches no trusted certificate.
  */
 export function buildChain(
   leaf: Certificate,

@@ -1,5 +1,5 @@
-// Parses certificates with Node's own parser (OpenSSL). It needs no further library, and is independent of the one that
-// signs.
+// Parses certificates with Node's built-in parser (OpenSSL). That parser needs no extra dependency, and is independent
+// of the library that signs our certificates.
 
 import { createPrivateKey, hash, type KeyObject, X509Certificate } from 'node:crypto';
 import { PkiError } from '../errors.js';
@@ -15,7 +15,7 @@ export interface Certificate {
   readonly commonName: string;
   readonly organization: string | undefined;
   readonly issuer: string;
-  /** Normalised. Names that we do not accept are in `otherNames`, unchanged. */
+  /** The subject alternative names, normalised. Names that we do not accept are in `otherNames`, unchanged. */
   readonly names: readonly SubjectName[];
   readonly otherNames: readonly string[];
   readonly extendedUsages: readonly ExtendedUsage[];
@@ -27,7 +27,7 @@ export interface Certificate {
   readonly pem: string;
 }
 
-/** Validity is given in days. */
+/** The length of a day, the unit in which validity periods are given. */
 export const dayMs = 86_400_000;
 
 const extendedUsageNames: Readonly<Record<string, ExtendedUsage>> = {
@@ -35,32 +35,35 @@ const extendedUsageNames: Readonly<Record<string, ExtendedUsage>> = {
   '1.3.6.1.5.5.7.3.2': 'clientAuth',
 };
 
-/** A name as Node prints it: OpenSSL's label, and the value, as a JSON string if it would be ambiguous. */
+/**
+ * Matches one subject alternative name as Node prints it, such as `DNS:example.org`. Node writes the value as a JSON
+ * string if it would otherwise be ambiguous.
+ */
 const printedName = /([A-Za-z][A-Za-z ]*):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/g;
 const kindsByLabel: Readonly<Record<string, NameKind>> = { DNS: 'dns', 'IP Address': 'ip', email: 'email', URI: 'uri' };
 
-/** Each has room for the certificates of some 10,000 users. */
+/** Each of these caches has room for the certificates of about 10,000 users. */
 const parsed = new TextCache<Certificate>(8 * 1024 ** 2);
 const typesOfKeys = new TextCache<KeyType | undefined>(8 * 1024 ** 2);
 const digests = new TextCache<string>(8 * 1024 ** 2);
 const signatures = new TextCache<boolean>(4 * 1024 ** 2);
 const keyMatches = new TextCache<boolean>(2 * 1024 ** 2);
 
-/** Digests keep the caches small, and private keys out of them. */
+/** Hashes a text for use as a cache key. This keeps the caches small, and keeps private keys out of them. */
 const sha256 = (text: string): string => hash('sha256', text, 'base64');
 const digestOf = ({ pem }: Pick<Certificate, 'pem'>): string => digests.getOrCompute(pem, () => sha256(pem));
 
 /**
- * Parses the first certificate in `pem`; `where` names its source in messages. @throws PkiError
- * `certificate-unreadable`
+ * Parses the first certificate in `pem`. `where` names its source in messages.
+ * @throws {@link PkiError} `certificate-unreadable` if there is no well-formed certificate.
  */
 export function parseCertificate(pem: string | Buffer, where: string): Certificate {
   if (typeof pem !== 'string' || pem.includes('PRIVATE KEY')) return describe(pem, where);
-  // A copy, because chains tell two equal certificates of one file apart by identity.
+  // Return a copy, because the code that builds chains uses object identity to distinguish duplicates in one file.
   return { ...parsed.getOrCompute(pem, () => describe(pem, where)) };
 }
 
-/** The certificate that has been parsed before, if `text` is exactly its PEM form. */
+/** Returns the cached certificate whose PEM form is exactly `text`, or undefined if there is none. */
 export function findParsedCertificate(text: string): Certificate | undefined {
   const known = parsed.get(text);
   return known?.pem === text ? { ...known } : undefined;
@@ -85,10 +88,13 @@ function describe(pem: string | Buffer, where: string): Certificate {
   };
 }
 
-/** 2.5.29.17 in DER. */
+/** The object identifier of the subjectAltName extension, 2.5.29.17, encoded in DER. */
 const subjectAltNameOid = Buffer.from('0603551d11', 'hex');
 
-/** For a malformed extension, Node.js returns null or undefined, or throws, depending on its version. */
+/**
+ * Returns the subject alternative names as Node prints them, or throws if the extension is malformed. For a malformed
+ * extension, Node.js itself returns null or undefined, or throws, depending on its version.
+ */
 function printedNames(x509: X509Certificate, where: string): string {
   let cause: unknown;
   try {
@@ -127,9 +133,9 @@ function readX509(pem: string | Buffer, where: string): X509Certificate {
 }
 
 /**
- * Parses `KEY=value` lines; fields of one RDN share a line, with ` + ` between them. OpenSSL escapes both in values.
- * Of fields with the same key the last one counts, as in Go. For an empty subject Node returns undefined, contrary to
- * its types.
+ * Parses a distinguished name as Node prints it, in `KEY=value` lines. The fields of one relative distinguished name
+ * (RDN) share a line, separated by ` + `. OpenSSL escapes both separators inside values. If a key is repeated, the last
+ * value wins, as in Go. For an empty subject, Node returns undefined, contrary to its type declarations.
  */
 function fieldsOf(printed: string | undefined): Map<string, string> {
   const fields = new Map<string, string>();
@@ -140,7 +146,7 @@ function fieldsOf(printed: string | undefined): Map<string, string> {
   return fields;
 }
 
-/** RFC 2253 2.4: `\,` is a comma, `\0A` an octet. */
+/** Removes the escapes of RFC 2253 2.4: `\,` stands for a comma, and `\0A` for the octet 0x0A. */
 function unescapeField(value: string): string {
   return value.replace(/\\([0-9A-F]{2})|\\(.)/gi, (_, octet: string | undefined, plain: string | undefined) =>
     octet === undefined ? (plain ?? '') : String.fromCharCode(Number.parseInt(octet, 16)),
@@ -176,7 +182,10 @@ function verifySignature(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, '
   }
 }
 
-/** Undefined if the key is damaged or of an unknown type, which does not keep the certificate from being parsed. */
+/**
+ * Returns the certificate's public key, or undefined if the key is damaged or of an unknown type. A certificate with
+ * such a key can still be parsed.
+ */
 export function publicKeyOf({ pem }: Pick<Certificate, 'pem'>): KeyObject | undefined {
   const certificate = toX509Certificate(pem, 'the certificate');
   try {
@@ -187,19 +196,22 @@ export function publicKeyOf({ pem }: Pick<Certificate, 'pem'>): KeyObject | unde
 }
 
 /**
- * Whether a certificate is for this public key. Does not use `KeyObject.equals`: for keys of different types it leaves
- * an error in OpenSSL's queue, with which the next unrelated read of a key then fails.
+ * Whether a certificate was issued for `key`, which may be public or private. This avoids `KeyObject.equals`: for keys
+ * of different types, that method leaves an error in OpenSSL's queue, and the next unrelated read of a key fails.
  */
 export function keyMatchesCertificate(key: KeyObject, certificate: Pick<Certificate, 'pem'>): boolean {
   const own = publicKeyOf(certificate);
   if (own === undefined) return false;
-  // Exporting the keys takes longer than parsing them.
+  // Compare EC keys directly where possible, because exporting them takes longer than parsing them.
   const isComparable = key.type === 'private' && key.asymmetricKeyType === 'ec' && own.asymmetricKeyType === 'ec';
   if (isComparable) return toX509Certificate(certificate.pem, 'the certificate').checkPrivateKey(key);
   return publicKeyDer(own).equals(publicKeyDer(key));
 }
 
-/** Like `keyMatchesCertificate`, for a private key in PEM. False without a certificate. @throws PkiError `key-unreadable` */
+/**
+ * Whether a certificate was issued for a private key in PEM. False if there is no certificate.
+ * @throws {@link PkiError} `key-unreadable` if the key cannot be parsed.
+ */
 export function keyPemMatches(
   keyPem: string,
   where: string,
@@ -227,7 +239,9 @@ export function isKeyPair(certificatePem: string, keyPem: string): boolean {
   }
 }
 
-/** Undefined for a key of a type that we do not generate, or that this Node.js can't read. */
+/**
+ * Returns the type of a certificate's key. Undefined if we do not generate that type, or this Node.js can't read it.
+ */
 export function certificateKeyType({ pem }: Pick<Certificate, 'pem'>): KeyType | undefined {
   try {
     return typesOfKeys.getOrCompute(pem, () => keyTypeOf(toX509Certificate(pem, 'the certificate').publicKey));
@@ -241,11 +255,11 @@ export function certificateKeyType({ pem }: Pick<Certificate, 'pem'>): KeyType |
 /** A signing certificate and its issuers. */
 export interface AuthorityChain {
   readonly certificate: Certificate;
-  /** Each signed by the next, the root last. Empty if `certificate` is the root. */
+  /** The CAs above `certificate`, each signed by the next, with the root last. Empty if `certificate` is the root. */
   readonly issuers: readonly Certificate[];
 }
 
-/** The signing certificate first, the root last. */
+/** Returns all certificates of a chain, with the signing certificate first and the root last. */
 export const certificatesOf = ({ certificate, issuers }: AuthorityChain): readonly Certificate[] => [
   certificate,
   ...issuers,
@@ -254,7 +268,7 @@ export const certificatesOf = ({ certificate, issuers }: AuthorityChain): readon
 /** The certificate that clients and servers trust. */
 export const rootOf = ({ certificate, issuers }: AuthorityChain): Certificate => issuers.at(-1) ?? certificate;
 
-/** The certificates to present after a leaf: all up to the root, which the other side already has. */
+/** The CA certificates to present after a leaf. The root is left out, because the other side already has it. */
 export const intermediatesOf = ({ certificate, issuers }: AuthorityChain): readonly Certificate[] =>
   issuers.length === 0 ? [] : [certificate, ...issuers.slice(0, -1)];
 
@@ -264,8 +278,8 @@ export const pemOf = (certificates: readonly Certificate[]): string => certifica
 export const isRoot = (certificate: Certificate): boolean => isSignedBy(certificate, certificate);
 
 /**
- * Returns the issuers of a certificate, by signatures and not by the order of the file.
- * @returns the root last; empty for a root; undefined if an issuer is missing
+ * Finds the issuers of a certificate among `others`, following signatures rather than the order of the file.
+ * @returns The issuers with the root last, an empty list for a root, or undefined if an issuer is missing.
  */
 export function issuersOf(
   certificate: Certificate,

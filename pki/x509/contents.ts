@@ -21,16 +21,23 @@ function kindOf(label: string): PemItemKind {
   return label.endsWith('CERTIFICATE REQUEST') ? 'request' : 'other';
 }
 
-/** `-----BEGIN` in base64, as in Kubernetes Secrets and kubeconfig files. Lines of 76 or 64 characters may continue. */
+/**
+ * Matches a PEM file that is itself encoded in base64, as in Kubernetes Secrets and kubeconfig files. The prefix is
+ * `-----BEGIN` in base64. The match continues across a line break after a line of 64 or 76 characters.
+ */
 const encodedPem = /LS0tLS1CRUdJT(?:[A-Za-z0-9+/]|(?<=^[A-Za-z0-9+/]{64}(?:[A-Za-z0-9+/]{12})?)\r?\n)+={0,2}/gm;
 
-/** RFC 7292 4: PKCS #12 begins with the integer 3 (its version), whereas a certificate begins with a sequence. */
+/**
+ * Whether the bytes look like PKCS #12, whose first field is the version, the integer 3 (RFC 7292 4). The first field
+ * of a certificate is a sequence.
+ */
 export const isPkcs12 = (bytes: Buffer): boolean =>
   /^30(?:80|8[1-4]..(?:..){0,3}|..)020103/.test(bytes.toString('hex', 0, 9));
 
 /**
- * Returns all that a file contains: in PEM, DER, PKCS #7, or PEM within base64. DER that is damaged counts as a certificate.
- * @throws PkiError with the wanted code
+ * Returns every item in a file, which may be PEM, DER, PKCS #7 or base64-encoded PEM. Damaged DER is classified as a
+ * certificate.
+ * @throws {@link PkiError} with the code `wanted.code` if the file is in none of these formats.
  */
 export function parsePemItems(bytes: Buffer, wanted: PemReadOptions): PemItem[] {
   const text = bytes.toString('latin1');
@@ -68,7 +75,10 @@ function unlessDamaged<Value>(read: () => Value): Value | undefined {
 
 const signedData = '1.2.840.113549.1.7.2';
 
-/** The certificates of PKCS #7 (RFC 2315), which Windows writes as .p7b; undefined for other DER. @throws DerError */
+/**
+ * Extracts the certificates from PKCS #7 (RFC 2315), which Windows writes as .p7b. Returns undefined for other DER.
+ * @throws {@link DerError} if the data is malformed or has no certificates.
+ */
 function pkcs7Certificates(der: Buffer): Buffer[] | undefined {
   const [type, content] = readChildren(readValue(der), derTags.sequence, 'the file');
   if (type?.tag !== derTags.oid || readOid(type, 'its type') !== signedData) return undefined;
@@ -81,6 +91,6 @@ function pkcs7Certificates(der: Buffer): Buffer[] | undefined {
   );
 }
 
-/** For messages: `private key, certificate request`. */
+/** Lists the kinds of items for a message, such as `private key, certificate request`. */
 export const describePemItems = (items: readonly PemItem[]): string =>
   [...new Set(items.map(({ label }) => label.toLowerCase()))].join(', ');

@@ -43,12 +43,19 @@ const usageNames: Readonly<Record<string, string>> = {
   '2.5.29.37.0': 'anyExtendedKeyUsage',
 };
 
-/** The subject key identifier follows from the key and is always in the certificate, so asking for it has no effect. */
+/**
+ * The extensions that are not listed in `otherExtensions`. They include the subject key identifier, because it is
+ * derived from the key and is in every certificate, so requesting it has no effect.
+ */
 const understood = ['keyUsage', 'subjectAltName', 'basicConstraints', 'extKeyUsage', 'subjectKeyIdentifier'];
 
 const nameOf = (oid: string): string => (oid === '1.3.6.1.5.5.7.1.24' ? 'tlsFeature' : extensionName(oid));
 
-/** @param list absent if the CSR asks for none. @throws DerError */
+/**
+ * Parses the extensions that a CSR requests.
+ * @param list - The sequence of extensions, or undefined if the CSR requests none.
+ * @throws {@link DerError} if an extension is malformed or repeated.
+ */
 export function readRequestedExtensions(list: DerValue | undefined): RequestedExtensions {
   const extensions = list === undefined ? [] : readExtensions(list);
   const last = new Map(extensions.map((each) => [each.oid, each]));
@@ -82,7 +89,10 @@ function namesOf(asked: ExtensionHolder): RequestedName[] {
   });
 }
 
-/** Returns an address as text. Values of another length stay hexadecimal, which no rule accepts as an address. */
+/**
+ * Formats an IP address. A value with an invalid length is returned in hexadecimal, which no rule accepts as an
+ * address.
+ */
 function addressOf(octets: Buffer): string {
   const groups = (octets.toString('hex').match(/.{4}/g) ?? []).join(':');
   const text = octets.length === 4 ? octets.join('.') : groups;

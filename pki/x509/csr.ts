@@ -1,5 +1,5 @@
-// Parses certificate signing requests (PKCS #10, RFC 2986): subject, extensions, public key, and whether the private
-// key signed them.
+// Parses certificate signing requests (CSRs; PKCS #10, RFC 2986): the subject, the extensions and the public key. It
+// also checks that the request was signed with the matching private key.
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { type RequestedExtensions, readRequestedExtensions } from './csr-extensions.js';
@@ -25,7 +25,7 @@ import {
 
 /** A field of the subject, unchanged. */
 interface SubjectField {
-  /** `CN`, `O`… or the object identifier in dotted decimals. */
+  /** The short name, such as `CN` or `O`, or else the object identifier in dotted decimals. */
   readonly name: string;
   readonly value: string;
 }
@@ -34,17 +34,17 @@ interface SubjectField {
 export interface CertificateRequest extends RequestedExtensions {
   /** The source of the CSR, for messages. */
   readonly where: string;
-  /** The whole CSR, also if it was read in DER. */
+  /** The whole CSR in PEM, even if it was read from DER. */
   readonly pem: string;
   readonly publicKey: KeyObject;
   readonly subject: readonly SubjectField[];
   /** Names of attributes other than extensions, such as challengePassword, without their values. */
   readonly otherAttributes: readonly string[];
-  /** Why possession of the private key is not proven. Undefined if it is. */
+  /** Why the signature does not prove possession of the private key. Undefined if the signature is valid. */
   readonly unproven: string | undefined;
 }
 
-/** Larger than any CSR that could be granted. */
+/** The size limit for a CSR. It is larger than any CSR that the policy could accept. */
 export const maxCsrBytes = 65_536;
 
 const subjectNames: Readonly<Record<string, string>> = {
@@ -68,9 +68,9 @@ const attributeNames: Readonly<Record<string, string>> = {
 const extensionRequest = '1.2.840.113549.1.9.14';
 
 /**
- * Parses a CSR in PEM or DER, as written by openssl, certtool, step and this program.
- * @param where the source of the CSR, for messages
- * @throws PkiError `request-unreadable`
+ * Parses a CSR in PEM or DER, as written by openssl, certtool, step or Quorate.
+ * @param where - The source of the CSR, for messages.
+ * @throws {@link PkiError} `request-unreadable` if the input is too large or is not a well-formed CSR.
  */
 export function parseCertificateRequest(bytes: Buffer, where: string): CertificateRequest {
   if (bytes.length > maxCsrBytes) {
@@ -128,7 +128,7 @@ function subjectOf(value: DerValue | undefined): SubjectField[] {
 }
 
 function attributesOf(value: DerValue | undefined): RequestedExtensions & Pick<CertificateRequest, 'otherAttributes'> {
-  // Some programs omit an empty set.
+  // Some programs omit the set of attributes if it is empty.
   const all = value === undefined ? [] : readChildren(value, contextTag(0, true), 'the attributes');
   const attributes = all.map((attribute) => {
     const [oid, values] = readChildren(attribute, derTags.sequence, 'an attribute');
@@ -147,8 +147,8 @@ function attributesOf(value: DerValue | undefined): RequestedExtensions & Pick<C
 }
 
 /**
- * Checks the proof of possession: a CSR is signed with its own private key (RFC 2986 4.2). Returns what is wrong with
- * it.
+ * Checks the proof of possession: a CSR must be signed with its own private key (RFC 2986 4.2). Returns what is wrong
+ * with the signature, or undefined if it is valid.
  */
 function signatureProblem(
   algorithm: DerValue | undefined,

@@ -12,7 +12,7 @@ export class DerError extends Error {
   override readonly name = 'DerError';
 }
 
-/** Returns undefined for invalid DER. */
+/** Runs `read`, and returns undefined if it throws a DerError. */
 export function tryParseDer<Result>(read: () => Result): Result | undefined {
   try {
     return read();
@@ -40,17 +40,23 @@ export const derTags = {
   set: 0x31,
 } as const;
 
-/** The tag `[n]`, context-specific: primitive or constructed. */
+/** Returns the octet that encodes the context-specific tag `[number]`, in primitive or constructed form. */
 export const contextTag = (number: number, constructed = false): number => (constructed ? 0xa0 : 0x80) | number;
 
-/** Parses all values in `content`. @throws DerError */
+/**
+ * Parses the consecutive values in `content`.
+ * @throws {@link DerError} if the content is not valid DER.
+ */
 export function readValues(content: Buffer): DerValue[] {
   const values: DerValue[] = [];
   for (let at = 0; at < content.length; at += values.at(-1)?.whole.length ?? 0) values.push(readAt(content, at));
   return values;
 }
 
-/** Parses a single value. @throws DerError also if data follows it */
+/**
+ * Parses a single value.
+ * @throws {@link DerError} if the value is not valid DER, or if data follows it.
+ */
 export function readValue(bytes: Buffer): DerValue {
   const value = readAt(bytes, 0);
   const rest = bytes.length - value.whole.length;
@@ -58,12 +64,18 @@ export function readValue(bytes: Buffer): DerValue {
   return value;
 }
 
-/** Parses the values inside a value that must have `tag`. @throws DerError */
+/**
+ * Parses the values inside a constructed value. `what` names that value in messages.
+ * @throws {@link DerError} if the value is missing, does not have `tag`, or is malformed.
+ */
 export function readChildren(value: DerValue | undefined, tag: number, what: string): DerValue[] {
   return readValues(expectTag(value, tag, what).content);
 }
 
-/** @throws DerError */
+/**
+ * Returns `value` after checking its tag. `what` names the value in messages.
+ * @throws {@link DerError} if the value is missing or has another tag.
+ */
 export function expectTag(value: DerValue | undefined, tag: number, what: string): DerValue {
   if (value === undefined) throw new DerError(`${what} is missing`);
   if (value.tag !== tag) throw new DerError(`${what} has the tag ${hex(value.tag)}, not ${hex(tag)}`);
@@ -85,7 +97,7 @@ function readAt(bytes: Buffer, start: number): DerValue {
   return { tag, content: bytes.subarray(from, from + length), whole: bytes.subarray(start, from + length) };
 }
 
-/** X.690 10.1: lengths are definite, and have as few octets as possible. */
+/** Decodes a length in the long form. DER requires a definite length in as few octets as possible (X.690 10.1). */
 function longLength(octets: Buffer, count: number): number {
   if (count === 0) throw new DerError('it has an indefinite length, which is BER, not DER');
   if (count > 4 || octets.length < count) throw new DerError('it has a length beyond its end');
@@ -95,7 +107,10 @@ function longLength(octets: Buffer, count: number): number {
   return length;
 }
 
-/** Parses an object identifier, as dotted decimals. @throws DerError */
+/**
+ * Parses an object identifier, and returns it in dotted decimals.
+ * @throws {@link DerError} if the value is not a valid object identifier.
+ */
 export function readOid(value: DerValue | undefined, what: string): string {
   const { content } = expectTag(value, derTags.oid, what);
   const arcs: number[] = [];
@@ -125,11 +140,14 @@ const decoders: Readonly<Record<number, (content: Buffer) => string>> = {
   [derTags.bmpString]: (content) => utf16.decode(content),
   [derTags.printableString]: decodeAscii,
   [derTags.ia5String]: decodeAscii,
-  // In practice Latin-1, not T.61.
+  // In practice, a TeletexString contains Latin-1 rather than T.61.
   [derTags.teletexString]: (content) => content.toString('latin1'),
 };
 
-/** Decodes a string of any type. Keeps NUL and control characters, for the policy to check. @throws DerError */
+/**
+ * Decodes a string of any supported type. NUL and control characters are kept, so that the policy can check them.
+ * @throws {@link DerError} if the value is missing, has an unsupported type, or is invalid for its type.
+ */
 export function readDerString(value: DerValue | undefined, what: string): string {
   if (value === undefined) throw new DerError(`${what} is missing`);
   const decode = decoders[value.tag];
@@ -141,7 +159,10 @@ export function readDerString(value: DerValue | undefined, what: string): string
   }
 }
 
-/** @throws DerError */
+/**
+ * Decodes an ASCII string.
+ * @throws {@link DerError} if an octet is outside ASCII.
+ */
 export function decodeAscii(content: Buffer): string {
   if (content.some((octet) => octet > 0x7f)) throw new DerError('an ASCII string contains other characters');
   return content.toString('latin1');

@@ -2,7 +2,7 @@
 import { contextTag, DerError, type DerValue, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
 import type { ExtensionField } from './fields.js';
 
-/** Extensions by their names in RFC 5280. */
+/** The object identifiers of extensions, by their names in RFC 5280. */
 export const extensionOids = {
   subjectDirectoryAttributes: '2.5.29.9',
   subjectKeyIdentifier: '2.5.29.14',
@@ -49,7 +49,7 @@ export const anyExtendedKeyUsage = '2.5.29.37.0';
 export const serverAuth = '1.3.6.1.5.5.7.3.1';
 export const clientAuth = '1.3.6.1.5.5.7.3.2';
 
-/** RFC 5280 4.2.1.6, by tag. */
+/** The DER tag of each kind of GeneralName (RFC 5280 4.2.1.6). */
 export const generalNameTags = {
   other: contextTag(0, true),
   email: contextTag(1),
@@ -62,7 +62,7 @@ export const generalNameTags = {
   registeredId: contextTag(8),
 } as const;
 
-/** A structure with extensions. */
+/** Anything that can have extensions: a certificate, a CSR, a revocation list or one of its entries. */
 export interface ExtensionHolder {
   readonly extensions: readonly ExtensionField[] | undefined;
 }
@@ -70,21 +70,30 @@ export interface ExtensionHolder {
 export const findExtension = ({ extensions }: ExtensionHolder, name: ExtensionName): ExtensionField | undefined =>
   extensions?.find(({ oid }) => oid === extensionOids[name]);
 
-/** Parses the value of an extension. @throws DerError */
+/**
+ * Parses the value of an extension.
+ * @throws {@link DerError} if the value is not valid DER.
+ */
 export const readExtensionValue = ({ value }: ExtensionField): DerValue => readValue(value);
 
-/** Parses the values of an extension that is a sequence. @throws DerError */
+/**
+ * Parses the elements of an extension whose value is a sequence.
+ * @throws {@link DerError} if the value is not a valid sequence.
+ */
 export const readExtensionSequence = (field: ExtensionField, what: string): DerValue[] =>
   readChildren(readExtensionValue(field), derTags.sequence, what);
 
 interface BasicConstraints {
   readonly isAuthority: boolean;
-  /** Whether the CA flag is present, which DER does not allow for `false`. */
+  /** Whether the CA flag is encoded explicitly. DER requires the flag to be omitted when it is false. */
   readonly marked: boolean;
   readonly pathLength: Buffer | undefined;
 }
 
-/** @throws DerError */
+/**
+ * Parses the basicConstraints extension. Returns undefined if it is absent.
+ * @throws {@link DerError} if the extension is malformed.
+ */
 export function basicConstraints(subject: ExtensionHolder): BasicConstraints | undefined {
   const field = findExtension(subject, 'basicConstraints');
   if (field === undefined) return undefined;
@@ -99,13 +108,19 @@ export function basicConstraints(subject: ExtensionHolder): BasicConstraints | u
   };
 }
 
-/** The object identifiers of extKeyUsage; undefined if there is none. @throws DerError */
+/**
+ * Returns the object identifiers in the extKeyUsage extension, or undefined if it is absent.
+ * @throws {@link DerError} if the extension is malformed.
+ */
 export function extendedUsages(subject: ExtensionHolder): string[] | undefined {
   const field = findExtension(subject, 'extKeyUsage');
   return field && readExtensionSequence(field, 'extKeyUsage').map((usage) => readOid(usage, 'an extended key usage'));
 }
 
-/** Undefined if there is no such extension. @throws DerError */
+/**
+ * Returns the usages that the keyUsage extension allows, or undefined if it is absent.
+ * @throws {@link DerError} if the extension is malformed.
+ */
 export function keyUsages(subject: ExtensionHolder): UsageBit[] | undefined {
   const field = findExtension(subject, 'keyUsage');
   if (field === undefined) return undefined;

@@ -6,7 +6,7 @@ import { TextCache } from './text-cache.js';
 
 export interface AlgorithmField {
   readonly oid: string;
-  /** The complete encoding, with parameters. */
+  /** The complete DER encoding of the AlgorithmIdentifier, including its parameters. */
   readonly whole: Buffer;
 }
 
@@ -20,7 +20,7 @@ export interface TimeField {
 export interface ExtensionField {
   readonly oid: string;
   readonly critical: boolean;
-  /** Whether the flag is present, which DER does not allow for `false`. */
+  /** Whether the critical flag is encoded explicitly. DER requires the flag to be omitted when it is false. */
   readonly marked: boolean;
   readonly value: Buffer;
 }
@@ -34,7 +34,11 @@ export interface SignedFields {
   readonly signature: Buffer;
 }
 
-/** Parses the three parts of a signed structure. @throws DerError */
+/**
+ * Splits a certificate or revocation list into its signed part, algorithm and signature. `inner` holds the fields of
+ * the signed part.
+ * @throws {@link DerError} if the structure is malformed.
+ */
 export function readSignedFields(value: DerValue): SignedFields & { readonly inner: readonly DerValue[] } {
   const [signed, algorithm, signature, ...rest] = readChildren(value, derTags.sequence, 'it');
   if (rest.length > 0) throw new DerError('data follows its signature');
@@ -49,23 +53,32 @@ export function readSignedFields(value: DerValue): SignedFields & { readonly inn
   };
 }
 
-/** @throws DerError */
+/**
+ * Parses the AlgorithmIdentifier of a signature.
+ * @throws {@link DerError} if it is missing or malformed.
+ */
 export function readAlgorithm(value: DerValue | undefined): AlgorithmField {
   const [oid] = readChildren(value, derTags.sequence, 'the signature algorithm');
   return { oid: readOid(oid, 'the signature algorithm'), whole: value?.whole ?? Buffer.alloc(0) };
 }
 
-/** Returns the complete encoding of a name. @throws DerError */
+/**
+ * Returns the complete encoding of a distinguished name.
+ * @throws {@link DerError} if the name is missing or is not a sequence.
+ */
 export const readName = (value: DerValue | undefined, what: string): Buffer =>
   expectTag(value, derTags.sequence, what).whole;
 
-/** The octets of an integer, as Node shows a certificate's serial, in lower case. */
+/** Formats the octets of a serial number as Node does (hexadecimal, without the sign octet), but in lower case. */
 export const serialOf = (octets: Buffer): string => octets.toString('hex').replace(/^00(?=[89a-f])/, '');
 
 export const isTime = (value: DerValue | undefined): boolean =>
   value?.tag === derTags.utcTime || value?.tag === derTags.generalizedTime;
 
-/** @throws DerError */
+/**
+ * Parses a UTCTime or GeneralizedTime.
+ * @throws {@link DerError} if the value is missing or has another type.
+ */
 export function readTime(value: DerValue | undefined, what: string): TimeField {
   if (value === undefined) throw new DerError(`${what} is missing`);
   if (!isTime(value)) throw new DerError(`${what} is not a time`);
@@ -75,7 +88,7 @@ export function readTime(value: DerValue | undefined, what: string): TimeField {
     : { kind: 'GeneralizedTime', text, date: dateOf(text) };
 }
 
-/** RFC 5280 4.1.2.5.1: years from 50 on are in the 20th century. */
+/** Adds the century to a UTCTime. Years from 50 to 99 are in the 20th century (RFC 5280 4.1.2.5.1). */
 const century = (text: string): string => `${Number(text.slice(0, 2)) >= 50 ? '19' : '20'}${text}`;
 
 function dateOf(text: string): Date | undefined {
@@ -85,12 +98,15 @@ function dateOf(text: string): Date | undefined {
   const offset = zone === 'Z' ? zone : `${zone.slice(0, 3)}:${zone.slice(3)}`;
   const plain = `${year}-${month}-${day}T${hour}:${minute}:${second}`;
   const date = new Date(`${plain}${offset}`);
-  // JavaScript reads the 31st of a shorter month as the first of the next one.
+  // JavaScript reads the 31st of a shorter month as a day of the next month, so check that the date round-trips.
   const real = new Date(`${plain}Z`);
   return Number.isNaN(date.getTime()) || real.toISOString().slice(0, 19) !== plain ? undefined : date;
 }
 
-/** @throws DerError */
+/**
+ * Parses a sequence of extensions, without interpreting their values.
+ * @throws {@link DerError} if the sequence is malformed.
+ */
 export const readExtensions = (value: DerValue | undefined): ExtensionField[] =>
   readChildren(value, derTags.sequence, 'the list of extensions').map((extension) => {
     const [oid, ...rest] = readChildren(extension, derTags.sequence, 'an extension');
@@ -102,7 +118,10 @@ export const readExtensions = (value: DerValue | undefined): ExtensionField[] =>
     return { oid: readOid(oid, "an extension's type"), critical, marked: mark !== undefined, value: octets };
   });
 
-/** Returns the value inside `[n]`, if it is present. @throws DerError */
+/**
+ * Returns the value inside the explicit tag `[number]`, or undefined if `values` has no such tag.
+ * @throws {@link DerError} if the tag does not contain exactly one value.
+ */
 export function readTagged(values: readonly DerValue[], number: number, what: string): DerValue | undefined {
   const found = values.find(({ tag }) => tag === contextTag(number, true));
   if (found === undefined) return undefined;
@@ -116,22 +135,25 @@ export interface CertificateFields extends SignedFields {
   readonly kind: 'certificate';
   /** 1, 2 or 3. Invalid values are kept. */
   readonly version: number;
-  /** The octets of the integer. */
+  /** The content octets of the serial number's DER integer. */
   readonly serial: Buffer;
-  /** The algorithm in the signed part. */
+  /** The signature algorithm as stated inside the signed part. */
   readonly innerAlgorithm: AlgorithmField;
   readonly issuer: Buffer;
   readonly subject: Buffer;
   readonly notBefore: TimeField;
   readonly notAfter: TimeField;
   readonly publicKey: Buffer;
-  /** issuerUniqueID or subjectUniqueID. */
+  /** Whether the certificate has an issuerUniqueID or a subjectUniqueID. */
   readonly hasUniqueIds: boolean;
   /** Undefined if the extensions field is absent. */
   readonly extensions: readonly ExtensionField[] | undefined;
 }
 
-/** @throws DerError */
+/**
+ * Parses the fields of a certificate in DER.
+ * @throws {@link DerError} if the certificate is malformed.
+ */
 export function readCertificateFields(der: Buffer): CertificateFields {
   const { inner, ...around } = readSignedFields(readValue(der));
   const versioned = readTagged(inner, 0, 'the version');
@@ -157,12 +179,12 @@ export function readCertificateFields(der: Buffer): CertificateFields {
   };
 }
 
-/** Every chain check reads the extensions of the same few CAs. */
+/** Caches parsed fields, because every chain check reads the extensions of the same few CAs. */
 const recentFields = new TextCache<CertificateFields>(64 * 1024);
 
 /**
- * The fields of a certificate that OpenSSL has parsed. @throws DerError if it is not strict DER; OpenSSL is more
- * lenient
+ * Returns the fields of a certificate that OpenSSL has already parsed.
+ * @throws {@link DerError} if the certificate is not strict DER. This can happen because OpenSSL is more lenient.
  */
 export const certificateFieldsOf = ({ pem }: { readonly pem: string }): CertificateFields =>
   recentFields.getOrCompute(pem, () => readCertificateFields(toX509Certificate(pem, 'the certificate').raw));
@@ -170,7 +192,7 @@ export const certificateFieldsOf = ({ pem }: { readonly pem: string }): Certific
 export interface CrlEntryFields {
   /** Lower-case hexadecimal, as Node shows a certificate's serial. */
   readonly serial: string;
-  /** The octets of the integer. */
+  /** The content octets of the serial number's DER integer. */
   readonly octets: Buffer;
   readonly revokedAt: TimeField;
   readonly extensions: readonly ExtensionField[] | undefined;
@@ -189,7 +211,10 @@ export interface RevocationListFields extends SignedFields {
   readonly extensions: readonly ExtensionField[] | undefined;
 }
 
-/** @throws DerError */
+/**
+ * Parses the fields of a revocation list in DER.
+ * @throws {@link DerError} if the list is malformed.
+ */
 export function readRevocationListFields(der: Buffer): RevocationListFields {
   const { inner, ...around } = readSignedFields(readValue(der));
   const versioned = inner[0]?.tag === derTags.integer;
@@ -225,8 +250,8 @@ function readRevoked(value: Parameters<typeof readChildren>[0]): CrlEntryFields 
 }
 
 /**
- * Whether a value is a revocation list and not a certificate. A certificate starts with a version in `[0]` or a number,
- * and its third part is then not a time.
+ * Whether DER data is a revocation list rather than a certificate. A list has a time directly after its issuer, whereas
+ * a certificate has a sequence there. Only a certificate can start with a version in the tag `[0]`.
  */
 export function looksLikeRevocationList(der: Buffer): boolean {
   const [signed] = readChildren(readValue(der), derTags.sequence, 'it');

@@ -19,7 +19,10 @@ function isAtLeast(version: string, major: number, minor: number): boolean {
   return first > major || (first === major && second >= minor);
 }
 
-/** @param versions without `openssl`, those of an official build */
+/**
+ * Whether a Node.js version supports ML-DSA keys.
+ * @param versions - If `openssl` is absent, an official build of Node.js is assumed, whose OpenSSL is recent enough.
+ */
 export const supportsMlDsa = (
   versions: { readonly node: string; readonly openssl?: string } = process.versions,
 ): boolean => isAtLeast(versions.node, 24, 6) && (versions.openssl === undefined || isAtLeast(versions.openssl, 3, 5));
@@ -27,7 +30,7 @@ export const supportsMlDsa = (
 const generate = promisify(generateKeyPair);
 
 function generateMlDsa(type: (typeof mlDsaKeyTypes)[number]): Promise<{ privateKey: KeyObject }> {
-  // The declarations are those of Node.js 20. Like Ed25519, these types take no options.
+  // The cast is needed because the type declarations of Node.js 20 lack ML-DSA. Like Ed25519, it takes no options.
   if (supportsMlDsa()) return generate(type as 'ed25519');
   throw new PkiError('request-refused', `this Node.js can't generate ${type} keys`, {
     hint: `use ${mlDsaRequirement}`,
@@ -50,13 +53,13 @@ export async function generateKey(type: KeyType): Promise<KeyObject> {
   return privateKey;
 }
 
-/** In PKCS#8, what precedes the seed of an ML-DSA key: RFC 9881 6. */
+/** The bytes, in hexadecimal, that precede the seed of an ML-DSA key in PKCS#8 (RFC 9881 6). */
 const seedPrefixes: Readonly<Record<string, string>> = {
   'ml-dsa-65': '3034020100300b060960864801650304031204228020',
   'ml-dsa-87': '3034020100300b060960864801650304031304228020',
 };
 
-/** Undefined for a key from elsewhere that has only the expanded form. */
+/** Returns the seed of an ML-DSA key, or undefined for an imported key that has only the expanded form. */
 function seedOf(key: KeyObject): Buffer | undefined {
   try {
     return Buffer.from(key.export({ format: 'jwk' }).priv as string, 'base64url');
@@ -65,7 +68,10 @@ function seedOf(key: KeyObject): Buffer | undefined {
   }
 }
 
-/** PKCS#8, which every program reads for all key types. Go reads an ML-DSA key only as a seed, without its expanded form. */
+/**
+ * Encodes a private key as PKCS#8, which every program reads for all key types. An ML-DSA key is written as its seed
+ * alone, because Go can't read it together with the expanded form.
+ */
 export function keyToPem(key: KeyObject): string {
   const prefix = seedPrefixes[key.asymmetricKeyType ?? ''];
   const seed = prefix === undefined ? undefined : seedOf(key);
@@ -76,7 +82,10 @@ export function keyToPem(key: KeyObject): string {
 /** Whether a key in PEM is encrypted: as PKCS#8, or as `BEGIN EC PRIVATE KEY` with `DEK-Info`. */
 export const isEncrypted = (pem: string): boolean => /^-----BEGIN ENCRYPTED|^Proc-Type: 4,ENCRYPTED/m.test(pem);
 
-/** Parses a private key. `where` names its source in messages. @throws PkiError `key-unreadable` */
+/**
+ * Parses a private key. `where` names its source in messages.
+ * @throws {@link PkiError} `key-unreadable` if the text is not an unencrypted private key in PEM.
+ */
 export function keyFromPem(pem: string, where: string): KeyObject {
   try {
     return createPrivateKey(pem);
@@ -111,7 +120,9 @@ export function describeKey(key: KeyObject): string {
   return `${key.asymmetricKeyType ?? 'unknown'} ${namedCurve ?? modulusLength ?? ''}`.trim();
 }
 
-/** With smaller exponents, mistakes in other programs make signatures forgeable (FIPS 186-5 5.1). */
+/**
+ * The smallest accepted RSA exponent (FIPS 186-5 5.1). With smaller ones, bugs in verifiers make signatures forgeable.
+ */
 export const minRsaExponent = 65_537n;
 
 /** The reasons why a private or public key is not accepted for a certificate. */
@@ -124,7 +135,7 @@ export function keyProblems(key: KeyObject): string[] {
   return reasons;
 }
 
-/** Octets of a public key with a named curve and an uncompressed point. */
+/** The length in octets of a canonical public key (named curve, uncompressed point) in DER, by curve. */
 const usualLengths: Readonly<Record<string, number>> = { prime256v1: 91, secp384r1: 120, secp521r1: 158 };
 
 /**
@@ -135,7 +146,7 @@ export function publicKeyDer(key: KeyObject): Buffer {
   const half = key.type === 'public' ? key : createPublicKey(key);
   const asItIs = half.export({ type: 'spki', format: 'der' });
   const usualLength = usualLengths[half.asymmetricKeyDetails?.namedCurve ?? ''];
-  // JWK supports few other curves, so their keys are returned unchanged.
+  // Keys on other curves are returned unchanged, because JWK supports few of them. So are canonical keys.
   if (usualLength === undefined || asItIs.length === usualLength) return asItIs;
   const plain = createPublicKey({ key: half.export({ format: 'jwk' }), format: 'jwk' });
   return plain.export({ type: 'spki', format: 'der' });
@@ -149,8 +160,8 @@ export const keyFingerprint = (key: KeyObject): string =>
   `SHA256:${createHash('sha256').update(publicKeyDer(key)).digest('base64').replace(/=+$/, '')}`;
 
 /**
- * Identifies a key in any encoding, by the first 80 bits of its SHA-256. That is enough to prevent a second key with
- * the same id.
+ * Identifies a key, however it is encoded, by the first 80 bits of the SHA-256 hash of its public key. That length
+ * makes it infeasible to find a second key with a given id.
  */
 export const keyIdOf = (key: KeyObject): string =>
   createHash('sha256').update(publicKeyDer(key)).digest('hex').slice(0, 20);

@@ -20,7 +20,7 @@ interface Constraints {
   readonly excluded: readonly Known[];
 }
 
-/** The octets of a network are its address and its mask. */
+/** A parsed subtree of a kind that we recognise. For a network, `octets` holds the address followed by the mask. */
 type Known =
   | { readonly kind: 'dns' | 'email' | 'uri'; readonly domain: string }
   | { readonly kind: 'ip'; readonly octets: Buffer }
@@ -28,7 +28,7 @@ type Known =
 
 type Issuer = { readonly pem: string };
 
-/** Parses a subtree. A single address becomes a network of one. Undefined for other texts. */
+/** Parses a domain, a network or a single address, which becomes a /32 or /128 network. Undefined for other text. */
 export function parseSubtree(text: string): Subtree | undefined {
   const [address = '', prefix] = text.split('/');
   const bits = isIP(address) === 4 ? 32 : 128;
@@ -41,7 +41,7 @@ export function parseSubtree(text: string): Subtree | undefined {
   return length > bits ? undefined : { kind, value: `${value}/${length}` };
 }
 
-/** The address and the mask, as in the extension. */
+/** Encodes a network as the nameConstraints extension stores it: the address followed by the mask. */
 export function networkOctets({ value }: Subtree): Buffer {
   const [address = '', prefix = '0'] = value.split('/');
   const octets = ipToBytes(address);
@@ -60,7 +60,7 @@ export function ipToBytes(address: string): Buffer {
   return Buffer.from(whole.map((group) => group.padStart(4, '0')).join(''), 'hex');
 }
 
-/** The constraints of a chain's CAs are checked for every certificate. */
+/** Caches name constraints by the CA's PEM text, because the same CAs are checked for every certificate. */
 const cache = new Map<string, Constraints | undefined>();
 const maxCached = 16;
 
@@ -72,7 +72,10 @@ function constraintsOf({ pem }: Issuer): Constraints | undefined {
   return cache.get(pem);
 }
 
-/** @throws DerError */
+/**
+ * Parses the name constraints of a CA. Returns undefined if it has none.
+ * @throws {@link DerError} if the extension is malformed.
+ */
 function readConstraints(pem: string): Constraints | undefined {
   const field = findExtension(certificateFieldsOf({ pem }), 'nameConstraints');
   if (field === undefined) return undefined;
@@ -121,7 +124,7 @@ function isAllowed(name: SubjectName, { permitted, excluded }: Constraints): boo
   return own.length === 0 || own.some((subtree) => isWithin(name, subtree));
 }
 
-/** Whether all of these CAs allow a subject alternative name. An invalid name is for the policy to reject. */
+/** Whether all of these CAs allow a subject alternative name. True for an invalid name, which the policy rejects. */
 export function permitsName(authorities: readonly Issuer[], text: string): boolean {
   const verdict = checkName(text);
   return (
@@ -129,13 +132,13 @@ export function permitsName(authorities: readonly Issuer[], text: string): boole
   );
 }
 
-/** The domains that a CA is restricted to; none if it may sign any. */
+/** The domains that a CA is restricted to. Empty if it is not restricted to particular domains. */
 export const permittedDomains = (authority: Issuer): string[] =>
   (constraintsOf(authority)?.permitted ?? []).flatMap((each) =>
     each.kind === 'dns' && each.domain !== '' ? [each.domain.replace(/^\./, '')] : [],
   );
 
-/** Equal for equal subtrees, however they are written. */
+/** Returns a string that is the same for equal subtrees, however they are written. */
 export const subtreeId = (subtree: Subtree): string =>
   subtree.kind === 'dns' ? `dns ${subtree.value}` : `ip ${networkOctets(subtree).toString('hex')}`;
 
@@ -146,18 +149,25 @@ export const permittedSubtreeIds = (authority: Issuer): string[] =>
     return each.kind === 'ip' ? `ip ${each.octets.toString('hex')}` : [];
   });
 
-/** Whether subjects must begin with certain attributes, such as `DC=corp`. @throws DerError */
+/**
+ * Whether the CA's name constraints require subjects to begin with certain attributes, such as `DC=corp`.
+ * @throws {@link DerError} if the constraints are malformed.
+ */
 export const restrictsSubjects = (authority: Issuer): boolean =>
   constraintsOf(authority)?.permitted.some(({ kind }) => kind === 'directory') === true;
 
 /**
- * Whether OpenSSL treats a common name as a host name: two or more labels. It then checks the name constraints for it,
- * if the certificate has no DNS names (X509_verify_cert). Go has ignored common names since 1.15.
+ * Whether OpenSSL treats a common name as a host name, which it does if the name has two or more labels. If the
+ * certificate has no DNS names, OpenSSL applies the name constraints to such a common name (X509_verify_cert). Go has
+ * ignored common names since 1.15.
  */
 export const looksLikeHost = (commonName: string): boolean =>
   commonName.includes('.') && /^\w(?:[\w.-]*\w)?$/.test(commonName) && !/\.\.|-\.|\.-/.test(commonName);
 
-/** Returns why verifiers would reject a certificate with these names: the CA must not sign them. */
+/**
+ * Returns the reasons why these names violate the CA's name constraints. The CA must not sign a certificate with such
+ * names, because verifiers would reject it.
+ */
 export function nameConstraintViolations(
   authority: Issuer,
   names: readonly SubjectName[],

@@ -73,7 +73,10 @@ function checkIpv6(text: string): NameCheckResult {
   return accept('ip', unmapped(normal) ?? normal);
 }
 
-/** `::ffff:a00:1` is 10.0.0.1 (RFC 4291 2.5.5.2). Go and OpenSSL compare it as an IPv4 address. */
+/**
+ * Converts an IPv4-mapped IPv6 address to IPv4, because Go and OpenSSL compare it in that form. For example,
+ * `::ffff:a00:1` is 10.0.0.1 (RFC 4291 2.5.5.2). Returns undefined for any other address.
+ */
 function unmapped(normal: string): string | undefined {
   const [, high, low] = /^::ffff:([0-9a-f]{1,4}):([0-9a-f]{1,4})$/.exec(normal) ?? [];
   if (high === undefined || low === undefined) return undefined;
@@ -106,8 +109,8 @@ function asciiHost(host: string): string | undefined {
 }
 
 /**
- * Returns what is wrong with a host name. Underscores violate RFC 1123, but container names have them, and Go, OpenSSL
- * and Node match them.
+ * Returns what is wrong with a host name. Underscores are allowed although they violate RFC 1123, because container
+ * names have them, and Go, OpenSSL and Node match them.
  */
 function hostReasons(host: string): string[] {
   const reasons: string[] = [];

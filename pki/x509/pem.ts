@@ -1,11 +1,11 @@
-// Parses PEM (RFC 7468). Strict where it matters: there must be one block of the wanted type, with matching content.
+// Parses PEM (RFC 7468). Where one block is expected, the file must have exactly one, with the expected label.
 import { shellWord } from '../commands.js';
 import { PkiError, type PkiErrorCode } from '../errors.js';
 
 /** The expected PEM content, and the error code to throw otherwise. */
 export interface PemReadOptions {
   readonly code: PkiErrorCode;
-  /** For messages, such as `certificate request`. */
+  /** What the content is called in messages, such as `certificate request`. */
   readonly what: string;
   /** Accepted labels after BEGIN, the usual one first. */
   readonly labels: readonly [string, ...string[]];
@@ -13,7 +13,6 @@ export interface PemReadOptions {
   readonly where: string;
 }
 
-/** A PEM block: its label and its content. */
 export interface PemBlock {
   readonly label: string;
   readonly der: Buffer;
@@ -23,9 +22,10 @@ const block = /-----BEGIN ([^\n-]*)-----[ \t]*\r?\n([^-]*)-----END ([^\n-]*)----
 const countOf = (text: string): number => text.split('-----BEGIN ').length - 1;
 
 /**
- * Returns the content of a DER or PEM file in DER. Ignores text around the block, which openssl and certtool write (RFC
- * 7468 5.2).
- * @throws PkiError with the wanted code
+ * Returns the single item of a DER or PEM file as DER. Ignores text around the PEM block, which openssl and certtool
+ * write (RFC 7468 5.2).
+ * @throws {@link PkiError} with the code `wanted.code` if the file is malformed, or has several blocks or the wrong
+ *   label.
  */
 export function decodeToDer(bytes: Buffer, wanted: PemReadOptions): Buffer {
   const [first, ...more] = parsePemBlocks(bytes, wanted);
@@ -40,8 +40,8 @@ export function decodeToDer(bytes: Buffer, wanted: PemReadOptions): Buffer {
 }
 
 /**
- * Returns all blocks of a PEM file. Empty for a DER file.
- * @throws PkiError with the wanted code
+ * Returns all blocks of a PEM file, or an empty list for a DER file.
+ * @throws {@link PkiError} with the code `wanted.code` if the file is damaged, or is neither PEM nor DER.
  */
 export function parsePemBlocks(bytes: Buffer, wanted: PemReadOptions): PemBlock[] {
   const text = bytes.toString('latin1');
@@ -61,7 +61,7 @@ export function parsePemBlocks(bytes: Buffer, wanted: PemReadOptions): PemBlock[
   refuse(wanted, is, bare ? `put -----BEGIN ${wanted.labels[0]}----- and its END line around it` : undefined);
 }
 
-/** Detected by a byte-order mark, or by zero bytes in the first line, which is otherwise ASCII. */
+/** Whether a PEM file is UTF-16: it has a byte-order mark, or zero bytes between the dashes of its first line. */
 const isUtf16 = (bytes: Buffer): boolean =>
   /^(fffe|feff)/.test(bytes.toString('hex', 0, 2)) || /^(-\0){5}|^(\0-){5}/.test(bytes.toString('latin1', 0, 10));
 
@@ -80,7 +80,7 @@ function fromPem(text: string, wanted: PemReadOptions): PemBlock[] {
   });
 }
 
-/** Whether text in PEM lost its line breaks, as in JSON or in a variable of a shell. */
+/** Whether PEM text has lost its line breaks, as happens in JSON or in a shell variable. */
 export const isSingleLinePem = (text: string): boolean => /-----BEGIN [^\n]*-----END /.test(text);
 
 /** A shell command that restores the line breaks of a single-line PEM file. */
@@ -107,7 +107,6 @@ function refuse({ code, where, labels }: PemReadOptions, is: string, hint?: stri
   throw new PkiError(code, `${where} ${is}`, { where, hint: hint ?? usual });
 }
 
-/** Encodes DER bytes as a PEM block. */
 export function toPem(label: string, bytes: Uint8Array): string {
   const lines =
     Buffer.from(bytes)

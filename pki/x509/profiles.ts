@@ -16,16 +16,18 @@ export type LeafProfile = (typeof leafProfiles)[number];
 export type KeyUsage = 'digitalSignature' | 'keyEncipherment' | 'keyCertSign' | 'cRLSign';
 export type ExtendedUsage = 'serverAuth' | 'clientAuth';
 
-/** Rules that both built-in profiles and those of a plan have. */
+/** The rules that built-in profiles share with the custom profiles of a plan. */
 interface LeafRules {
   readonly extendedUsages: readonly ExtendedUsage[];
   /** The allowed kinds of subject alternative names. */
   readonly nameKinds: readonly NameKind[];
-  /** Server certificates need names, because clients no longer check the common name. */
+  /**
+   * Whether a subject alternative name is required. Servers need one, because clients no longer check the common name.
+   */
   readonly namesRequired: boolean;
-  /** `absent`: there is no common name, and the alternative names identify the owner (RFC 5280 4.2.1.6). */
+  /** With `absent`, there is no common name, and the alternative names identify the owner (RFC 5280 4.2.1.6). */
   readonly commonName: 'required' | 'absent';
-  /** The organization in the subject, unless the request has another one. */
+  /** The organization in the subject, unless the request specifies one. */
   readonly organization?: string;
   readonly daysDefault: number;
   readonly daysMax: number;
@@ -39,33 +41,37 @@ export interface Profile extends LeafRules {
   readonly commonNameDefault?: string;
 }
 
-/** A profile that a plan defines. It cannot express what only CAs may do. */
+/** A profile that is defined in the plan file. It cannot grant anything that is reserved for CAs. */
 export interface CustomProfile extends LeafRules {
   readonly name: string;
 }
 
-/** The name of a built-in profile, or one that a plan defines. */
+/** Either the name of a built-in profile, or the definition of a custom profile from the plan file. */
 export type ProfileChoice = LeafProfile | CustomProfile;
 
 /**
- * A DNS name in all certificates of the profile `peer` when members run etcd. With --peer-cert-allowed-hostname etcd
- * accepts only certificates with it. No other profile may have it.
+ * A DNS name that is added to every `peer` certificate when the members run etcd. With --peer-cert-allowed-hostname,
+ * etcd then accepts only peers whose certificate has this name. No other profile may have it.
  */
 export const peerName = 'peer.quorate.internal';
 
-/** `peerName`, moved below a domain for a CA whose name constraints allow no others. */
+/** Returns `peerName` with `domain` appended, for a CA whose name constraints allow only names in that domain. */
 export const peerNameIn = (domain: string | undefined): string =>
   domain === undefined ? peerName : `${peerName}.${domain}`;
 
 /**
- * Names reserved for members: etcd treats any certificate with `peerName`, or a wildcard matching it, as a member's.
+ * Returns the DNS subtrees that are reserved for members: the parent domains of the peer names. etcd treats any
+ * certificate with `peerName`, or with a wildcard that matches it, as a member's.
  */
 export const reservedMemberNames = (peerDomain: string | undefined) =>
   [...new Set([peerName, peerNameIn(peerDomain)])].map(
     (name) => ({ kind: 'dns', value: name.slice(name.indexOf('.') + 1) }) as const,
   );
 
-/** Go matches a host by its name, by a wildcard for the first label, and before 1.15 by the common name. */
+/**
+ * Whether a name could pass for `peerName`, with or without a domain appended. Go matches a host against the exact
+ * name, against a wildcard for the first label, and before 1.15 also against the common name.
+ */
 export const isPeerName = (text: string): boolean =>
   [peerName, peerName.replace(/^[^.]+/, '*')].some((name) => `${text.toLowerCase()}.`.startsWith(`${name}.`));
 
@@ -81,11 +87,14 @@ const leaf = {
 
 const both: readonly ExtendedUsage[] = ['serverAuth', 'clientAuth'];
 /**
- * Client certificates without SANs: on https metrics URLs, etcd checks a client's SANs against its address, but accepts
- * certificates that have none.
+ * The base of the client profiles without subject alternative names (SANs). On https metrics URLs, etcd checks a
+ * client's SANs against its address, but accepts a certificate that has none.
  */
 const namelessClient = { ...leaf, extendedUsages: ['clientAuth'], nameKinds: [], namesRequired: false } as const;
-/** Maximum validity for kubeadm's clients, which renew automatically: three years, in case they go unmaintained. */
+/**
+ * The maximum validity of kubeadm's client certificates. They renew automatically, and three years allow for a cluster
+ * that goes unmaintained.
+ */
 const kubeadmDaysMax = 1095;
 
 export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Profile>> = {
@@ -111,7 +120,8 @@ export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Pr
     daysDefault: 1825,
     daysMax: 36_500,
   },
-  // clientAuth: etcd's JSON gateway connects to its own client port with the server certificate (etcd #9785, #8603).
+  // Servers need clientAuth too, because etcd's JSON gateway connects to its own client port with the server
+  // certificate (etcd #9785, #8603).
   server: { ...leaf, extendedUsages: both, nameKinds: ['dns', 'ip'], namesRequired: true },
   // Members connect to each other, so each is client and server.
   peer: { ...leaf, extendedUsages: both, nameKinds: ['dns', 'ip'], namesRequired: true },
@@ -143,7 +153,9 @@ export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Pr
   'metrics-client': { ...namelessClient, commonNameDefault: 'metrics' },
 };
 
-/** A CA for client certificates: verifiers refuse servers below it (RFC 5280 4.2.1.12). */
+/**
+ * The profile of a CA for client certificates only. Verifiers reject server certificates from it (RFC 5280 4.2.1.12).
+ */
 export const clientCaProfile: Profile = {
   ...profiles.intermediate,
   pathLength: 0,
@@ -156,10 +168,10 @@ export const isLeafProfile = (name: string): name is LeafProfile => leafProfiles
 /** The name of a profile in the ledger and in messages. */
 export const profileName = (choice: ProfileChoice): string => (typeof choice === 'string' ? choice : choice.name);
 
-/** Returns the rules of a profile. Profiles of a plan have the key usages of all leaves. */
+/** Returns the rules of a profile. A custom profile gets the same key usages as the built-in leaf profiles. */
 export function resolveProfile(choice: ProfileChoice): Profile {
   if (typeof choice === 'string') return profiles[choice];
-  // Field by field, to drop any other properties of the object.
+  // Copy the fields one by one, so that any other properties of the object are dropped.
   const { extendedUsages, nameKinds, namesRequired, commonName, organization, daysDefault, daysMax } = choice;
   const rules = { extendedUsages, nameKinds, namesRequired, commonName, daysDefault, daysMax };
   return { ...rules, keyUsages: leaf.keyUsages, ...(organization === undefined ? {} : { organization }) };

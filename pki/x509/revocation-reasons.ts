@@ -11,8 +11,8 @@ export const revocationReasons = [
 export type RevocationReason = (typeof revocationReasons)[number];
 
 /**
- * The codes in revocation lists. The missing ones are for CAs (2, 10), for temporary revocations (6), and for delta
- * lists (8).
+ * The numeric code of each reason in a revocation list. The unused codes are for CAs (2, 10), temporary revocations (6)
+ * and delta lists (8).
  */
 export const reasonCodes: Readonly<Record<RevocationReason, number>> = {
   unspecified: 0,

@@ -2,7 +2,7 @@
 import { constants, createHash, type KeyObject, verify } from 'node:crypto';
 import { contextTag, type DerValue, derTags, readChildren, readOid, readValue } from './der.js';
 
-/** The type of key, and Node's name of the digest. */
+/** The supported algorithms by object identifier, each with its key type and Node's name for its digest. */
 export const signatureAlgorithms: Readonly<Record<string, readonly [keyType: string, digest: string | null]>> = {
   '1.2.840.113549.1.1.11': ['rsa', 'sha256'],
   '1.2.840.113549.1.1.12': ['rsa', 'sha384'],
@@ -35,7 +35,10 @@ const digests: Readonly<Record<string, string>> = {
   '2.16.840.1.101.3.4.2.3': 'sha512',
 };
 
-/** RFC 8017 A.2.3: 0 is the digest, 1 the mask generation function, and 2 the salt length. */
+/**
+ * Returns a field of the RSA-PSS parameters (RFC 8017 A.2.3). Field 0 is the digest, 1 the mask generation function,
+ * and 2 the salt length.
+ */
 function pssField(parameters: DerValue | undefined, number: number): DerValue | undefined {
   const fields = readChildren(parameters, derTags.sequence, 'the parameters of the signature');
   const field = fields.find(({ tag }) => tag === contextTag(number, true));
@@ -48,8 +51,9 @@ function digestIn(algorithm: DerValue | undefined): string | undefined {
 }
 
 /**
- * Whether message and mask use the same supported digest, and the salt has the length of that digest.
- * @throws {@link DerError}
+ * Whether RSA-PSS parameters use the same supported digest for the message and the mask, and a salt as long as that
+ * digest.
+ * @throws {@link DerError} if the parameters are malformed.
  */
 export function hasUsualPssParameters(parameters: DerValue | undefined): boolean {
   const digest = digestIn(pssField(parameters, 0));
@@ -61,8 +65,8 @@ export function hasUsualPssParameters(parameters: DerValue | undefined): boolean
 }
 
 /**
- * Whether an RSA-PSS signature (used by Windows) is valid; undefined for a digest that is weak or not supported.
- * @param parameters RFC 8017 A.2.3
+ * Whether an RSA-PSS signature, as used by Windows, is valid. Returns undefined if its digest is weak or unsupported.
+ * @param parameters - The RSASSA-PSS-params of the signature algorithm (RFC 8017 A.2.3).
  */
 export function verifyPssSignature(
   parameters: DerValue | undefined,

@@ -1,7 +1,8 @@
-// Remembers the results of expensive operations on certificates. They depend only on the texts, so they never become
-// stale. Several checks of one command read each file, and verifying a P-384 signature takes a millisecond.
+// Caches the results of expensive operations on certificates. A result depends only on the text that is its key, so it
+// never becomes stale. The cache matters because several checks of one command read each file, and verifying a P-384
+// signature takes a millisecond.
 
-/** A map that is emptied when its keys reach a total length. */
+/** A cache that is emptied when the total length of its keys exceeds `maxCharacters`. */
 export class TextCache<Value> {
   readonly #values = new Map<string, Value>();
   readonly #maxCharacters: number;
@@ -15,7 +16,7 @@ export class TextCache<Value> {
     return this.#values.get(text);
   }
 
-  /** Errors of `compute` are not remembered. */
+  /** Returns the cached value for `text`, or computes and caches it. Nothing is cached if `compute` throws. */
   getOrCompute(text: string, compute: () => Value): Value {
     const known = this.#values.get(text);
     if (known !== undefined) return known;
