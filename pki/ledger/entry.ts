@@ -6,7 +6,7 @@ import type { RevocationReason } from '../x509/revocation-reasons.js';
 export interface LedgerEntry {
   /** Lower-case hexadecimal. */
   readonly serial: string;
-  /** `root`, a built-in profile, or one that the plan declared. */
+  /** `root`, the name of a built-in profile, or the name of a custom profile from the plan. */
   readonly profile: string;
   /** The common name; empty if there is none. */
   readonly subject: string;
@@ -20,7 +20,9 @@ export interface LedgerEntry {
   readonly notAfter: string;
   /** SHA-256 of the DER form, lower-case hexadecimal. */
   readonly fingerprint: string;
-  /** The file in which it was found, if another tool has issued it. `by` and `at` then describe its import. */
+  /**
+   * Set if another tool issued the certificate: the file in which it was found. `by` and `at` then describe the import.
+   */
   readonly foundAt?: string;
   readonly revocation?: RevocationEntry;
 }
@@ -32,7 +34,8 @@ export interface RevocationEntry {
 }
 
 /**
- * A serial that was reserved, but for which no certificate was recorded: the process was stopped, or is still running.
+ * A serial that is reserved but has no recorded certificate. The process that reserved it was either killed or is still
+ * running.
  */
 export interface SerialReservation {
   readonly serial: string;
@@ -40,7 +43,7 @@ export interface SerialReservation {
   readonly by: string;
 }
 
-/** `expired` is an `issued` certificate whose validity has ended. */
+/** A certificate is `expired` if its validity has ended and it was not revoked. */
 export const certificateStates = ['issued', 'expired', 'revoked'] as const;
 export type CertificateState = (typeof certificateStates)[number];
 
@@ -49,7 +52,9 @@ export function stateOf({ revocation, notAfter }: LedgerEntry, now: Date): Certi
   return Date.parse(notAfter) <= now.getTime() ? 'expired' : 'issued';
 }
 
-/** A row: the length of the JSON (4 octets), the JSON, and the certificate in DER if it is known. */
+/**
+ * Encodes an entry as a row: the length of its JSON (4 octets), the JSON, and the certificate in DER if it is known.
+ */
 export function encodeEntry({ serial: _, revocation: __, ...entry }: LedgerEntry, der: Uint8Array): Buffer {
   const text = Buffer.from(JSON.stringify(entry));
   const row = Buffer.allocUnsafe(4 + text.length + der.length);
@@ -59,7 +64,10 @@ export function encodeEntry({ serial: _, revocation: __, ...entry }: LedgerEntry
   return row;
 }
 
-/** @throws PkiError `ledger-damaged` */
+/**
+ * Decodes a row that `encodeEntry` wrote.
+ * @throws {@link PkiError} `ledger-damaged` if the row is unreadable.
+ */
 export function decodeEntry(serial: string, row: Buffer, path: string): LedgerEntry {
   const entry = parseRow(row.length < 4 ? row : row.subarray(4, 4 + row.readUInt32BE()));
   if (entry === undefined) throw ledgerDamagedError(path, `its entry for serial ${serial} is unreadable`);

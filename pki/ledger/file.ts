@@ -11,44 +11,55 @@ import { FileSpace, maxPagesPerCertificate, withLedgerErrors } from './room.js';
 export type BinaryTable = Database<Buffer, Key>;
 export type JsonTable = Database<unknown, Key>;
 
-/** The tables of an open ledger. */
 export interface LedgerTables {
   readonly path: string;
   readonly root: RootDatabase;
-  /** serial -> row encoded by entry.ts. In order of issue, since serials start with a timestamp. */
+  /**
+   * Maps serials to rows from `encodeEntry`. The rows are in order of issue, because serials start with a timestamp.
+   */
   readonly entries: BinaryTable;
-  /** [subject, serial] */
+  /** An index by common name. Its keys are `[subject, serial]`, and its values are empty. */
   readonly subjects: BinaryTable;
-  /** [profile, notAfter in ms, serial] */
+  /** An index by profile and expiry. Its keys are `[profile, notAfter in ms, serial]`, and its values are empty. */
   readonly profiles: BinaryTable;
-  /** serial -> Reservation without its serial */
+  /** Maps each reserved serial to its `SerialReservation`, without the `serial` field. */
   readonly reserved: JsonTable;
-  /** serial -> RevocationEntry */
+  /** Maps each revoked serial to its `RevocationEntry`. */
   readonly revoked: JsonTable;
-  /** Metadata: `format` (the row format) and `list` (the CRL state). */
+  /** Metadata: `format` (the version of the row format), `list` (the `CrlState`), and the list of compromised keys. */
   readonly about: JsonTable;
   readonly room: FileSpace;
 }
 
-/** Address space, not memory. LMDB maps more if the file needs it. */
+/**
+ * The size of LMDB's memory map. It takes address space rather than memory, and LMDB enlarges it if the file needs
+ * more.
+ */
 const mapBytes = 4 * 1024 ** 3;
 const tablesMax = 16;
-/** A permanent row in `reserved`: LMDB leaves pages of the file unwritten when a table is emptied and filled again. */
+/**
+ * The key of a permanent row that keeps the table `reserved` from becoming empty. LMDB leaves pages of the file
+ * unwritten when a table is emptied and filled again.
+ */
 export const placeholderSerial = '-';
 /** The version of the row format. */
 const format = 1;
 
-/** LMDB's lock file for 126 readers has 8,272 bytes. */
+/** The size at which we create LMDB's lock file. It needs 8,272 bytes for 126 readers. */
 const lockBytes = 3 * 4096;
 const lockOf = (path: string): string => `${path}-lock`;
 
-/** Ledgers open in this process, by file: LMDB must open each file only once. */
+/**
+ * The ledgers that this process has open, by file id. They are shared, because a process must open an LMDB file only
+ * once.
+ */
 const shared = new Map<string, { readonly tables: LedgerTables; users: number }>();
 let opening: Promise<unknown> = Promise.resolve();
 
 /**
- * Opens an existing ledger. With `create`, creates one if there is none.
- * @throws PkiError `ledger-damaged`, `file-missing`, or a file error
+ * Opens a ledger's file. With `create`, the file is created if it is missing.
+ * @throws {@link PkiError} `ledger-damaged` if the file is corrupt or has another format, or a file error such as
+ *   `file-missing`.
  */
 export function openTables(givenPath: string, create: boolean): Promise<LedgerTables> {
   const opened = opening.then(() => openShared(givenPath, create));
@@ -56,7 +67,7 @@ export function openTables(givenPath: string, create: boolean): Promise<LedgerTa
   return opened;
 }
 
-/** Call once for every openTables. */
+/** Releases the tables, and closes the file when its last user does so. Call this once for every `openTables`. */
 export async function closeTables(tables: LedgerTables): Promise<void> {
   const [id, use] = [...shared].find(([, each]) => each.tables === tables) ?? [];
   if (id === undefined || use === undefined) return;
@@ -97,14 +108,14 @@ async function openFile(path: string, create: boolean): Promise<LedgerTables> {
       mapSize: mapBytes,
       // @ts-expect-error lmdb's types lack this option
       permissionsMode: privateMode,
-      // Return from a commit once it is on the disk. By default lmdb-js overlaps commits with syncs.
+      // Make a commit return only once it is on disk. By default, lmdb-js overlaps commits with syncs.
       overlappingSync: false,
       eventTurnBatching: false,
     }),
   );
   try {
     const room = new FileSpace(path, root);
-    // Reading needs no space.
+    // Reserve disk space only when creating the ledger, because reading needs none.
     if (create) await room.reserve(maxPagesPerCertificate);
     return await withLedgerErrors(create ? 'write' : 'read', path, () =>
       readTables({ path, root, room }, create, short > 0),
@@ -119,7 +130,7 @@ type LedgerFile = Pick<LedgerTables, 'path' | 'root' | 'room'>;
 
 async function readTables(file: LedgerFile, create: boolean, filledUp: boolean): Promise<LedgerTables> {
   const { path, root } = file;
-  // Readers of killed processes would prevent the reuse of pages.
+  // Clear the reader slots of killed processes, which would prevent LMDB from reusing pages.
   root.readerCheck();
   const rows = (name: string): BinaryTable => root.openDB<Buffer, Key>(name, { encoding: 'binary' });
   const texts = (name: string): JsonTable => root.openDB<unknown, Key>(name, { encoding: 'json' });
@@ -146,8 +157,8 @@ async function readTables(file: LedgerFile, create: boolean, filledUp: boolean):
 }
 
 /**
- * Creates LMDB's lock file in full size. LMDB itself creates a sparse file and writes to it in memory, which ends the
- * process if the disk is full.
+ * Creates LMDB's lock file at its full size. LMDB itself would create a sparse file and write to it through a memory
+ * map, which crashes the process if the disk is full.
  */
 async function placeLock(path: string): Promise<void> {
   if ((await sizeOf(lockOf(path))) !== undefined) return;
@@ -158,7 +169,7 @@ async function placeLock(path: string): Promise<void> {
   }
 }
 
-/** Reads everything in a file that was too short, to check whether it is intact. */
+/** Reads the keys of every table, to check that a file that was too short is nevertheless intact. */
 function walk({ path, root, about, entries, subjects, profiles, reserved, revoked }: LedgerTables): void {
   try {
     for (const table of [root, about, entries, subjects, profiles, reserved, revoked]) {
@@ -175,19 +186,19 @@ function walk({ path, root, about, entries, subjects, profiles, reserved, revoke
 // Checks the ledger's file before LMDB maps it into memory and trusts it.
 
 /**
- * From lmdb.h and mdb.c of LMDB 0.9.90: the file starts with two meta pages; the one with the higher transaction id is
- * valid.
+ * The layout of a meta page, from lmdb.h and mdb.c of LMDB 0.9.90. The file starts with two meta pages, and the page
+ * with the higher transaction id is current.
  */
 const meta = { magic: 0xbeefc0de, version: 2, headerBytes: 24, pageSizeAt: 24, lastPageAt: 120, transactionAt: 128 };
 const metaBytes = meta.headerBytes + meta.transactionAt + 8;
 
 /**
- * Returns how many bytes of the file are missing; 0 or less if none are.
+ * Returns how many bytes shorter the file is than its meta page says. The result is 0 or less if nothing is missing.
  *
- * A file that is too short can still be intact, since LMDB does not write pages that were freed within their
- * transaction. Padded with zeros it can be checked. Appending is safe during a commit of another process; truncating to
- * a size would not be.
- * @throws PkiError `ledger-damaged`
+ * A short file can still be intact, because LMDB does not write pages that were freed within their own transaction. The
+ * caller pads the file with zeros so that it can be checked. Appending is safe while another process commits, whereas
+ * truncating the file to a given size would not be.
+ * @throws {@link PkiError} `ledger-damaged` if the meta pages are invalid.
  */
 async function missingBytes(path: string): Promise<number> {
   const size = (await sizeOf(path)) ?? 0;

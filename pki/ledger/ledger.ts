@@ -37,8 +37,8 @@ import { maxPagesPerCertificate, withLedgerErrors } from './room.js';
 import { newSerial, SerialPool } from './serials.js';
 
 /**
- * With more than `busySignings` certificates being signed, wait `batchMs` before recording one, so that several share a
- * transaction.
+ * When more than `busySignings` certificates are being signed, a finished one waits `batchMs` before it is recorded, so
+ * that several share a transaction.
  */
 const busySignings = 4;
 const batchMs = 4;
@@ -54,7 +54,7 @@ export interface LedgerContents {
 }
 
 interface LedgerOptions {
-  /** Generates serials; for tests. */
+  /** Replaces the generator of serials, in tests. */
   readonly serial?: (now: Date) => string;
 }
 
@@ -71,7 +71,10 @@ export class Ledger {
   readonly #tables: LedgerTables;
   readonly #by = currentUsername();
   readonly #pool: SerialPool;
-  /** The number of reserved serials without a recorded certificate. */
+  /**
+   * The number of certificates that are being signed: `reserve` has returned their serials, but they are not recorded
+   * yet.
+   */
   #signing = 0;
   #batch: Promise<void> | undefined;
   /** The number of pages that current transactions may write. */
@@ -97,7 +100,8 @@ export class Ledger {
 
   /**
    * Opens the ledger in a CA's folder.
-   * @throws PkiError `ledger-damaged`, `file-missing`, or a file error
+   * @throws {@link PkiError} `ledger-damaged` if the file is corrupt or has another format, or a file error such as
+   *   `file-missing`.
    */
   static async open(folder: string, options?: LedgerOptions): Promise<Ledger> {
     return new Ledger(await openTables(join(folder, ledgerFile), false), options);
@@ -108,7 +112,10 @@ export class Ledger {
     return (this.#tables.entries.getStats() as { entryCount: number }).entryCount;
   }
 
-  /** @throws PkiError `ledger-damaged` */
+  /**
+   * Returns the entry with this serial, or undefined if there is none.
+   * @throws {@link PkiError} `ledger-damaged` if the entry is unreadable.
+   */
   find(serial: string): LedgerEntry | undefined {
     return findLedgerEntry(this.#tables, serial);
   }
@@ -121,8 +128,9 @@ export class Ledger {
   }
 
   /**
-   * Returns the matching entries lazily: where an index fits, reading a page costs no more than that page.
-   * @throws PkiError `ledger-damaged`
+   * Returns the matching entries lazily. If an index fits the query, reading one page of results reads only those
+   * entries.
+   * @throws {@link PkiError} `ledger-damaged` if an entry is unreadable.
    */
   select(query: LedgerQuery): Generator<LedgerEntry> {
     return queryLedger(this.#tables, query);
@@ -136,8 +144,9 @@ export class Ledger {
   }
 
   /**
-   * Reserves a unique serial. It is never used again, even if the process ends right afterwards.
-   * @throws PkiError `serial-reused`, or a file error
+   * Reserves a unique serial. No later call returns it, even if this process is killed right afterwards.
+   * @throws {@link PkiError} `serial-reused` if a generated serial is already taken, or a file error such as
+   *   `disk-full`.
    */
   async reserve(now: Date): Promise<string> {
     const serial = await this.#pool.take(now);
@@ -146,8 +155,10 @@ export class Ledger {
   }
 
   /**
-   * Records a certificate with a reserved serial. It is durable when this returns.
-   * @throws PkiError `serial-reused`, or a file error; then the certificate must not be used
+   * Records a certificate whose serial was reserved. The entry is durable when this resolves. If this fails, the
+   * certificate must not be used.
+   * @throws {@link PkiError} `serial-reused` if the serial is not reserved or is already recorded, or a file error such
+   *   as `disk-full`.
    */
   async record(entry: Omit<LedgerEntry, 'by' | 'at'>, der: Uint8Array, now: Date): Promise<void> {
     this.#signing -= 1;
@@ -160,7 +171,7 @@ export class Ledger {
     });
   }
 
-  /** Records a certificate of another CA, with that CA's serial. Keeps an existing entry. */
+  /** Records a certificate whose serial was not reserved here, such as one from another CA. Keeps an existing entry. */
   adopt(entry: Omit<LedgerEntry, 'by' | 'at'>, der: Uint8Array, now: Date): Promise<void> {
     return this.adoptAll([{ entry, der }], now);
   }
@@ -174,14 +185,14 @@ export class Ledger {
     await this.#write(() => {
       for (const { entry, der } of added) this.#put({ ...entry, by: this.#by, at: now.toISOString() }, der);
     }, maxPagesPerCertificate * added.length);
-    // Their serials may have been revoked already.
+    // Drop the cache of compromised keys, because the new certificates' serials may have been revoked already.
     this.#compromised = undefined;
   }
 
   /**
-   * Revokes certificates. This is durable when it returns. Existing revocations are not changed, but
-   * `key-compromise` applies to their keys too.
-   * @returns the serials that were not revoked before
+   * Revokes certificates. The revocations are durable when this resolves. A certificate that is already revoked keeps
+   * its time and reason, but with `key-compromise` its key is still marked as compromised.
+   * @returns The serials that were not revoked before.
    */
   async revoke(serials: readonly string[], reason: RevocationReason, now: Date): Promise<readonly string[]> {
     if (reason === 'key-compromise') {
@@ -217,14 +228,21 @@ export class Ledger {
     );
   }
 
-  /** @internal The `keyIdOf` of each key that is never certified again. @throws PkiError `ledger-damaged` */
+  /**
+   * Returns the `keyIdOf` of each compromised key. These keys are never certified again.
+   * @throws {@link PkiError} `ledger-damaged` if a stored certificate is unreadable.
+   * @internal
+   */
   compromisedKeys(): ReadonlySet<string> {
     const stamp = compromisedKeysStamp(this.#tables);
     if (this.#compromised?.stamp !== stamp) this.#compromised = { stamp, ids: readCompromisedKeys(this.#tables) };
     return this.#compromised.ids;
   }
 
-  /** @internal Records keys by their `keyIdOf`, such as those of another ledger. */
+  /**
+   * Marks keys as compromised by their `keyIdOf`, for example those that another ledger lists.
+   * @internal
+   */
   async addCompromisedKeys(ids: Iterable<string>): Promise<void> {
     const missing = [...ids].filter((id) => !this.compromisedKeys().has(id));
     if (missing.length === 0) return;
@@ -247,7 +265,7 @@ export class Ledger {
     await this.#write(() => commitCrl(this.#tables, list));
   }
 
-  /** Releases reserved serials that were not used. */
+  /** Releases the reserved serials that were not used, and closes the ledger. */
   async close(): Promise<void> {
     const unused = await this.#pool.drain();
     if (unused.length > 0) {
@@ -259,8 +277,7 @@ export class Ledger {
   }
 
   /**
-   * Waits for the next common transaction: certificates that are signed within a few milliseconds are recorded
-   * together.
+   * Waits for the next shared transaction, so that certificates signed within a few milliseconds are recorded together.
    */
   #nextBatch(): Promise<void> {
     this.#batch ??= delay(batchMs).then(() => {

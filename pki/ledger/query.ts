@@ -14,14 +14,17 @@ export interface LedgerQuery {
   /** A prefix of the common name. */
   readonly subjectPrefix?: string | undefined;
   readonly states?: readonly CertificateState[] | undefined;
-  /** Expires at this time or earlier. */
+  /** Matches certificates that expire at this time or earlier. */
   readonly endsUntil?: Date | undefined;
-  /** By default by expiry. */
+  /** Defaults to `expiry`. */
   readonly order?: LedgerSortOrder | undefined;
   readonly reverse?: boolean | undefined;
 }
 
-/** Returns an entry, if it exists. @throws PkiError `ledger-damaged` */
+/**
+ * Returns the entry with this serial, or undefined if there is none.
+ * @throws {@link PkiError} `ledger-damaged` if the entry is unreadable.
+ */
 export function findLedgerEntry(tables: LedgerTables, serial: string): LedgerEntry | undefined {
   const row = tables.entries.get(serial);
   if (row === undefined) return undefined;
@@ -29,7 +32,10 @@ export function findLedgerEntry(tables: LedgerTables, serial: string): LedgerEnt
   return { ...decodeEntry(serial, row, tables.path), ...(revocation === undefined ? {} : { revocation }) };
 }
 
-/** Consume the result completely or stop at once: it does not include later changes. */
+/**
+ * Yields the entries that match a query. Read the result to its end or close it right away, because it does not reflect
+ * later changes to the ledger.
+ */
 export function* queryLedger(tables: LedgerTables, query: LedgerQuery): Generator<LedgerEntry> {
   for (const serial of serialsFor(tables, query)) {
     const entry = findLedgerEntry(tables, serial);
@@ -61,8 +67,8 @@ function serialsFor(tables: LedgerTables, query: LedgerQuery): Iterable<string> 
 }
 
 /**
- * Up to this many revoked certificates are sorted here. With more, the first results are found quickly by scanning all
- * certificates.
+ * Up to this many revoked certificates are loaded and sorted in memory. If there are more, a scan of all certificates
+ * in index order finds the first results quickly.
  */
 const fewMax = 100;
 
@@ -77,7 +83,7 @@ function* onlyRevoked({ revoked }: LedgerTables, serials: Iterable<string>): Gen
   for (const serial of serials) if (revoked.doesExist(serial)) yield serial;
 }
 
-/** Sorts after every name: a code point that names do not contain. */
+/** The upper bound for key ranges. This code point sorts after every name, and no name contains it. */
 const end = '\u{10ffff}';
 
 function ofSubject({ subjects }: LedgerTables, subject: string, reverse: boolean): Iterable<string> {
@@ -90,7 +96,7 @@ function prefixRange(prefix: string, reverse: boolean) {
   return reverse ? { start: behind, end: first, reverse } : { start: first, end: behind };
 }
 
-/** The serial is the last part of every index key. */
+/** Yields the serial of each index key, which is the key's last part. */
 function* last(keys: Iterable<Key>): Generator<string> {
   for (const key of keys) yield String((key as Key[]).at(-1));
 }
@@ -145,7 +151,7 @@ function endsOf({ states, endsUntil, now }: LedgerQuery): [from: number, until: 
   return [0, limit];
 }
 
-/** Finds the first key of each profile, with one lookup per profile. */
+/** Returns the name of every profile in the index, with one lookup per profile. */
 function allProfiles({ profiles }: LedgerTables): string[] {
   const found: string[] = [];
   for (let start: Key = ['']; ; ) {

@@ -1,5 +1,5 @@
-// Reserves disk space before writing. LMDB must not encounter a full disk: this corrupts its memory, and the process
-// crashes some time later. Extending the file beforehand fails cleanly.
+// Reserves disk space before the ledger is written. LMDB must never run into a full disk, because that corrupts its
+// memory and crashes the process some time later. Extending the file beforehand fails cleanly.
 
 import type { RootDatabase } from 'lmdb';
 import { PkiError } from '../errors.js';
@@ -8,7 +8,7 @@ import { freeDiskBytes, sizeOf } from '../files/read-files.js';
 import { appendZeros } from '../files/write-files.js';
 import { ledgerDamagedError } from './entry.js';
 
-/** The maximum number of pages that one certificate writes, and the overhead of each transaction. */
+/** The most pages that recording one certificate writes. Each transaction may write `pagesOnTop` more. */
 export const maxPagesPerCertificate = 12;
 const pagesOnTop = 40;
 const growthBytes = 128 * 1024;
@@ -25,7 +25,10 @@ export class FileSpace {
     this.#root = root;
   }
 
-  /** Returns once this many pages can be written. @throws PkiError `disk-full`, or another file error */
+  /**
+   * Extends the file, if needed, so that this many pages can be written.
+   * @throws {@link PkiError} `disk-full` if there is no space, or another file error.
+   */
   async reserve(pages: number): Promise<void> {
     for (;;) {
       const { lastPageNumber, pageSize } = this.#root.getStats() as { lastPageNumber: number; pageSize: number };
@@ -38,7 +41,10 @@ export class FileSpace {
     }
   }
 
-  /** If other processes do this at the same time, the file only grows more than needed. */
+  /**
+   * Appends zeros until the file has `needed` bytes. If other processes do so at the same time, the file merely grows
+   * more.
+   */
   async #grow(needed: number): Promise<void> {
     this.#bytes = (await sizeOf(this.#path)) ?? 0;
     if (needed <= this.#bytes) return;
@@ -58,10 +64,16 @@ const systemErrors: Readonly<Record<number, string>> = {
   122: 'EDQUOT',
 };
 const mapFull = -30792;
-/** With less free space than this, an I/O error of LMDB means a full disk: it reports a partial write that way. */
+/**
+ * If less space than this is free, an I/O error from LMDB is treated as a full disk. LMDB reports a partial write as
+ * EIO.
+ */
 const spareBytesMin = 1 << 20;
 
-/** Runs `work`. @throws PkiError for all errors, with the action and the file */
+/**
+ * Runs `work`, and converts errors from LMDB and the file system.
+ * @throws {@link PkiError} for any failure. The message names the file.
+ */
 export async function withLedgerErrors<Result>(
   action: string,
   path: string,
@@ -89,7 +101,10 @@ async function explained(thrown: unknown, path: string): Promise<unknown> {
 
 const withErrno = (code: string, cause: unknown): Error => Object.assign(new Error(code, { cause }), { code });
 
-/** lmdb-js rejects a failed commit with a general error, which has a promise of the actual one. */
+/**
+ * Returns the underlying error of a failed commit. lmdb-js throws a generic error, whose `commitError` is a promise
+ * that rejects with the real one.
+ */
 async function causeOf(error: unknown): Promise<unknown> {
   if (!(error instanceof Error && 'commitError' in error)) return error;
   try {

@@ -1,4 +1,5 @@
-// Serials that are durably reserved but not used yet. Reserved in growing blocks, so that few callers wait for a sync.
+// A pool of serials that are durably reserved but not used yet. They are reserved in blocks of growing size, so that
+// few callers have to wait for a sync to disk.
 
 import { randomBytes } from 'node:crypto';
 
@@ -20,7 +21,7 @@ export class SerialPool {
     this.#reserve = reserve;
   }
 
-  /** Returns a unique serial. @throws what `reserve` throws */
+  /** Returns a unique serial. If more serials must be reserved first and that fails, the error is passed on. */
   async take(now: Date): Promise<string> {
     this.#waiting += 1;
     try {
@@ -44,7 +45,7 @@ export class SerialPool {
   }
 
   async #fill(now: Date): Promise<void> {
-    // Callers of the same event loop turn share one sync.
+    // Yield first, so that all callers in the same turn of the event loop share one sync.
     await Promise.resolve();
     const count = Math.min(blockMax, Math.max(this.#waiting, this.#block));
     this.#block = Math.min(blockMax, Math.max(1, this.#block * 2));
@@ -57,11 +58,12 @@ export class SerialPool {
 // Creates serial numbers that sort by time, and parses those of other tools.
 
 /**
- * Returns a serial of 16 octets (RFC 5280 4.1.2.2: positive, at most 20). The top bits are 01: the DER integer then
- * needs no sign octet and has no leading zeros, so that all tools show the same digits. The next 46 bits are the
- * milliseconds since the Unix epoch, so that the ledger, which is sorted by serial, grows at its end. 80 bits are random.
+ * Returns a new serial of 16 octets. RFC 5280 4.1.2.2 requires a positive number of at most 20 octets.
  *
- * @returns 32 lower-case hexadecimal digits
+ * The top two bits are 01, so the DER integer needs no sign octet and has no leading zeros, and all tools show the same
+ * digits. The next 46 bits are the milliseconds since the Unix epoch, so that the ledger, which is sorted by serial,
+ * grows at its end. The remaining 80 bits are random.
+ * @returns 32 lower-case hexadecimal digits.
  */
 export function newSerial(now: Date, random: (octets: number) => Buffer = randomBytes): string {
   const octets = random(16);

@@ -1,6 +1,7 @@
-// Decides whether a CSR can be granted, and which of its requested fields are ignored. A certificate follows the
-// caller's request and the profile, not the CSR. A CSR for another name or for a CA certificate is refused, because its
-// author would get a different certificate than expected. Other requests beyond the profile are ignored, with a note.
+// Decides whether a certificate signing request (CSR) can be granted, and which of its fields are ignored. The content
+// of a certificate comes from the caller's request and the profile, not from the CSR. A CSR for another name or for a
+// CA certificate is rejected, because its author would not get the certificate that they expect. Anything else that
+// exceeds the profile is ignored, with a note.
 
 import { command } from '../commands.js';
 import { quote } from '../files/text.js';
@@ -45,13 +46,17 @@ function commonNameReasons(csr: CertificateRequest, granted: string): string[] {
 }
 
 /**
- * Requested SANs that are dropped: the empty name that cfssl writes for `"hosts": [""]`, and email addresses that tools
- * add to user certificates, which have no SANs.
+ * Whether a requested subject alternative name (SAN) is dropped instead of causing a rejection. This applies to the
+ * empty name that cfssl writes for `"hosts": [""]`. It also applies to email addresses if no SANs are granted, because
+ * tools add them to requests for user certificates.
  */
 const isLeftOut = ({ kind, value }: RequestedName, granted: readonly string[]): boolean =>
   value === '' || (granted.length === 0 && kind === 'email');
 
-/** Common tools repeat the CN as a SAN. This is accepted for certificates without SANs, whose subject has the name. */
+/**
+ * Whether a requested SAN only repeats the common name, as many tools do. This is tolerated if no SANs are granted,
+ * because the subject already has the name.
+ */
 const isCommonName = (
   { kind, value }: RequestedName,
   { names, commonName }: Pick<LeafRequest, 'commonName' | 'names'>,
@@ -98,8 +103,8 @@ export interface CertifyRequest extends LeafRequest {
 }
 
 /**
- * Checks whether a CA would grant this. Needs no key.
- * @throws PkiError `request-refused` with every reason
+ * Checks whether a CA would grant a CSR. This does not need the CA's key.
+ * @throws {@link PkiError} `request-refused` if it would not. The message lists every reason.
  */
 export function assertCsrAllowed(
   request: CertifyRequest,
@@ -116,7 +121,7 @@ export function assertCsrAllowed(
     rejectRequest(`${profileName(request.profile)} ${quote(commonName)} from ${csr.where}`, reasons);
 }
 
-/** Lists what the CSR asks for but does not get, for the user. */
+/** Returns a note for the user about each thing that the CSR asks for but the certificate will not contain. */
 export function csrNotes(
   csr: CertificateRequest,
   profile: Profile,

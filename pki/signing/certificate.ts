@@ -32,7 +32,7 @@ export interface Usages {
   readonly isRsa: boolean;
   /** CAs only: the name constraints; none when absent. */
   readonly permitted?: readonly Subtree[] | undefined;
-  /** CAs only: names that it must not sign. */
+  /** CAs only: the subtrees for which the CA must not issue certificates. */
   readonly excluded?: readonly Subtree[];
 }
 
@@ -42,13 +42,13 @@ export interface CertificateTemplate extends Validity, Subject, Usages {
   readonly serial: string;
   /** The key in the certificate: SubjectPublicKeyInfo in DER. */
   readonly publicKey: Uint8Array;
-  /** The profile of a leaf, which members check. */
+  /** The profile name of a leaf. It is written into a comment extension, which members of the included store check. */
   readonly issuedAs?: string;
 }
 
 /**
- * Signs a certificate (RFC 5280 4.1); self-signed without an issuer.
- * @returns the certificate in PEM
+ * Signs a certificate (RFC 5280 4.1). Without `issuer`, the certificate is self-signed.
+ * @returns The certificate in PEM.
  */
 export async function buildCertificate(
   grant: CertificateTemplate,
@@ -73,7 +73,7 @@ export async function buildCertificate(
   return toPem('CERTIFICATE', new Uint8Array(certificate.rawData));
 }
 
-/** RFC 5280 4.1.2.5 allows no fractions of a second. */
+/** Drops the milliseconds, because RFC 5280 4.1.2.5 allows no fractions of a second. */
 export const truncateToSeconds = (time: Date): Date => new Date(Math.floor(time.getTime() / 1000) * 1000);
 
 const extensionsOf = (grant: CertificateTemplate): Extension[] => [
@@ -83,11 +83,14 @@ const extensionsOf = (grant: CertificateTemplate): Extension[] => [
   ...(grant.issuedAs === undefined ? [] : [comment(`issued by quorate as ${grant.issuedAs}`)]),
 ];
 
-/** An nsComment extension: text that all tools show and no verifier checks. */
+/** Builds an nsComment extension: free text that all tools display, and that standard verifiers ignore. */
 const comment = (text: string): Extension =>
   new x509.Extension('2.16.840.1.113730.1.13', false, new IA5String({ value: text }).toBER());
 
-/** Uses UTF8String explicitly: in plain text the generator would interpret `#` and quotes. */
+/**
+ * Builds the subject's distinguished name. The values are marked as UTF8String, because the library would interpret `#`
+ * and quotes in plain strings.
+ */
 export function buildSubjectName({ commonName, organization }: Subject): Name {
   return new x509.Name([
     ...(organization === undefined ? [] : [{ O: [{ utf8String: organization }] }]),
@@ -96,8 +99,8 @@ export function buildSubjectName({ commonName, organization }: Subject): Name {
 }
 
 /**
- * RFC 5280 4.2.1.2 does not prescribe a method. This is the SHA-256 of the public key in DER, truncated to the usual 20
- * octets.
+ * Builds the subject key identifier from the SHA-256 hash of the public key in DER, truncated to the usual 20 octets.
+ * RFC 5280 4.2.1.2 does not prescribe a method.
  */
 const subjectKeyId = (publicKey: Uint8Array): Extension =>
   new x509.SubjectKeyIdentifierExtension(createHash('sha256').update(publicKey).digest('hex').slice(0, 40));
@@ -130,7 +133,10 @@ function newUsageExtensions({ keyUsages, extendedUsages, pathLength }: Profile, 
   ];
 }
 
-/** Critical, as RFC 5280 4.2.1.10 requires: verifiers that do not support it must not ignore it. */
+/**
+ * Builds the nameConstraints extension. It is critical, as RFC 5280 4.2.1.10 requires, so that a verifier without
+ * support for it cannot ignore it.
+ */
 function constraintsOf(permitted?: readonly Subtree[], excluded?: readonly Subtree[]): Extension[] {
   if (permitted === undefined && excluded === undefined) return [];
   const constraints = new NameConstraints({
@@ -148,11 +154,14 @@ const subtreesOf = (subtrees: readonly Subtree[]): GeneralSubtrees =>
     }),
   );
 
-/** Built from octets: the library's conversion from text to an address does not support masks. */
+/** Builds the GeneralName of a network from its octets, because the library can't parse an address with a mask. */
 const networkName = (octets: Buffer): GeneralName =>
   AsnConvert.parse(Buffer.concat([Buffer.from([0x87, octets.length]), octets]), GeneralName);
 
-/** Critical if the subject is empty: the owner is then only identified by these names (RFC 5280 4.2.1.6). */
+/**
+ * Builds the subjectAltName extension, if there are names. It is critical if the subject is empty, because only these
+ * names then identify the owner (RFC 5280 4.2.1.6).
+ */
 export function nameExtensions({ names, commonName, organization }: Subject): Extension[] {
   if (names.length === 0) return [];
   const general = names.map(({ kind, value }) => ({ type: generalNames[kind], value }));
@@ -162,7 +171,7 @@ export function nameExtensions({ names, commonName, organization }: Subject): Ex
 
 const generalNames: Readonly<Record<NameKind, GeneralNameType>> = { dns: 'dns', ip: 'ip', email: 'email', uri: 'url' };
 
-/** RSA leaves may also decrypt keys, for TLS 1.2 without forward secrecy. */
+/** Converts key usages to flags. RSA leaves also get keyEncipherment, which TLS 1.2 needs without forward secrecy. */
 function usageFlags(usages: readonly KeyUsage[], isRsa: boolean): KeyUsageFlags {
   const isRsaLeaf = isRsa && usages.includes('digitalSignature');
   const all: readonly KeyUsage[] = isRsaLeaf ? [...usages, 'keyEncipherment'] : usages;

@@ -18,16 +18,16 @@ import { truncateToSeconds } from './certificate.js';
 import type { Signer } from './signer.js';
 import { x509 } from './x509.js';
 
-/** Both formats: etcd up to 3.5 reads PEM, etcd from 3.6 on only DER. */
+/** A revocation list in both encodings. etcd up to 3.5 reads PEM, and etcd from 3.6 on reads only DER. */
 export interface RevocationList {
   readonly pem: string;
   readonly der: Uint8Array;
 }
 
 /**
- * Creates a revocation list. Its number increases with each list (RFC 5280 5.2.3). By default it is valid until the CA
- * expires: verifiers reject all connections when a list is overdue, and nobody renews the lists of an offline CA.
- * @param number at most 2^53 - 1
+ * Creates and signs a revocation list. By default, callers make it valid until the CA expires, because verifiers reject
+ * all connections once a list is overdue, and the lists of an offline CA are not renewed.
+ * @param number - The CRL number, which must increase with each list (RFC 5280 5.2.3). At most 2^53 - 1.
  */
 export async function buildCrl(
   signer: Signer,
@@ -48,13 +48,14 @@ export async function buildCrl(
   );
   const der =
     revocations.length === 0 ? new Uint8Array(empty.rawData) : await filled(empty.rawData, revocations, signer);
-  // The library's PEM has the label `CRL`, which OpenSSL does not read (RFC 7468 6).
+  // Encode the PEM here, because the library uses the label `CRL`, which OpenSSL does not read (RFC 7468 6).
   return { der, pem: toPem('X509 CRL', der) };
 }
 
 /**
- * Adds the entries to an empty list and signs it again. The generator would write an empty list of extensions for
- * entries without a reason, which is invalid (RFC 5280 5.1), and compares each serial with all previous ones.
+ * Adds the entries to an empty revocation list, and signs it again. The library's generator is not used for the
+ * entries, for two reasons. It writes an empty list of extensions for an entry without a reason, which is invalid (RFC
+ * 5280 5.1). It also compares each serial with all previous ones, which is slow.
  */
 async function filled(
   empty: ArrayBuffer,
@@ -64,12 +65,12 @@ async function filled(
   const list = AsnConvert.parse(empty, CertificateList);
   list.tbsCertList.revokedCertificates = revocations.map(entryOf);
   const signature = await crypto.subtle.sign(algorithm, key, AsnConvert.serialize(list.tbsCertList));
-  // ECDSA signatures have another format in X.509 (RFC 3279 2.2.3).
+  // X.509 encodes ECDSA signatures differently from WebCrypto (RFC 3279 2.2.3).
   list.signature = new x509.AsnEcSignatureFormatter().toAsnSignature(algorithm, signature) ?? signature;
   return new Uint8Array(AsnConvert.serialize(list));
 }
 
-/** Omits the reason `unspecified` (RFC 5280 5.3.1). */
+/** Builds one entry of a revocation list. The reason `unspecified` is left out, as RFC 5280 5.3.1 recommends. */
 function entryOf({ serial, revokedAt, reason }: Revocation): RevokedCertificate {
   const octets = Buffer.from(serial.replace(/^(00)+(?=.)/, ''), 'hex');
   // Serials of imported CAs may need a sign octet; ours do not.

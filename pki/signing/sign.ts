@@ -19,14 +19,17 @@ import { x509 } from './x509.js';
 const signers = new Map<string, Promise<Signer>>();
 
 function signerOf(issuer: Issuer): Promise<Signer> {
-  // Not cached: each login to a token has a new session.
+  // A key on a token is not cached, because each login opens a new session.
   if (isOnToken(issuer.key)) return openSigner(issuer);
   const opened = signers.get(issuer.certificatePem) ?? openSigner(issuer);
   signers.set(issuer.certificatePem, opened);
   return opened;
 }
 
-/** @returns the certificate in PEM; self-signed by `issuer` if that is only a key */
+/**
+ * Signs a certificate. If `issuer` is only a key, the certificate is self-signed with that key.
+ * @returns The certificate in PEM.
+ */
 export async function signCertificate(grant: CertificateTemplate, issuer: Issuer | AuthorityKey): Promise<string> {
   if (!('certificatePem' in issuer)) return buildCertificate(grant, await toSigningKey(issuer));
   const signer = await signerOf(issuer);
@@ -41,8 +44,9 @@ export const signRevocationList = async (
 ): Promise<RevocationList> => buildCrl(await signerOf(issuer), revocations, number, updates);
 
 /**
- * Creates a certificate signing request: PKCS #10 (RFC 2986).
- * @param wanted usages to ask for, besides names. @returns the CSR in PEM
+ * Creates a certificate signing request (PKCS #10, RFC 2986).
+ * @param wanted - The usages and name constraints to request in addition to the names.
+ * @returns The CSR in PEM.
  */
 export async function createCsr(subject: Subject, key: AuthorityKey, wanted?: Usages): Promise<string> {
   const { keys, algorithm, crypto } = await toSigningKeyPair(key);

@@ -1,4 +1,5 @@
-// Prepares private keys for signing: through @peculiar/webcrypto, through their token, or for ML-DSA through Node's crypto.
+// Prepares private keys for signing. Most keys sign through @peculiar/webcrypto. A key on a token signs on that token,
+// and an ML-DSA key signs through Node's crypto module.
 
 import assert from 'node:assert/strict';
 import { sign, type webcrypto } from 'node:crypto';
@@ -59,7 +60,10 @@ export async function toSigningKey(key: AuthorityKey): Promise<SigningKey> {
   return { key: await crypto.subtle.importKey('pkcs8', pkcs8, algorithm, false, ['sign']), algorithm, crypto };
 }
 
-/** A provider with the two methods that the library's generators call. They only read the algorithm of the key. */
+/**
+ * Wraps `signData` in a minimal WebCrypto provider, which has only the two methods that the library's generators call.
+ * The returned key is a placeholder, because the generators read only its algorithm.
+ */
 function externalSigningKey(
   key: AuthorityKey,
   algorithm: SigningAlgorithm,
@@ -82,7 +86,7 @@ export async function toSigningKeyPair(
   key: AuthorityKey,
 ): Promise<SigningKey & { readonly keys: webcrypto.CryptoKeyPair }> {
   const signing = await toSigningKey(key);
-  // An external provider exports the public key of its own key, whatever it is given.
+  // A provider from `externalSigningKey` always exports its own public key, so the placeholder can serve as both keys.
   if (signing.crypto !== crypto) return { ...signing, keys: { privateKey: signing.key, publicKey: signing.key } };
   const publicKey = await crypto.subtle.importKey(
     'spki',

@@ -1,6 +1,6 @@
 // Loads @peculiar/x509 with @peculiar/webcrypto.
 
-// Must come first: the dependency injection of @peculiar/x509 needs it while loading.
+// This import must come first, because the dependency injection of @peculiar/x509 needs it while loading.
 import 'reflect-metadata';
 import { Crypto } from '@peculiar/webcrypto';
 import * as x509 from '@peculiar/x509';
