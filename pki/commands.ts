@@ -1,5 +1,5 @@
-// The commands that hints suggest (`#pki/commands`). This module does not know how Quorate was called, so the wizard
-// supplies the renderer. It is an entry point of its own, so that this loads nothing else.
+// Renders the commands that hints suggest. The pki module does not know how Quorate was invoked, so the wizard supplies
+// the renderer. This file is a separate entry point (`#pki/commands`), so that importing it loads nothing else.
 
 type CommandRenderer = (words: string) => string;
 
@@ -9,9 +9,13 @@ export function setCommandRenderer(renderer: CommandRenderer): void {
   render = renderer;
 }
 
-/** @example command('cert renew') // quorate cert renew --dir prod */
+/**
+ * Returns a Quorate command as the user has to type it.
+ * @example
+ * command('cert renew') // quorate cert renew --dir prod
+ */
 export const command: CommandRenderer = (words) => render(words);
 
-/** A path as one word of a shell command. */
+/** Quotes a path, if needed, so that a shell reads it as one word. */
 export const shellWord = (path: string): string =>
   /^[\w./:=@%+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;

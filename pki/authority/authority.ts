@@ -44,9 +44,9 @@ import { checkPassphrase } from './passphrase.js';
 import { signStandIn } from './stand-in.js';
 
 export interface CreateAuthorityOptions extends NewAuthorityOptions {
-  /** Must be missing or empty. */
+  /** The folder for the new CA. It must be missing or empty. */
   readonly folder: string;
-  /** Encrypts the key. Without a passphrase the key is stored unencrypted. */
+  /** The passphrase that encrypts the key. Without one, the key is stored unencrypted. */
   readonly passphrase?: string | undefined;
 }
 
@@ -59,7 +59,7 @@ export interface IssueRequest extends LeafRequest {
 }
 
 export interface Issued extends Certified {
-  /** PKCS#8. */
+  /** The private key, in PKCS#8. */
   readonly keyPem: string;
 }
 
@@ -69,35 +69,42 @@ export interface IntermediateCaOptions {
   readonly days: number;
   /** The type of a new key. */
   readonly keyType: KeyType;
-  /** The domain of the name that identifies peers, which this CA must not sign. */
+  /** The domain that is appended to the peer name, which identifies members. The new CA may not sign that name. */
   readonly peerDomain?: string | undefined;
   readonly keyPem?: string | undefined;
   readonly now: Date;
 }
 
-/** Options in which these fields may be omitted. */
+/** Makes the given fields of an options type optional. */
 type WithDefaults<Options, Field extends keyof Options> = Omit<Options, Field> & Partial<Pick<Options, Field>>;
 
-/** By default, a certificate is valid from now, for the usual time of its profile. */
+/** Fills in the defaults of a request: the current time, and the default lifetime of its profile. */
 const validityOf = ({ profile, days, now }: { profile: LeafRequest['profile']; days?: number; now?: Date }) => ({
   days: days ?? resolveProfile(profile).daysDefault,
   now: now ?? new Date(),
 });
 
 /**
- * Issues certificates. The CA's key never leaves this object. Every method that certifies a key throws PkiError
- * `key-compromised` if the key was revoked as compromised.
+ * A CA that issues certificates and records them in its ledger. The CA's key never leaves this object. Every method
+ * that certifies a key throws a {@link PkiError} `key-compromised` if that key was revoked as compromised.
  */
 export class Authority implements AuthorityChain {
   readonly certificate: Certificate;
-  /** All certificates of this CA, including its own. */
+  /** The record of all certificates that this CA has issued, and of the CA's own certificates. */
   readonly ledger: Ledger;
   readonly issuers: readonly Certificate[];
-  /** @internal Compromised keys that the ledger may lack, such as those of earlier CAs. If it fails, nothing is issued. */
+  /**
+   * Returns the ids of compromised keys that the ledger may lack, such as those revoked by earlier CAs. If this
+   * function fails, nothing is issued.
+   * @internal
+   */
   otherCompromisedKeys: (() => Promise<ReadonlySet<string>>) | undefined;
   readonly #key: AuthorityKey;
 
-  /** @internal Use openAuthority or createAuthority. */
+  /**
+   * Call `openAuthority` or `createAuthority` instead of this constructor.
+   * @internal
+   */
   constructor(parts: AuthorityMaterial, ledger: Ledger) {
     this.certificate = parts.certificate;
     this.issuers = parts.issuers;
@@ -112,9 +119,11 @@ export class Authority implements AuthorityChain {
   }
 
   /**
-   * Generates a key, by default of the CA's type, unless one is given, and issues a certificate for it. The certificate
-   * is then in the ledger, but not in a file yet. Calls may run concurrently.
-   * @throws PkiError `request-refused` with every reason, `key-unreadable`, or a file error
+   * Issues a certificate for `keyPem`, or else for a new key, which by default has the same type as the CA's key. The
+   * certificate is recorded in the ledger, but not written to a file. Calls may run concurrently.
+   * @throws {@link PkiError} `request-refused` if the policy rejects the request. The message lists every reason.
+   * @throws {@link PkiError} `key-unreadable` if `keyPem` cannot be parsed, or a file error if the ledger cannot be
+   *   written.
    */
   async issue(wanted: WithDefaults<IssueRequest, 'now' | 'days' | 'keyType'>): Promise<Issued> {
     const request = fitToConstraints({ ...wanted, ...validityOf(wanted) }, this);
@@ -127,8 +136,9 @@ export class Authority implements AuthorityChain {
   }
 
   /**
-   * Certifies the key of a CSR. Everything but the key comes from `request`, not from the CSR.
-   * @throws PkiError `request-refused` with every reason, including those about the CSR
+   * Issues a certificate for the key in a CSR. Everything but the key comes from the other fields of `wanted`.
+   * @throws {@link PkiError} `request-refused` if the policy rejects the request or the CSR. The message lists every
+   *   reason.
    */
   async certify(wanted: WithDefaults<CertifyRequest, 'now' | 'days'>): Promise<Certified> {
     const request = fitToConstraints({ ...wanted, ...validityOf(wanted) }, this);
@@ -145,8 +155,8 @@ export class Authority implements AuthorityChain {
   }
 
   /**
-   * Certifies the key of an earlier certificate again. The caller must have verified that certificate.
-   * @throws PkiError `request-refused` with every reason
+   * Issues a new certificate for the key of an earlier one. The caller must have verified the earlier certificate.
+   * @throws {@link PkiError} `request-refused` if the policy rejects the request. The message lists every reason.
    */
   async recertify(wanted: LeafRequest, key: KeyObject, now: Date): Promise<Certified> {
     const request = fitToConstraints(wanted, this);
@@ -155,22 +165,30 @@ export class Authority implements AuthorityChain {
     return this.#certify(request, now, key);
   }
 
-  /** @internal A certificate with which to try whether servers reject this revoked one. It is not recorded again. */
+  /**
+   * Signs a stand-in for a revoked certificate: a certificate with the same serial, for testing whether servers reject
+   * that serial. The stand-in is not recorded in the ledger.
+   * @internal
+   */
   standInFor(revoked: Pick<LedgerEntry, 'serial' | 'subject' | 'notAfter'>, key: KeyObject): Promise<string> {
     assert(this.ledger.revocationOf(revoked.serial), 'a serial number is only used twice if it is revoked');
     return signStandIn(this, this.#issuer, revoked, key);
   }
 
-  /** @internal Used by renewRevocationList, which writes the files. */
+  /**
+   * Signs a revocation list. It is called by `renewRevocationList`, which writes the files.
+   * @internal
+   */
   async signRevocationList({ revocations, number, updates }: PendingCrl): Promise<RevocationList> {
     const { signRevocationList } = await loadSigningModule();
     return signRevocationList(this.#issuer, revocations, number, updates);
   }
 
   /**
-   * Issues an intermediate CA restricted to client certificates: verifiers reject any server or peer certificate that
-   * it signs. Its key can be kept on another machine. Uses the existing key, if one is given.
-   * @throws PkiError `request-refused` with every reason, such as that this CA may not sign other CAs
+   * Issues an intermediate CA that is restricted to client certificates, so that its key can be kept on another
+   * machine. Verifiers reject any server or peer certificate that it signs. A new key is generated unless `keyPem` is
+   * given.
+   * @throws {@link PkiError} `request-refused` with every reason, for example if this CA may not sign other CAs.
    */
   async delegate({ commonName, days, keyType, keyPem, peerDomain, now }: IntermediateCaOptions): Promise<Issued> {
     const reasons = intermediateCaFindings(
@@ -196,7 +214,10 @@ export class Authority implements AuthorityChain {
     return { ...(await this.#record('intermediate', toCertified(this, pem), now)), keyPem: keyToPem(key) };
   }
 
-  /** Every new certificate gets its serial here. @throws PkiError `key-compromised` */
+  /**
+   * Checks the key and reserves a serial. Every new certificate gets its serial here, so none can skip the check.
+   * @throws {@link PkiError} `key-compromised` if the key was revoked as compromised.
+   */
   async #reserveSerial(key: KeyObject, commonName: string, now: Date): Promise<string> {
     const name = commonName || 'this request';
     if (this.otherCompromisedKeys !== undefined) refuseCompromisedKey(await this.otherCompromisedKeys(), key, name);
@@ -229,8 +250,10 @@ interface AuthorityContents {
 }
 
 /**
- * Creates a CA and its folder in one step. After an error there is no folder.
- * @throws PkiError `authority-exists`, `request-refused` with every reason, `passphrase-refused`, or a file error
+ * Creates a CA and its folder atomically, so that an error leaves no incomplete folder.
+ * @throws {@link PkiError} `authority-exists` if the folder already has a CA.
+ * @throws {@link PkiError} `request-refused` if the name or lifetime is invalid. The message lists every reason.
+ * @throws {@link PkiError} `passphrase-refused` if the passphrase is not acceptable, or a file error.
  */
 export async function createAuthority(
   options: WithDefaults<CreateAuthorityOptions, 'now' | 'days' | 'keyType'>,
@@ -260,7 +283,9 @@ export async function writeAuthority(
   await createFolderWithFiles(folder, [...keys, ...files], (staging) => Ledger.create(staging, ledger));
 }
 
-/** Returns the files of a CA except its keys, the certificate first. */
+/**
+ * Builds the files of a new CA, apart from its keys, and the first content of its ledger. The certificate comes first.
+ */
 export async function buildAuthorityFiles(made: Omit<NewAuthority, 'rootKey'>, now: Date): Promise<AuthorityContents> {
   const { certificate, issuers, key } = made;
   const updates = { thisUpdate: now, nextUpdate: certificate.notAfter };
@@ -289,9 +314,11 @@ const rootFiles = async (root: Certificate, key: KeyObject, passphrase?: string)
 ];
 
 /**
- * @param passphrase ignored if the key is not encrypted
- * @throws PkiError `authority-absent`, `authority-broken`, `passphrase-needed`, `passphrase-wrong`, `ledger-damaged`,
- * or a file error
+ * Opens the CA in a folder, with its key and its ledger.
+ * @param passphrase - The key's passphrase or the token's PIN. Ignored if the key is not encrypted.
+ * @throws {@link PkiError} `authority-absent` or `authority-broken` if the CA is missing or unusable.
+ * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the passphrase is missing or incorrect.
+ * @throws {@link PkiError} `ledger-damaged` or a file error if the ledger cannot be opened.
  */
 export async function openAuthority(folder: string, passphrase?: string): Promise<Authority> {
   const parts = await readAuthorityMaterial(folder, passphrase);
@@ -300,8 +327,9 @@ export async function openAuthority(folder: string, passphrase?: string): Promis
 }
 
 /**
- * Opens only the ledger, for queries. This needs no key.
- * @throws PkiError `authority-absent`, `ledger-damaged`, or a file error
+ * Opens only the ledger of a CA, for queries. This does not need the CA's key.
+ * @throws {@link PkiError} `authority-absent` if the folder has no ledger.
+ * @throws {@link PkiError} `ledger-damaged` or a file error if the ledger cannot be opened.
  */
 export async function openLedger(folder: string): Promise<Ledger> {
   const present = await listFolder(folder);

@@ -17,7 +17,7 @@ export interface ClientCertificateRequest {
   readonly organization?: string;
   readonly key: KeyObject;
   readonly days: number;
-  /** Expires after this many minutes, if that is sooner. */
+  /** Limits the lifetime to this many minutes, if that is shorter than `days`. */
   readonly minutes?: number | undefined;
   readonly now: Date;
 }
@@ -31,7 +31,10 @@ export class ClientAuthority {
   readonly keyType: KeyType;
   readonly #key: KeyObject;
 
-  /** @throws PkiError `key-unreadable`, `certificate-unreadable` */
+  /**
+   * Takes the CA's certificate followed by its intermediates, and its private key, both in PEM.
+   * @throws {@link PkiError} `certificate-unreadable` or `key-unreadable` if either cannot be parsed.
+   */
   constructor(certificatePem: string, keyPem: string) {
     const chain = parseCertificates(Buffer.from(certificatePem), 'the CA for client certificates');
     [this.certificate] = chain;
@@ -41,19 +44,26 @@ export class ClientAuthority {
     this.keyType = keyTypeOf(this.#key) ?? defaultKeyType;
   }
 
-  /** @throws PkiError `request-refused` for a key that is too weak or of an unknown type */
+  /**
+   * Checks that a client's key is acceptable for a certificate.
+   * @throws {@link PkiError} `request-refused` if the key is too weak or of an unsupported type.
+   */
   checkKey(key: KeyObject): void {
     const reasons = fieldFindings('key', keyProblems(key));
     if (reasons.length > 0) rejectRequest('this key', reasons);
   }
 
-  /** @throws PkiError `request-refused` with every reason */
+  /**
+   * Issues a client certificate for `key`.
+   * @throws {@link PkiError} `request-refused` if the policy rejects the request. The message lists every reason.
+   */
   async issue({ key, now, minutes, ...subject }: ClientCertificateRequest): Promise<Certified> {
     const request = { ...subject, profile: 'client', names: [] } as const;
     const reasons = requestFindings(request, this, now, key);
     if (reasons.length > 0) rejectRequest(`the client ${JSON.stringify(subject.commonName)}`, reasons);
     const { certificate } = this;
-    // The root is not needed: it is never presented.
+    // The last issuer stands for the root and is never presented. The real root is not known here, so this CA's own
+    // certificate takes its place.
     const chain = { certificate, issuers: [...this.issuers, certificate] };
     const issuer = { certificatePem: certificate.pem, key: this.#key, chain };
     const days = Math.min(request.days, (minutes ?? Number.POSITIVE_INFINITY) / minutesPerDay);

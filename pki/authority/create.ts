@@ -18,7 +18,7 @@ interface AuthoritySubject {
 }
 
 export interface NewAuthorityOptions extends AuthoritySubject {
-  /** In the subject of the CA, and of its root. */
+  /** The organization in the subject of the CA and of its root. */
   readonly organization?: string | undefined;
   readonly keyType: KeyType;
   readonly now: Date;
@@ -36,7 +36,10 @@ export interface NewAuthority extends AuthorityChain {
   readonly rootKey?: KeyObject;
 }
 
-/** @throws PkiError `request-refused` with every reason */
+/**
+ * Creates the keys and certificates of a CA, without writing any files.
+ * @throws {@link PkiError} `request-refused` if a name or lifetime is invalid. The message lists every reason.
+ */
 export async function newAuthority(options: NewAuthorityOptions): Promise<NewAuthority> {
   const { root, organization, now } = options;
   const findings = [options, ...(root === undefined ? [] : [root])].flatMap((each) => authoritySubjectFindings(each));
@@ -86,7 +89,6 @@ async function newCertificate(
   return parseCertificate(pem, 'the new authority');
 }
 
-/** The public key fields for a key's certificate. */
 export const publicKeyFields = (key: AuthorityKey): { publicKey: Uint8Array; isRsa: boolean } => ({
   publicKey: publicKeyDer(authorityPublicKey(key)),
   isRsa: authorityPublicKey(key).asymmetricKeyType === 'rsa',

@@ -1,4 +1,4 @@
-// What a CA has signed before it was imported, or with another tool.
+// Records certificates that a CA signed before it was imported, or that another tool signed with the CA's key.
 
 import type { Ledger } from '../ledger/ledger.js';
 import type { Certificate } from '../x509/certificate.js';
@@ -7,13 +7,14 @@ import { derOfPem, ledgerEntry } from './authority.js';
 export interface FoundCertificate {
   readonly certificate: Certificate;
   readonly profile: string;
-  /** Its file. */
+  /** The file in which the certificate was found. */
   readonly path: string;
 }
 
 /**
- * The caller must have verified their signatures. Of certificates with the same serial number, the first one counts.
- * @returns those that the ledger lacked
+ * Adds certificates to the ledger. The caller must have verified their signatures. If several have the same serial,
+ * only the first is recorded.
+ * @returns The certificates that the ledger did not have yet.
  */
 export async function recordFound(
   ledger: Ledger,

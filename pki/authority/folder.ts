@@ -1,4 +1,5 @@
-// Reads the folder of a CA. It contains a complete CA, no CA, or an incomplete one, which is an error.
+// Reads the folder of a CA. The folder may hold a complete CA, no CA, a CA that waits for its certificate, or a broken
+// CA.
 
 import { join } from 'node:path';
 import { command } from '../commands.js';
@@ -16,7 +17,8 @@ import { checkEncryptedKeyFormat } from './passphrase.js';
 export type AuthorityState =
   | { readonly state: 'absent' }
   /**
-   * Of an encrypted key only the format is checked. Whether it matches the certificate is checked when it is opened.
+   * The CA is complete. If its key is encrypted, only the key's format has been checked. Whether it matches the
+   * certificate is checked when the key is opened.
    */
   | ({
       readonly state: 'whole';
@@ -49,7 +51,10 @@ export interface AuthorityMaterial extends AuthorityChain {
   readonly key: AuthorityKey;
 }
 
-/** Returns the state of a folder. @throws PkiError file errors only */
+/**
+ * Inspects a CA's folder, without needing a passphrase. A broken or waiting CA is returned as a state.
+ * @throws {@link PkiError} only if a file cannot be read.
+ */
 export async function authorityState(folder: string): Promise<AuthorityState> {
   try {
     const files = await readFiles(folder);
@@ -67,8 +72,10 @@ export async function authorityState(folder: string): Promise<AuthorityState> {
 }
 
 /**
- * Reads a CA. Returns undefined if there is none.
- * @throws PkiError `authority-broken`, `passphrase-needed`, `passphrase-wrong`, or a file error
+ * Reads a CA's certificates and opens its key. Returns undefined if the folder has no CA.
+ * @throws {@link PkiError} `authority-broken` or `authority-waiting` if the CA is unusable or has no certificate yet.
+ * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the passphrase is missing or incorrect, or a
+ *   file error.
  */
 export async function readAuthorityMaterial(
   folder: string,
@@ -79,8 +86,8 @@ export async function readAuthorityMaterial(
 }
 
 /**
- * Returns the root certificate, which clients and servers trust, in PEM. @throws PkiError `authority-broken`,
- * `authority-absent`, or a file error
+ * Returns the root certificate, which clients and servers trust, in PEM.
+ * @throws {@link PkiError} `authority-absent` or `authority-broken` if the CA is missing or unusable, or a file error.
  */
 export async function readRootPem(folder: string): Promise<string> {
   const files = await readFiles(folder);
@@ -166,7 +173,9 @@ function orBroken<Part>(folder: string, file: string, read: () => Part): Part {
   }
 }
 
-/** A missing passphrase or token does not mean that the CA is broken. */
+/**
+ * Rethrows an error as `authority-broken`. Passphrase and token errors pass unchanged, because the CA may be intact.
+ */
 function throwBroken(folder: string, file: string, error: unknown): never {
   if (!(error instanceof PkiError) || /^(passphrase|token)-/.test(error.code)) throw error;
   throw broken(folder, error.message, [file], error);

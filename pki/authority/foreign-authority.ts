@@ -1,5 +1,5 @@
-// Checks whether a CA that was created elsewhere can be used: finds everything that would make its certificates
-// invalid.
+// Checks whether a CA that was created elsewhere can be used, by finding everything that would make verifiers reject
+// its certificates.
 
 import { createHash, type KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
@@ -40,8 +40,8 @@ interface ForeignAuthority {
 const known: readonly string[] = ['2.5.29.15', '2.5.29.17', '2.5.29.19', '2.5.29.30', '2.5.29.32', '2.5.29.37'];
 
 /**
- * Returns the chain of a CA that can be used.
- * @throws PkiError `authority-refused` with every reason
+ * Checks that a CA can be used, and returns its chain in signing order.
+ * @throws {@link PkiError} `authority-refused` if it cannot. The message lists every reason.
  */
 export function validateAuthorityChain({ certificates, key, now }: ForeignAuthority): AuthorityChain {
   const [certificate, ...others] = certificates;
@@ -78,9 +78,12 @@ function endOfChain(certificate: Certificate, others: readonly Certificate[]): C
 
 const nameOf = ({ commonName, serial }: Certificate): string => (commonName === '' ? `serial ${serial}` : commonName);
 
-/** @param below the number of CAs between this one and a leaf */
+/**
+ * Returns the reasons why one certificate of a CA's chain is unusable.
+ * @param below - The number of CAs between this certificate and a leaf.
+ */
 function reasonsAgainst(certificate: Certificate, below: number, now: Date): string[] {
-  // The signing key must have one of the types that we generate, which keyProblems has checked.
+  // Skip `weak-key` for the signing CA, because `keyProblems` has already applied stricter rules to its key.
   const strength = strengthFindings(certificate, nameOf(certificate));
   const reasons = strength.filter(({ code }) => below > 0 || code !== 'weak-key').map(({ message }) => message);
   if (!certificate.isAuthority) reasons.push('it is not a CA (basicConstraints CA:TRUE)');
@@ -102,7 +105,10 @@ function reasonsAgainst(certificate: Certificate, below: number, now: Date): str
   }
 }
 
-/** A certificate without the keyUsage extension allows every usage. CAs from keytool and plain openssl have none. */
+/**
+ * Whether a certificate allows a key usage. Without the keyUsage extension, it allows every usage. CAs that were
+ * created with keytool or plain openssl lack that extension.
+ */
 const mayUse = (fields: CertificateFields, usage: UsageBit): boolean => keyUsages(fields)?.includes(usage) ?? true;
 
 /** Whether verifiers accept revocation lists signed by this CA. Many CAs, such as kubeadm's, lack cRLSign. */
@@ -125,7 +131,10 @@ function fieldReasons(fields: CertificateFields): string[] {
 export const hasNameConstraints = (certificate: Certificate): boolean =>
   findExtension(certificateFieldsOf(certificate), 'nameConstraints') !== undefined;
 
-/** Whether Quorate created this CA certificate. Other tools derive the subject key identifier differently. */
+/**
+ * Whether Quorate created this CA certificate, judging by its subject key identifier. Other tools derive it
+ * differently.
+ */
 export function isCreatedByQuorate(certificate: Certificate): boolean {
   const key = publicKeyOf(certificate);
   const identifier = findExtension(certificateFieldsOf(certificate), 'subjectKeyIdentifier')?.value.subarray(2);

@@ -45,19 +45,21 @@ type ImportNotes = readonly string[];
 export const emptyCrlNote = 'its revocation list starts empty: certificates that were revoked earlier are not in it';
 
 export interface ImportOptions {
-  /** Must be missing or empty. */
+  /** The folder for the CA. It must be missing or empty. */
   readonly folder: string;
   /** The signing certificate and its issuers up to the root. */
   readonly certificates: readonly [Certificate, ...Certificate[]];
   readonly key: AuthorityKey;
-  /** Encrypts the key. Without a passphrase the key is stored unencrypted. */
+  /** The passphrase that encrypts the key. Without one, the key is stored unencrypted. */
   readonly passphrase?: string | undefined;
   readonly now: Date;
 }
 
 /**
- * Imports an existing CA with its key.
- * @throws PkiError `authority-refused` with every reason, `authority-exists`, `passphrase-refused`, or a file error
+ * Imports an existing CA with its key, and returns notes for the user.
+ * @throws {@link PkiError} `authority-refused` if the CA cannot be used. The message lists every reason.
+ * @throws {@link PkiError} `authority-exists` if the folder already has a CA.
+ * @throws {@link PkiError} `passphrase-refused` if the passphrase is not acceptable, or a file error.
  */
 export async function importAuthority(options: ImportOptions): Promise<ImportNotes> {
   const { folder, key, now, passphrase } = options;
@@ -69,7 +71,7 @@ export async function importAuthority(options: ImportOptions): Promise<ImportNot
 }
 
 export interface AuthorityCsrOptions {
-  /** Must be missing or empty. */
+  /** The folder for the new CA. It must be missing or empty. */
   readonly folder: string;
   readonly commonName: string;
   readonly organization?: string | undefined;
@@ -82,9 +84,11 @@ export interface AuthorityCsrOptions {
 }
 
 /**
- * Creates the key of an intermediate CA, and a CSR for its root. The CA can be used once its certificate is installed.
- * @returns the path of the CSR
- * @throws PkiError `authority-exists`, `authority-waiting`, `request-refused`, `passphrase-refused`
+ * Creates the key of an intermediate CA, and a CSR for an external root to sign. The CA can be used once
+ * `installAuthority` has installed its certificate.
+ * @returns The path of the CSR.
+ * @throws {@link PkiError} `authority-exists` or `authority-waiting` if the folder already has a CA or a CSR.
+ * @throws {@link PkiError} `request-refused` or `passphrase-refused` if the name or the passphrase is not acceptable.
  */
 export async function createAuthorityCsr(request: AuthorityCsrOptions): Promise<string> {
   const { folder, commonName, organization, passphrase, permitted } = request;
@@ -108,17 +112,20 @@ export interface InstallOptions {
   readonly folder: string;
   /** The certificate that the root signed, and its issuers up to the root. */
   readonly certificates: readonly [Certificate, ...Certificate[]];
-  /** Decrypts the key. */
+  /** The passphrase of the CA's key, if that is encrypted. */
   readonly passphrase?: string | undefined;
   readonly now: Date;
 }
 
 /**
- * Installs the certificate that the root signed. It is written last, so that after an interruption the CA still waits
- * for it. If the CA already has a certificate, it is replaced by the new one for the same key, which needs no
- * passphrase.
- * @throws PkiError `authority-refused` with every reason, `authority-exists`, `authority-absent`, `passphrase-needed`,
- * `passphrase-wrong`, or a file error
+ * Installs the CA certificate that an external root has signed. The certificate is written last, so after an
+ * interruption the CA is still waiting for it. If the CA already has a certificate, the new one must be for the same
+ * key and replaces it. That case needs no passphrase.
+ * @throws {@link PkiError} `authority-refused` if the certificate cannot be used. The message lists every reason.
+ * @throws {@link PkiError} `authority-exists` if this certificate is already installed.
+ * @throws {@link PkiError} `authority-absent` if the folder has neither a CA nor a CSR.
+ * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the passphrase is missing or incorrect, or a
+ *   file error.
  */
 export async function installAuthority({
   folder,
@@ -137,7 +144,7 @@ export async function installAuthority({
   const key = await openAuthorityKey(await readText(at(authorityFiles.key)), at(authorityFiles.key), passphrase);
   validateAuthorityChain({ certificates, key: authorityPublicKey(key), now });
   const { files, ledger } = await buildAuthorityFiles({ ...chain, key: usable(key) }, now);
-  // Left by an interrupted run. No certificate can have been issued since.
+  // Remove any ledger that an interrupted run left behind. The CA can't have issued a certificate since then.
   for (const name of [authorityFiles.ledger, `${authorityFiles.ledger}-lock`]) await removeIfPresent(at(name));
   await Ledger.create(folder, ledger);
   const [certificate, ...lists] = files;

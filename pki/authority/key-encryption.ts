@@ -1,5 +1,6 @@
-// Encrypts private keys with a passphrase: PKCS#8 with PBES2 (RFC 8018 6.2). Node's own export stops at 2,048 rounds.
-// OpenSSL decrypts them, and also keys of other tools with scrypt or older ciphers.
+// Encrypts private keys with a passphrase, as PKCS#8 with PBES2 (RFC 8018 6.2). Node's own export is not used, because
+// it is limited to 2,048 iterations. Decryption is left to OpenSSL, which also reads other tools' keys that use scrypt
+// or older ciphers.
 import { createCipheriv, type KeyObject, pbkdf2, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
 import { EncryptedData, EncryptedPrivateKeyInfo } from '@peculiar/asn1-pkcs8';
@@ -7,7 +8,8 @@ import { AsnConvert, AsnProp, AsnPropTypes, AsnType, AsnTypeTypes, OctetString }
 import { AlgorithmIdentifier } from '@peculiar/asn1-x509';
 import { toPem } from '../x509/pem.js';
 
-// GnuTLS reads salts of at most 32 octets and does not support scrypt. PBKDF2 works with every tool.
+// The salt is short because GnuTLS reads at most 32 octets. We use PBKDF2 because every tool supports it, whereas
+// GnuTLS lacks scrypt.
 const saltOctets = 16;
 const keyOctets = 32;
 const ivOctets = 16;
@@ -25,7 +27,7 @@ const oids = {
   aes256Cbc: '2.16.840.1.101.3.4.1.42',
 } as const;
 
-// RFC 8018 A.2 and A.4. The library only has the structures that contain these.
+// The parameter structures of RFC 8018 A.2 and A.4. The ASN.1 library defines only the structures around them.
 
 class Pbkdf2Parameters {
   salt = new OctetString();

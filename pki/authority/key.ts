@@ -21,8 +21,10 @@ export interface PassphraseChange {
 /**
  * Changes or removes the passphrase of a CA's key. The new file is checked and then replaces the old one atomically, so
  * that after an interruption either the old or the new passphrase opens the key.
- * @throws PkiError `authority-absent`, `authority-broken`, `passphrase-needed`, `passphrase-wrong`,
- * `passphrase-refused`, `file-exists` for a symbolic link, or a file error
+ * @throws {@link PkiError} `authority-absent` or `authority-broken` if the CA is missing or unusable.
+ * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the current passphrase is missing or incorrect.
+ * @throws {@link PkiError} `passphrase-refused` if the new passphrase is not acceptable.
+ * @throws {@link PkiError} `file-exists` if a key file is a symbolic link, or another file error.
  */
 export async function changePassphrase({ folder, current, next }: PassphraseChange): Promise<void> {
   if (next !== undefined) checkPassphrase(next);
@@ -33,8 +35,8 @@ export async function changePassphrase({ folder, current, next }: PassphraseChan
   const rootPem = await readTextIfPresent(rootPath);
   const root = rootPem === undefined ? undefined : openRoot(rootPem, rootPath, { folder, current, next });
   for (const each of root === undefined ? [path] : [path, rootPath]) if (await isLink(each)) throw linked(each);
-  // The root's key first: after an interruption the signing key still has the old passphrase, and the same call can be
-  // repeated.
+  // Write the root's key first. After an interruption, the signing key then still has the old passphrase, so the same
+  // call can be repeated.
   if (root !== undefined) await seal(rootPath, root, next);
   await seal(path, key, next);
 }

@@ -13,7 +13,7 @@ import {
 import { profileName, resolveProfile } from '../x509/profiles.js';
 import { publicKeyFields } from './create.js';
 
-/** A certificate for a key that was generated elsewhere. */
+/** A newly issued certificate with its chain, but without a private key. */
 export interface Certified {
   readonly certificatePem: string;
   /** The leaf and the intermediates, as a server presents them. */
@@ -37,7 +37,7 @@ export function toCertified(chain: AuthorityChain, pem: string): Certified {
 
 interface Leaf {
   readonly request: LeafRequest;
-  /** Must be unique. */
+  /** The serial for the new certificate. The caller must ensure that it is unique. */
   readonly serial: string;
   readonly now: Date;
   readonly key: KeyObject;

@@ -6,8 +6,11 @@ import { keyToPem } from '../x509/keys.js';
 import { loadPrivateKey } from './passphrase.js';
 
 /**
- * @param secret the passphrase, or the token's PIN
- * @throws PkiError `passphrase-needed`, `passphrase-wrong`, `key-unreadable`, `token-refused`, `token-failed`
+ * Opens a CA's key from the text of its key file, which is a key in PEM or the URI of a key on a token.
+ * @param secret - The key's passphrase, or the token's PIN.
+ * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the secret is missing or incorrect.
+ * @throws {@link PkiError} `key-unreadable`, `token-refused` or `token-failed` if the key, the URI or the token is
+ *   unusable.
  */
 export async function openAuthorityKey(text: string, where: string, secret?: string): Promise<AuthorityKey> {
   return isTokenUri(text) ? openTokenKey({ uri: text.trim(), pin: secret }) : loadPrivateKey(text, where, secret);

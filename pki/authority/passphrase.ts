@@ -1,5 +1,5 @@
-// Checks passphrases and opens encrypted keys. They are written by key-encryption.ts, which is only loaded when it is
-// needed.
+// Validates passphrases and opens encrypted keys. Keys are encrypted by key-encryption.ts, which is loaded only on
+// demand.
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
@@ -22,15 +22,19 @@ export function passphraseProblems(passphrase: string): string[] {
   return reasons;
 }
 
-/** @throws PkiError `passphrase-refused` */
+/**
+ * Checks that a new passphrase is acceptable.
+ * @throws {@link PkiError} `passphrase-refused` if it is too short, too long or has control characters.
+ */
 export function checkPassphrase(passphrase: string): void {
   const reasons = passphraseProblems(passphrase);
   if (reasons.length > 0) throw new PkiError('passphrase-refused', reasons.join('; '));
 }
 
 /**
- * Opens a key, with the passphrase if it is encrypted. For an unencrypted key the passphrase is ignored.
- * @throws PkiError `passphrase-needed`, `passphrase-wrong`, `key-unreadable`
+ * Parses a private key, and decrypts it with the passphrase if it is encrypted. Otherwise the passphrase is ignored.
+ * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the passphrase is missing or incorrect.
+ * @throws {@link PkiError} `key-unreadable` if the key is malformed.
  */
 export function loadPrivateKey(pem: string, where: string, passphrase?: string): KeyObject {
   if (!isEncrypted(pem)) return keyFromPem(pem, where);
@@ -49,11 +53,14 @@ export function loadPrivateKey(pem: string, where: string, passphrase?: string):
   }
 }
 
-/** Checks that an encrypted key is complete, without its passphrase. @throws PkiError `key-unreadable` */
+/**
+ * Checks that an encrypted PKCS#8 key is well-formed, without decrypting it. Other keys are not checked.
+ * @throws {@link PkiError} `key-unreadable` if the key is truncated or damaged.
+ */
 export function checkEncryptedKeyFormat(pem: string, where: string): void {
   const label = 'ENCRYPTED PRIVATE KEY';
   if (!pem.includes(`-----BEGIN ${label}-----`)) return;
-  // `openssl pkcs12` writes certificates and key to one file.
+  // Strip any certificates, because `openssl pkcs12` writes them to the same file as the key.
   const key = pem.replace(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g, '');
   const der = decodeToDer(Buffer.from(key), { code: 'key-unreadable', what: 'encrypted key', labels: [label], where });
   try {

@@ -6,7 +6,6 @@ import { authorityFiles } from './folder.js';
 
 export interface RenewCrlOptions {
   readonly authority: Authority;
-  /** The folder of the CA. */
   readonly folder: string;
   readonly now: Date;
   /**
@@ -14,16 +13,15 @@ export interface RenewCrlOptions {
    * none.
    */
   readonly days?: number | undefined;
-  /** The list gets a higher number than this one, such as that of another CA's list. */
+  /** The new list's number must be higher than this, for example to supersede another CA's list. */
   readonly after?: number | undefined;
 }
 
 /**
- * Signs a list of all revoked certificates with the next number, and writes it as PEM and DER. After an interruption
+ * Signs a list of all revoked certificates with the next number, and writes it as PEM and DER. After an interruption,
  * the ledger still reports that a new list is needed (`listState().pending`).
- *
- * @returns the number of certificates in the list
- * @throws PkiError for file errors
+ * @returns The number of certificates in the list.
+ * @throws {@link PkiError} if a file cannot be written.
  */
 export async function renewRevocationList({ authority, folder, now, days, after }: RenewCrlOptions): Promise<number> {
   const { ledger, certificate } = authority;

@@ -1,4 +1,4 @@
-// A certificate that stands in for a revoked one, whose key is not at hand, in a test of the revocation.
+// Creates stand-in certificates, for testing that servers reject a revoked certificate whose private key we don't have.
 
 import type { KeyObject } from 'node:crypto';
 import type { LedgerEntry } from '../ledger/entry.js';
@@ -8,13 +8,14 @@ import { type AuthorityChain, intermediatesOf, pemOf } from '../x509/certificate
 import { resolveProfile } from '../x509/profiles.js';
 import { publicKeyFields } from './create.js';
 
-/** It has a space, so it is not a valid user name. */
+/** The name in a stand-in's subject. It contains a space, so it can't be a user's name. */
 export const standInName = 'quorate revocation probe';
 
 /**
- * Revocation lists name certificates by serial number, so a server rejects this one exactly if it rejects the original.
- * It is valid from the start of its CA, so that a difference between clocks can't be taken for a rejection.
- * @returns the chain in PEM
+ * Signs a certificate with the same serial as a revoked one. Revocation lists identify certificates by serial, so a
+ * server rejects the stand-in exactly if it rejects the original. The stand-in is valid from the start of its CA's
+ * validity, so that clock skew can't be mistaken for a revocation.
+ * @returns The certificate and its intermediates, in PEM.
  */
 export async function signStandIn(
   chain: AuthorityChain,
@@ -25,7 +26,8 @@ export async function signStandIn(
   const { signCertificate } = await loadSigningModule();
   const template = {
     serial,
-    // etcd's HTTP gateway treats certificates without a common name differently.
+    // If the original has no common name, the stand-in has none either, because etcd's HTTP gateway treats such
+    // certificates differently.
     ...(subject === '' ? { commonName: '', organization: standInName } : { commonName: standInName }),
     names: [],
     issuedAs: 'client',

@@ -14,7 +14,7 @@ export interface ClientFilePaths {
   readonly key?: string | undefined;
 }
 
-/** In PEM. */
+/** The contents of a client's files, in PEM. */
 export interface ClientFiles {
   readonly ca?: string;
   readonly cert?: string;
@@ -22,8 +22,9 @@ export interface ClientFiles {
 }
 
 /**
- * Reads the files, in PEM or DER, and checks that the key belongs to the certificate.
- * @throws PkiError `certificate-unreadable`, `key-unreadable`, `bundle-refused`, or a file error
+ * Reads a client's files, and checks that the key belongs to the certificate. Certificates may be in PEM or DER.
+ * @throws {@link PkiError} `bundle-refused` if the key does not belong to the certificate.
+ * @throws {@link PkiError} `certificate-unreadable`, `key-unreadable` or a file error if a file cannot be read.
  */
 export async function readClientFiles({ ca, certificate, key }: ClientFilePaths): Promise<ClientFiles> {
   const [authorities, chain, privateKey] = await Promise.all([

@@ -5,14 +5,19 @@ import { loadSigningModule } from '../signing.js';
 import { describeKey, keyTypeOf } from '../x509/keys.js';
 
 export interface NewCertificateRequest {
-  /** Signs the CSR, which only contains the public key. */
+  /** The private key that signs the CSR. Only its public key is included in the CSR. */
   readonly key: KeyObject;
   readonly commonName: string;
   /** Subject alternative names as text. */
   readonly names?: readonly string[];
 }
 
-/** @returns the CSR in PEM. @throws PkiError `request-refused` with every reason */
+/**
+ * Creates a CSR for a key.
+ * @returns The CSR in PEM.
+ * @throws {@link PkiError} `request-refused` if the common name or the key type is invalid. The message lists every
+ *   reason.
+ */
 export async function createCertificateRequest(request: NewCertificateRequest): Promise<string> {
   const { key, commonName, names = [] } = request;
   const unsupported = keyTypeOf(key) === undefined ? [`keys of type ${describeKey(key)} are not supported`] : [];

@@ -39,12 +39,12 @@ export interface KeyPairPaths {
 /** The state of the two files of a key pair. Contains no secret. */
 export interface ExistingKeyPair {
   readonly certificate: Certificate | undefined;
-  /** The rest of the certificate's file, in PEM: its intermediates. */
+  /** The intermediates that follow the certificate in its file, in PEM. */
   readonly between?: string;
   readonly key: 'absent' | 'alone' | 'matches' | 'differs';
 }
 
-/** The files that writeKeyPair writes. */
+/** The contents of the two files that `writeKeyPair` writes. */
 export interface KeyPair {
   readonly keyPem: string;
   /** The leaf, followed by its intermediates. */
@@ -54,14 +54,22 @@ export interface KeyPair {
 /** Reads a key in PEM, to issue a certificate for it again. */
 export const readKeyIfPresent = readTextIfPresent;
 
-/** @throws PkiError `key-unreadable`, or a file error */
+/**
+ * Reads an unencrypted private key from a PEM file.
+ * @throws {@link PkiError} `key-unreadable` if the file has no such key, or a file error such as `file-missing`.
+ */
 export const readPrivateKey = async (path: string): Promise<KeyObject> => keyFromPem(await readText(path), path);
 
-/** @throws PkiError if a file exists but cannot be read, or has other content */
+/**
+ * Reads a certificate and its key, either of which may be missing, and reports whether they match.
+ * @throws {@link PkiError} if a file exists but cannot be read or parsed.
+ */
 export const readExistingKeyPair = ({ certificate, key }: KeyPairPaths): Promise<ExistingKeyPair> =>
   observe(certificate, key, (pem, leaf) => keyPemMatches(pem, key, leaf));
 
-/** Like readExistingKeyPair, when the private key is held elsewhere: the public key comes from the CSR. */
+/**
+ * Like `readExistingKeyPair`, for a private key that is kept elsewhere. The certificate is compared with the CSR's key.
+ */
 export const readExistingCertificateAndCsr = (paths: {
   readonly certificate: string;
   readonly csr: string;
@@ -71,7 +79,11 @@ export const readExistingCertificateAndCsr = (paths: {
     return leaf !== undefined && keyMatchesCertificate(publicKey, leaf);
   });
 
-/** @param hasKeyOf gets the content of the file at `keyPath`, and throws if that is unreadable */
+/**
+ * Reads a certificate file and a file with its key, and compares them.
+ * @param hasKeyOf - Returns whether the text of the file at `keyPath` matches the certificate. It throws if that text
+ *   cannot be parsed.
+ */
 async function observe(
   path: string,
   keyPath: string,
@@ -87,8 +99,8 @@ async function observe(
 }
 
 /**
- * Returns all differences between the existing and the wanted certificate at `now`. Without any, nothing has to be
- * issued. Ignores the lifetime and the key type, which only apply to new certificates.
+ * Returns all differences between the existing and the wanted certificate at `now`. If there are none, nothing has to
+ * be issued. The lifetime and the key type are ignored, because they apply only to new certificates.
  */
 export function keyPairFindings(
   existing: ExistingKeyPair,
@@ -148,9 +160,9 @@ function contentFindings(certificate: Certificate, wanted: Omit<LeafRequest, 'da
 }
 
 /**
- * Writes the key first, and never over another key; then the certificate, replacing an existing one. If it is
- * interrupted in between, the next run finds the key and issues a certificate for it.
- * @throws PkiError `file-exists` if there is another key
+ * Writes a key and then its certificate. An existing certificate is replaced, but an existing key never is. If the
+ * process is interrupted in between, the next run finds the key and issues a certificate for it.
+ * @throws {@link PkiError} `file-exists` if a different key is already there.
  */
 export async function writeKeyPair(paths: KeyPairPaths, { keyPem, chainPem }: KeyPair): Promise<void> {
   try {
@@ -163,9 +175,9 @@ export async function writeKeyPair(paths: KeyPairPaths, { keyPem, chainPem }: Ke
 }
 
 /**
- * Replaces a key and its certificate. If it is interrupted in between, the next apply finds a certificate that does not
- * match and issues one for the new key. A member of the included store that reads the files in between keeps its old
- * pair; etcd reads both for every handshake, and could reject one.
+ * Replaces a key and then its certificate. If the process is interrupted in between, the next `apply` finds a
+ * certificate that does not match, and issues one for the new key. A member of the included store that reads the files
+ * in between keeps its old pair. etcd reads both files for every handshake, so one handshake could fail.
  */
 export const replaceKeyPair = (paths: KeyPairPaths, { keyPem, chainPem }: KeyPair): Promise<void> =>
   replaceFiles([
@@ -176,7 +188,7 @@ export const replaceKeyPair = (paths: KeyPairPaths, { keyPem, chainPem }: KeyPai
 /**
  * Writes a new certificate, and its key if there is one. If the certificate cannot be written, the key is removed
  * again, so that the next run can start over.
- * @throws PkiError `file-exists`, or a file error
+ * @throws {@link PkiError} `file-exists` if either file already exists, or another file error.
  */
 export async function writeNewCertificate(
   paths: { readonly certificate: string; readonly key?: string },
@@ -188,7 +200,7 @@ export async function writeNewCertificate(
   return writeNewFiles([{ path: key, content: keyPem, mode: privateMode }, published]);
 }
 
-/** Like writeNewCertificate, for a key and its CSR. */
+/** Writes a new key and its CSR, without replacing any file. If the CSR cannot be written, the key is removed again. */
 export const writeKeyAndCsr = (
   paths: { readonly key: string; readonly csr: string },
   keyPem: string,

@@ -1,8 +1,8 @@
-// The older encryption of PKCS #12 (RFC 7292 appendix B and C): 3DES with a key that SHA-1 derives from the password.
-// Node has the cipher and the hash, but not the derivation.
+// The legacy encryption of PKCS #12 (RFC 7292 appendices B and C): 3DES, with a key that is derived from the password
+// with SHA-1. Node provides the cipher and the hash, but not the key derivation.
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 
-/** As in files of `openssl pkcs12 -legacy`. */
+/** The same iteration count as `openssl pkcs12 -legacy` uses. */
 export const legacyKdfIterations = 2048;
 
 const blockOctets = 64;
@@ -53,7 +53,7 @@ const blocksOf = (bytes: Buffer): Buffer[] =>
     bytes.subarray(at * blockOctets, (at + 1) * blockOctets),
   );
 
-/** (a + b + 1) modulo the block size, as big-endian integers. */
+/** Returns a + b + 1 for two big-endian integers, truncated to one block. */
 function sumOf(a: Buffer, b: Buffer): Buffer {
   const [left, right] = [a, b].map((each) => BigInt(`0x${each.toString('hex')}`)) as [bigint, bigint];
   const sum = BigInt.asUintN(8 * blockOctets, left + right + 1n);

@@ -1,5 +1,5 @@
-// Reads PKCS #12 (RFC 7292) with asn1js, because some tools write BER. The MAC is not checked: the key has to match its
-// certificate, and callers verify the chain.
+// Reads PKCS #12 (RFC 7292). It uses asn1js instead of our DER parser, because some tools write BER. The MAC is not
+// checked, because the key has to match its certificate, and callers verify the chain.
 
 import { createDecipheriv, createPrivateKey, type KeyObject, pbkdf2Sync } from 'node:crypto';
 import { type AsnType, Constructed, fromBER, Integer, ObjectIdentifier, OctetString, Primitive } from 'asn1js';
@@ -10,7 +10,7 @@ import { createLegacyDecipher } from './pkcs12-legacy.js';
 
 export interface Pkcs12Contents {
   readonly key: KeyObject;
-  /** The key's certificate first. */
+  /** All certificates in the file, starting with the certificate for `key`. */
   readonly certificates: readonly [Certificate, ...Certificate[]];
 }
 
@@ -55,7 +55,7 @@ export function readPkcs12(bytes: Buffer, where: string, password: string | unde
       where,
       hint,
     });
-  // The backup of a renewed CA has several certificates for its key.
+  // Take the certificate that expires last, because the backup of a renewed CA has several for its key.
   const [own] = certificates
     .filter((each) => keyMatchesCertificate(key, each))
     .sort((a, b) => b.notAfter.getTime() - a.notAfter.getTime());
@@ -90,7 +90,7 @@ function openSafe(safe: Value, source: Source): Value {
   return decrypt(children(encryptedContentInfo).slice(1), source);
 }
 
-/** Without a password, tries the empty one. */
+/** Decrypts and parses an encrypted safe or key. If no password was given, it tries the empty password. */
 function decrypt([algorithm, data]: readonly Value[], { where, password }: Source): Value {
   const decipher = createDecipher(algorithm, password ?? '');
   if (decipher === undefined) {
@@ -112,7 +112,7 @@ function decrypt([algorithm, data]: readonly Value[], { where, password }: Sourc
   }
 }
 
-/** Supports PBES2 with PBKDF2 and AES (RFC 8018), and 3DES. */
+/** Returns a decipher for PBES2 with PBKDF2 and AES (RFC 8018), or for legacy 3DES. Undefined for other algorithms. */
 function createDecipher(algorithm: Value, password: string) {
   const [scheme, parameters] = children(algorithm);
   const [first, second] = children(parameters);
@@ -149,7 +149,7 @@ function children(value: Value): readonly Value[] {
   throw new Error('expected a sequence');
 }
 
-/** BER may split an octet string into parts. */
+/** Returns the content of an octet string, joining the parts into which BER may split it. */
 function octets(value: Value): Buffer {
   if (value instanceof OctetString) return Buffer.from(value.getValue());
   if (value instanceof Primitive) return Buffer.from(value.valueBlock.valueHexView);

@@ -1,4 +1,4 @@
-// Writes PKCS #12 with pkijs. Only pkcs12.ts loads this file, when there is something to write.
+// Writes PKCS #12 with pkijs. Only pkcs12.ts imports this file, on demand, so that pkijs is loaded only when needed.
 import { createHash, createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 import { BmpString, Integer, ObjectIdentifier, OctetString, Sequence } from 'asn1js';
 import {
@@ -28,7 +28,7 @@ export interface Pkcs12Options {
   /** The name of the entry; Java calls it an alias. */
   readonly name: string;
   readonly password: string;
-  /** For systems without AES support in PKCS #12: macOS before 15, Windows Server before 2019. */
+  /** Use 3DES and SHA-1, for systems without AES in PKCS #12: macOS before 15, and Windows Server before 2019. */
   readonly isLegacy?: boolean;
 }
 
@@ -40,11 +40,14 @@ export interface TruststoreOptions {
 const engine = new CryptoEngine({ name: 'node', crypto: webcrypto as never });
 
 /**
- * .NET rejects files with more than 300,000 iterations per derivation, or 1,000,000 in total; there are three
- * derivations. The MAC uses as many as the key, because passwords could otherwise be brute-forced against it.
+ * The iteration count of each of the three key derivations in a file. .NET rejects more than 300,000 iterations per
+ * derivation, or 1,000,000 in total. The MAC gets as many as the key, because an attacker could otherwise brute-force
+ * the password against the MAC.
  */
 const rounds = 250_000;
-/** A truststore contains no secrets: the password only protects it against changes. */
+/**
+ * A truststore needs fewer iterations, because it contains no secrets. Its password only protects it against changes.
+ */
 const truststoreRounds = 10_000;
 /** The longest MAC salt that certtool can display. */
 const macSaltOctets = 16;
@@ -57,15 +60,15 @@ const oids = {
   sha256: '2.16.840.1.101.3.4.2.1',
   sha1: '1.3.14.3.2.26',
   sha1And3Des: '1.2.840.113549.1.12.1.3',
-  /** Oracle's attribute. Without it Java ignores a certificate that has no key. */
+  /** An attribute defined by Oracle. Without it, Java ignores a certificate that has no key. */
   trustedKeyUsage: '2.16.840.1.113894.746875.1.1',
   anyExtendedKeyUsage: '2.5.29.37.0',
 } as const;
 
-/** Copies the bytes into a separate ArrayBuffer: Node's small Buffers share one. */
+/** Copies the bytes into their own ArrayBuffer. Node's small Buffers share one, which also holds other data. */
 const own = (bytes: Uint8Array): ArrayBuffer => new Uint8Array(bytes).buffer;
 
-/** See createPkcs12. */
+/** Builds a PKCS #12 file with a key, its certificate and the chain. `createPkcs12` documents the algorithms. */
 export async function writePkcs12({ bundle, name, password, isLegacy = false }: Pkcs12Options): Promise<Buffer> {
   const { leaf, intermediates, authority, keyPem } = bundle;
   const encryption = encryptionOf(password, rounds);
@@ -88,7 +91,7 @@ export async function writePkcs12({ bundle, name, password, isLegacy = false }: 
   return sealed(safe, encryption);
 }
 
-/** See createTruststore. */
+/** Builds a PKCS #12 file that has only trusted certificates. Callers use it through `createTruststore`. */
 export async function writeTruststore({ certificates, password }: TruststoreOptions): Promise<Buffer> {
   const encryption = encryptionOf(password, truststoreRounds);
   const bags = certificates.map((each) => certBag(each, trustedAttributes(each)));
@@ -97,7 +100,7 @@ export async function writeTruststore({ certificates, password }: TruststoreOpti
   return sealed(safe, encryption);
 }
 
-/** Uses 3DES, for programs without AES support. */
+/** Builds a PKCS #12 file that is encrypted with 3DES, for programs without AES support. */
 async function sealedLegacy(
   keyPem: string,
   names: Attribute[],
@@ -148,7 +151,10 @@ const encryptionOf = (password: string, iterationCount: number) => ({
   iterationCount,
 });
 
-/** 0 is unencrypted (the key in it has its own encryption), 1 is encrypted with the password. */
+/**
+ * Groups bags into a safe. Mode 1 encrypts the safe with the password. Mode 0 does not, and is for the key, which has
+ * its own encryption.
+ */
 const contents = (privacyMode: 0 | 1, safeBags: SafeBag[]) => ({ privacyMode, value: new SafeContents({ safeBags }) });
 
 const shroud = (keyPem: string): PKCS8ShroudedKeyBag =>
@@ -174,7 +180,10 @@ function attributes(name: string, leaf: Certificate): Attribute[] {
   ];
 }
 
-/** Java keeps one certificate per name, and a new CA may have the same name as the old one. */
+/**
+ * The attributes that make Java trust a certificate. The alias includes part of the fingerprint, because Java keeps one
+ * certificate per alias, and a new CA may have the same name as the old one.
+ */
 const trustedAttributes = ({ commonName, fingerprint }: Certificate): Attribute[] => [
   new Attribute({
     type: oids.friendlyName,
@@ -183,7 +192,10 @@ const trustedAttributes = ({ commonName, fingerprint }: Certificate): Attribute[
   new Attribute({ type: oids.trustedKeyUsage, values: [new ObjectIdentifier({ value: oids.anyExtendedKeyUsage })] }),
 ];
 
-/** Signs with a MAC. Does not use PFX's own makeInternalValues, which has a salt of 64 octets. */
+/**
+ * Adds the MAC and encodes the finished file. This avoids pkijs's `PFX.makeInternalValues`, whose salt of 64 octets is
+ * too long for certtool.
+ */
 async function sealed(
   safe: AuthenticatedSafe,
   { password, iterationCount }: Pick<ReturnType<typeof encryptionOf>, 'password' | 'iterationCount'>,

@@ -1,5 +1,5 @@
-// Creates and reads PKCS #12 files (RFC 7292) for Java, Windows and browsers: key, certificate and chain in one file with a
-// password.
+// Creates and reads PKCS #12 files (RFC 7292) for Java, Windows and browsers. Such a file holds a key, its certificate
+// and the chain, protected by a password.
 import type { Pkcs12Contents } from './pkcs12-read.js';
 import type { Pkcs12Options, TruststoreOptions } from './pkcs12-write.js';
 
@@ -9,8 +9,8 @@ const passwordLengthMin = 8;
 const passwordLengthMax = 128;
 
 /**
- * What is wrong with a password. Programs encode characters other than ASCII differently (RFC 7292 B.1, RFC 8018 3),
- * and Java up to 17 rejects them.
+ * Returns what is wrong with a PKCS #12 password, or undefined if it is acceptable. Only ASCII is allowed, because
+ * programs encode other characters differently (RFC 7292 B.1, RFC 8018 3), and Java up to 17 rejects them.
  */
 export function pkcs12PasswordProblem(password: string): string | undefined {
   if (!/^[\x20-\x7e]*$/.test(password)) {
@@ -21,23 +21,32 @@ export function pkcs12PasswordProblem(password: string): string | undefined {
 }
 
 /**
- * Contains the key, its certificate, the intermediates and the CA. Uses AES-256-CBC with PBKDF2 and HMAC-SHA256, and a
- * MAC with SHA-256, both with 250,000 rounds: .NET refuses more than 300,000 each or 1,000,000 in all. With `isLegacy`, 3DES and SHA-1. Loads pkijs.
+ * Creates a PKCS #12 file with the key, its certificate, the intermediates and the CA. The first call loads pkijs.
+ *
+ * The file is encrypted with AES-256-CBC, using PBKDF2 with HMAC-SHA256, and has a MAC with SHA-256. Each derivation
+ * has 250,000 iterations, because .NET rejects more than 300,000 each or 1,000,000 in total. With `isLegacy`, the file
+ * uses 3DES and SHA-1 instead.
  */
 export async function createPkcs12(options: Pkcs12Options): Promise<Buffer> {
   const { writePkcs12 } = await import('./pkcs12-write.js');
   return writePkcs12(options);
 }
 
-/** Contains trusted certificates without a key, each under its common name, as Java expects them. Loads pkijs. */
+/**
+ * Creates a PKCS #12 truststore for Java, which has trusted certificates and no key. Each alias is the common name
+ * followed by the start of the fingerprint. The first call loads pkijs.
+ */
 export async function createTruststore(options: TruststoreOptions): Promise<Buffer> {
   const { writeTruststore } = await import('./pkcs12-write.js');
   return writeTruststore(options);
 }
 
 /**
- * Reads the key and the certificates of a file. Loads asn1js.
- * @throws PkiError `passphrase-needed`, `passphrase-wrong`, `key-unreadable`, `certificate-unreadable`
+ * Reads the key and the certificates of a PKCS #12 file. The first call loads asn1js.
+ * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the password is missing or incorrect.
+ * @throws {@link PkiError} `key-unreadable` if the file is damaged, has an unsupported cipher, or does not have exactly
+ *   one key.
+ * @throws {@link PkiError} `certificate-unreadable` if there is no readable certificate for the key.
  */
 export async function openPkcs12(bytes: Buffer, where: string, password?: string): Promise<Pkcs12Contents> {
   const { readPkcs12 } = await import('./pkcs12-read.js');

@@ -13,17 +13,21 @@ export interface OutputFile {
 }
 
 export interface WriteOutputOptions {
-  /** Whether to replace existing files. Another private key is never replaced. */
+  /** Whether to replace existing files. A file that holds a different private key is never replaced. */
   readonly replace: boolean;
 }
 
 const modeOf = ({ secret }: OutputFile): number => (secret ? privateMode : publicMode);
 
 /**
- * Writes all files. Without `replace`, fails before writing if anything exists at one of the paths, including a
- * dangling symbolic link; existing public files with the same content are fine. If a file cannot be written, the ones
- * before it are removed again. With `replace`, symbolic links are replaced, not followed.
- * @throws PkiError `file-exists` with all existing paths, or a file error
+ * Writes all files.
+ *
+ * Without `replace`, it fails before writing if anything exists at one of the paths, even a dangling symbolic link. A
+ * public file that already has the right content is accepted. If a file cannot be written, the files before it are
+ * removed again.
+ *
+ * With `replace`, symbolic links are replaced, not followed.
+ * @throws {@link PkiError} `file-exists` with all paths that are in the way, or another file error.
  */
 export async function writeOutputFiles(files: readonly OutputFile[], { replace }: WriteOutputOptions): Promise<void> {
   if (replace) {
@@ -36,8 +40,8 @@ export async function writeOutputFiles(files: readonly OutputFile[], { replace }
 }
 
 /**
- * @returns the files that still have to be written. Public files that exist with the same content, such as the CA
- * exported earlier, do not.
+ * Throws if a file would be overwritten, and otherwise returns the files that still have to be written. A public file
+ * that already has the right content, such as a CA certificate exported earlier, is skipped.
  */
 async function refuseExistingFiles(files: readonly OutputFile[]): Promise<OutputFile[]> {
   const same = await whichOf(files, isThere);

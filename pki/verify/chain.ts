@@ -19,9 +19,9 @@ import { renewAuthorityHint } from './dates.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
 
 export interface ChainOptions {
-  /** In the order of the file. */
+  /** The certificates in the order of the file. */
   readonly served: readonly [Certificate, ...Certificate[]];
-  /** The file, for messages. */
+  /** The path of the certificate file, for messages. */
   readonly path: string;
   readonly trusted: readonly Certificate[];
   readonly caPath: string;
@@ -46,7 +46,8 @@ export function chainFindings(options: ChainOptions): Finding[] {
   const above = [...chain.intermediates, chain.authority];
   const findings = [
     ...orderFindings(options, leaf, chain.intermediates),
-    // Other clients may trust only the root of an issuing CA.
+    // Don't report an issuing CA as surplus even if we trust it directly, because other clients may trust only its
+    // root.
     ...surplusFindings(options, leaf, isSignedBy(chain.authority, chain.authority) ? chain.intermediates : above),
     ...lengthFindings(above, path),
     ...constraintFindings(above, leaf, path),
@@ -57,7 +58,7 @@ export function chainFindings(options: ChainOptions): Finding[] {
     const message = `the CA ${authority.commonName} expired at ${authority.notAfter.toISOString()}`;
     findings.push(errorFinding(at, 'authority-expired', message, renewAuthorityHint()));
   }
-  // Tutorials give a CA and its certificates the same validity, moments apart.
+  // Allow a day's difference, because tutorials create a CA and its certificates moments apart with the same lifetime.
   const first = above.find(({ notAfter }) => +notAfter + dayMs <= +leaf.notAfter);
   if (first !== undefined && now < first.notAfter) {
     const message = `valid until ${leaf.notAfter.toISOString()}, but its CA ${first.commonName} only until ${first.notAfter.toISOString()}`;
@@ -66,7 +67,9 @@ export function chainFindings(options: ChainOptions): Finding[] {
   return findings;
 }
 
-/** Explains why there is no chain: an issuer is missing, or another CA has its name. */
+/**
+ * Explains why a leaf has no chain to a trusted CA, for example that an issuer is missing or another CA has its name.
+ */
 function chainProblem(leaf: Certificate, { served, path, trusted, caPath }: ChainOptions): Finding {
   const between = served.filter((each) => each.isAuthority);
   let top = leaf;

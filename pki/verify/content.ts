@@ -12,11 +12,10 @@ import { weakSignatureAlgorithms } from '../x509/signature-algorithms.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
 import { goSupportFindings } from './go-support.js';
 
-/** The purpose of a certificate. */
 export type CertificateUse = 'server' | 'peer' | 'client' | 'authority';
 
 export interface CertificateExpectations {
-  /** When absent, no particular usage is required. */
+  /** What the certificate is used for. If absent, no particular usage is required. */
   readonly use?: CertificateUse;
   readonly commonName?: string;
   /** The expected subject alternative names. Not compared when absent. */
@@ -60,7 +59,7 @@ function keyStrength(certificate: Certificate, path: string): Finding[] {
 function signatureStrength(certificate: Certificate, path: string): Finding[] {
   const oid = tryParseDer(() => certificateFieldsOf(certificate))?.algorithm.oid ?? '';
   const digest = weakSignatureAlgorithms[oid];
-  // Nothing verifies a root's own signature.
+  // A weak signature on a root is harmless, because nothing verifies it.
   if (digest === undefined || isSignedBy(certificate, certificate)) return [];
   return [errorFinding(path, 'weak-signature', `${certificate.commonName} is signed with ${digest}`, again)];
 }
@@ -71,7 +70,6 @@ const usagesOf: Readonly<Record<Exclude<CertificateUse, 'authority'>, readonly [
   client: [['clientAuth'], 'clients authenticate with it'],
 };
 
-/** Checks the key usages. */
 export function usageFindings(leaf: Certificate, path: string, use: CertificateUse | undefined): Finding[] {
   if (use === 'authority') return [];
   const findings: Finding[] = [];
@@ -108,7 +106,10 @@ export function restrictsUsages(authority: Certificate): boolean {
   return others.length > 0 && !others.includes(anyExtendedUsage);
 }
 
-/** Go and OpenSSL apply the extended key usage of a CA to all certificates below it. */
+/**
+ * Reports CAs whose extended key usage excludes a usage that the leaf needs. Go and OpenSSL apply a CA's extended key
+ * usage to all certificates below it.
+ */
 export function issuerUsageFindings(
   leaf: Certificate,
   issuers: readonly Certificate[],
@@ -121,7 +122,7 @@ export function issuerUsageFindings(
   const hint = "issue the CA's certificate again, with the same key and no extended key usage";
   return issuers.filter(restrictsUsages).flatMap((issuer) => {
     const missing = wanted.filter((usage) => !issuer.extendedUsages.includes(usage));
-    // If its purpose is unknown, the usage that remains may be enough.
+    // If the leaf's purpose is unknown, the one usage that the CA allows may be enough.
     if (use === undefined && missing.length < wanted.length) return [];
     return missing.map((usage) =>
       errorFinding(path, 'wrong-usage', `its CA ${issuer.commonName} lacks ${usage}`, hint),
@@ -132,15 +133,21 @@ export function issuerUsageFindings(
 const signs = (fields: CertificateFields): boolean =>
   tryParseDer(() => keyUsages(fields)?.includes('digitalSignature') ?? true) ?? false;
 
-/** Whether clients compare its names with an address. Without extended key usages, it is valid for every purpose. */
+/**
+ * Whether clients will match the certificate's names against the address that they connect to. A certificate without
+ * extended key usages is valid for every purpose, so its expected use decides.
+ */
 function isDialled({ extendedUsages }: Certificate, { use, names }: CertificateExpectations): boolean {
   if (extendedUsages.length > 0) return extendedUsages.includes('serverAuth');
   if (use === 'server' || use === 'client') return use === 'server';
-  // A peer with an empty list of expected names has no https:// address.
+  // If the list of expected names is empty, the peer has no https:// address, so no names are matched.
   return names === undefined ? use === 'peer' : names.length > 0;
 }
 
-/** Without both key identifiers, OpenSSL tells a certificate from its issuer only by the name and the type of the key. */
+/**
+ * Warns about a leaf that OpenSSL would take for self-signed because it has the same subject as its CA. Unless the leaf
+ * has both key identifiers, OpenSSL distinguishes it from its issuer only by the name and the key type.
+ */
 export function subjectFindings(leaf: Certificate, path: string, issuers: () => readonly Certificate[]): Finding[] {
   const fields = leaf.commonName === leaf.issuer ? tryParseDer(() => certificateFieldsOf(leaf)) : undefined;
   if (fields === undefined || !fields.subject.equals(fields.issuer)) return [];
@@ -152,7 +159,9 @@ export function subjectFindings(leaf: Certificate, path: string, issuers: () => 
   return [warningFinding(path, 'same-subject', message, `${again} with another common name`)];
 }
 
-/** RFC 5280 4.2.1.3 requires a key usage in CAs. Go and, by default, OpenSSL accept one without. */
+/**
+ * Reports a CA without a key usage. RFC 5280 4.2.1.3 requires one, but Go and, by default, OpenSSL accept such a CA.
+ */
 export function authorityUsageFindings(authority: Certificate, path: string): Finding[] {
   const fields = tryParseDer(() => certificateFieldsOf(authority));
   if (!authority.isAuthority || fields === undefined || findExtension(fields, 'keyUsage') !== undefined) return [];
@@ -185,7 +194,7 @@ export function nameFindings(
     findings.push(errorFinding(path, 'name-forbidden', `it has the forbidden name ${forbidden.join(', ')}`, again));
   if (names === undefined) return findings;
   const wanted = names.map(normalised);
-  // A name that the CA forbids can't be added by issuing the certificate again.
+  // Don't report a missing name that the CA forbids, because issuing the certificate again can't add it.
   const missing = wanted
     .filter((name) => !has.includes(name) && !has.includes(name.replace(/^[^.]+/, '*')))
     .filter((name) => tryParseDer(() => permitsName(issuers(), name)) ?? true);

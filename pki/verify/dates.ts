@@ -10,22 +10,24 @@ export const daysLeft = ({ notAfter }: Pick<Certificate, 'notAfter'>, now: Date)
   Math.floor((notAfter.getTime() - now.getTime()) / dayMs);
 
 /**
- * When a certificate is due for renewal, for all commands: 30 days before it expires, or when a third of its lifetime
- * is left if it is valid for less than 90 days.
+ * Returns when a certificate is due for renewal. All commands use this rule: 30 days before it expires, or, if it is
+ * valid for less than 90 days, when a third of its lifetime is left.
  */
 export function renewalTime({ notBefore, notAfter }: Pick<Certificate, 'notBefore' | 'notAfter'>): Date {
   const life = notAfter.getTime() - notBefore.getTime();
   return new Date(notAfter.getTime() - Math.min(renewalDaysMax * dayMs, life / 3));
 }
 
-/** When unattended renewal begins: once a third of the lifetime is left, so that failures are noticed long before they matter. */
+/**
+ * Returns when unattended renewal begins: once a third of the lifetime is left. A failing renewal is then noticed long
+ * before the certificate expires.
+ */
 export const earlyRenewalTime = ({ notBefore, notAfter }: Pick<Certificate, 'notBefore' | 'notAfter'>): Date =>
   new Date(notAfter.getTime() - (notAfter.getTime() - notBefore.getTime()) / 3);
 
 export const renewAuthorityHint = (): string =>
   `extend the CA's certificate with the same key and run ${command('cert ca-install FILE')}, or replace the CA: ${command('cert rotate-ca')}`;
 
-/** Checks the validity period. */
 export function dateFindings(leaf: Certificate, path: string, now: Date): Finding[] {
   const left = daysLeft(leaf, now);
   const at = { path, daysLeft: left } as const;

@@ -1,6 +1,6 @@
 // The codes of findings, with their consequences.
 
-/** Each code with its consequence, for users. */
+/** Maps each finding code to its consequence, as explained to users. */
 export const findingImpacts = {
   'certificate-missing': 'programs that use it do not start',
   'certificate-unreadable': 'programs that use it do not start',
@@ -64,7 +64,7 @@ export interface Finding {
   /** The next step for the user. */
   readonly hint?: string;
   readonly path: string;
-  /** Whole days until notAfter, for findings about it. Negative once expired. */
+  /** Whole days until the certificate expires, negative once it has. Set only in findings about expiry. */
   readonly daysLeft?: number;
 }
 

@@ -1,4 +1,4 @@
-// Certificates that OpenSSL accepts, but Go's crypto/x509 does not. etcd, etcdctl and Kubernetes are written in Go.
+// Finds certificates that OpenSSL accepts but Go's crypto/x509 rejects. etcd, etcdctl and Kubernetes are written in Go.
 
 import { type Certificate, isSignedBy } from '../x509/certificate.js';
 import { derTags, readChildren, readOid, readValue, tryParseDer } from '../x509/der.js';
@@ -28,7 +28,7 @@ function signatureObstacle({ algorithm: { oid, whole } }: CertificateFields): Ob
   };
 }
 
-/** Go rejects these since 1.23. */
+/** Reports a negative serial number, which Go rejects since 1.23. */
 function serialObstacle({ serial: [first = 0] }: CertificateFields): Obstacle | undefined {
   return first < 0x80 ? undefined : { what: 'a negative serial number', remedy: 'a positive serial number' };
 }
@@ -46,7 +46,7 @@ export function goSupportFindings(certificate: Certificate, path: string): Findi
   const obstacle = tryParseDer(() => {
     const fields = certificateFieldsOf(certificate);
     const ofSignature = signatureObstacle(fields);
-    // Nothing verifies a root's own signature.
+    // A root's signature algorithm does not matter, because nothing verifies that signature.
     if (ofSignature !== undefined && !isSignedBy(certificate, certificate)) return ofSignature;
     return serialObstacle(fields) ?? curveObstacle(fields);
   });

@@ -35,9 +35,9 @@ import {
 
 export interface InspectCertificateOptions extends CertificateExpectations {
   readonly certificate: string;
-  /** Absent if the key is elsewhere. */
+  /** The private key file. Absent if the key is kept elsewhere. */
   readonly key?: string | undefined;
-  /** Without it, the chain is not checked. */
+  /** The file with the trusted CAs. If undefined, the chain is not checked. */
   readonly ca: string | undefined;
   readonly list?: ParsedCrl | undefined;
   readonly register?: LedgerLookup | undefined;
@@ -45,7 +45,8 @@ export interface InspectCertificateOptions extends CertificateExpectations {
 }
 
 /**
- * Returns all findings about a certificate's file, key and chain. Without findings, returns the days it is still valid.
+ * Returns all findings about a certificate's file, key and chain. If there is no problem, it returns a single `valid`
+ * finding with the number of days left.
  */
 export async function inspectCertificate(options: InspectCertificateOptions): Promise<Finding[]> {
   const { certificate, key, ca, now } = options;
@@ -59,7 +60,10 @@ export async function inspectCertificate(options: InspectCertificateOptions): Pr
   return findings.length > 0 || leaf === undefined ? findings : [validCertificateFinding(leaf, certificate, now)];
 }
 
-/** The same checks for a chain that a server presented. */
+/**
+ * Checks a chain that is already parsed, such as one that a server presented: its dates, issuers, revocation, usages,
+ * names and key strength.
+ */
 export function servedChainFindings(
   chain: Omit<ChainOptions, 'trusted'> & { readonly trusted: readonly ChainOptions['served'][number][] | undefined },
   expected: CertificateExpectations & Pick<InspectCertificateOptions, 'list' | 'register'>,
@@ -68,11 +72,12 @@ export function servedChainFindings(
   const leaf = leafOf(served);
   const issuers = (): readonly Certificate[] => {
     const toRoot = issuersOf(leaf, [...served, ...(trusted ?? [])]);
-    // Any trusted CA is an anchor, even without its root.
+    // If the root is missing, end the chain at any trusted CA.
     const toAnchor = toRoot === undefined ? buildChain(leaf, served, trusted ?? []) : undefined;
     return toRoot ?? (toAnchor === undefined ? [] : [...toAnchor.intermediates, toAnchor.authority]);
   };
-  // Finding the issuers verifies signatures, which is slow for thousands of certificates.
+  // Finding the issuers verifies signatures, which is slow for thousands of certificates. Skip it unless a CA restricts
+  // usages.
   const hasRestrictedCa = [...served, ...(trusted ?? [])].some(restrictsUsages);
   const revoked = revocationFindings(leaf, path, expected.list);
   return [
@@ -80,7 +85,7 @@ export function servedChainFindings(
     ...(trusted === undefined ? [] : chainFindings({ ...chain, trusted })),
     ...revoked,
     ...(expected.list?.revoked.size ? revokedIssuerFindings(issuers(), path, expected.list) : []),
-    // A revocation is reported once.
+    // Skip the ledger if the revocation list already reported the certificate, so that it is reported only once.
     ...(revoked.length > 0 ? [] : ledgerFindings(leaf, path, expected.register)),
     ...usageFindings(leaf, path, expected.use),
     ...(hasRestrictedCa ? issuerUsageFindings(leaf, issuers(), path, expected.use) : []),
@@ -91,8 +96,8 @@ export function servedChainFindings(
 }
 
 /**
- * Returns all findings about CA certificates, each on its own, and about the file modes of their keys, which may be
- * encrypted.
+ * Checks each certificate in a CA file on its own, without building a chain. Of the key files, only the permissions are
+ * checked, because the keys may be encrypted.
  */
 export async function inspectAuthority(ca: string, keys: readonly string[], now: Date): Promise<Finding[]> {
   const { findings, trusted = [] } = await readChainAndCa(ca, ca);
@@ -113,29 +118,34 @@ export async function inspectAuthority(ca: string, keys: readonly string[], now:
   return [...findings, ...trusted.flatMap((each) => authorityUsageFindings(each, ca))];
 }
 
-// Checks a certificate and its key before a program starts with them.
+// The following functions check a certificate and its key before a program starts with them.
 
-/** @throws PkiError `file-missing`, `certificate-unreadable`… */
+/**
+ * Reads the first certificate of a PEM file.
+ * @throws {@link PkiError} `certificate-unreadable` if there is none, or a file error such as `file-missing`.
+ */
 export async function readCertificate(path: string): Promise<Certificate> {
   return parseCertificate(await readText(path), path);
 }
 
 export interface InspectOptions extends KeyPairPaths {
-  /** The CA certificate, or several. */
+  /** The file with one or more trusted CA certificates. */
   readonly ca: string;
   readonly now: Date;
 }
 
 /**
- * Returns all problems that prevent the use of a key pair. Without problems, returns the days it is still valid. Never
- * throws for a finding.
+ * Returns all problems that prevent the use of a key pair. If there are none, it returns a single `valid` finding with
+ * the number of days left. Problems with the files are returned as findings rather than thrown.
  */
 export async function inspectKeyPair(options: InspectOptions): Promise<Finding[]> {
   const inspect = await keyPairInspector(options.ca, options.now);
   return inspect(options);
 }
 
-/** Returns an `inspectKeyPair` for many key pairs of one CA, whose file is read once. */
+/**
+ * Returns a function that works like `inspectKeyPair`, for checking many key pairs while reading the CA file only once.
+ */
 export async function keyPairInspector(ca: string, now: Date): Promise<(paths: KeyPairPaths) => Promise<Finding[]>> {
   const caFile = await readFile(ca, 'authority');
   return ({ certificate, key }) => inspectWithCa({ certificate, key, ca, now }, caFile);

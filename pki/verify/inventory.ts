@@ -13,20 +13,20 @@ import { toPem } from '../x509/pem.js';
 import { isCrlSignedBy } from './revocation.js';
 
 export interface InventoryFile {
-  /** Absolute. */
+  /** The absolute path. */
   readonly path: string;
-  /** For a file with several kinds of content, the first that applies in this order. */
+  /** What the file contains. If it has several kinds of content, this is the first that applies in the order below. */
   readonly kind: 'certificate' | 'authority' | 'revocation list' | 'key' | 'request' | 'unreadable';
   readonly certificates: readonly Certificate[];
-  /** Unencrypted keys only. */
+  /** The private keys in the file. Encrypted keys are left out. */
   readonly keys: readonly KeyObject[];
-  /** In DER. */
+  /** The revocation lists, in DER. */
   readonly lists: readonly Buffer[];
-  /** Why it is unreadable. */
+  /** Why the file is unreadable, if it is. */
   readonly error?: PkiError;
 }
 
-/** A file in a folder that is not among an inventory's files. */
+/** A file in a scanned folder that the inventory leaves out, with the reason. */
 export interface IgnoredFile {
   readonly path: string;
   readonly why: string;
@@ -39,7 +39,10 @@ interface FolderContents {
 
 const maxFileBytes = 64 * 1024 * 1024;
 const maxFiles = 20_000;
-/** When scanning a folder, files with other names are read only if small, and reported only if recognised. */
+/**
+ * The usual extensions of certificates and revocation lists. In a scan of a folder, a file with another name is read
+ * only if it is small, and is reported only if its content is recognised.
+ */
 const usualName = /\.(crt|cer|cert|pem|der|crl|p7b)$/i;
 const maxOtherFileBytes = 1024 * 1024;
 
@@ -63,7 +66,7 @@ async function readFile(path: string): Promise<InventoryFile> {
   const empty = { path, certificates: [], keys: [], lists: [] };
   try {
     const bytes = await readBytes(path, maxFileBytes);
-    // Keys that are encrypted in OpenSSL's old format have headers, which RFC 7468 does not allow.
+    // Detect keys in OpenSSL's old encrypted format first. They have PEM headers, which RFC 7468 does not allow.
     if (bytes.includes('Proc-Type: 4,ENCRYPTED')) return { ...empty, kind: 'key' };
     const items = parsePemItems(bytes, {
       code: 'certificate-unreadable',
@@ -80,7 +83,7 @@ async function readFile(path: string): Promise<InventoryFile> {
   }
 }
 
-/** Undefined for a folder. */
+/** Reads one entry of a folder, or says why it is ignored. Returns undefined for a subfolder. */
 async function readEntry(path: string): Promise<InventoryFile | IgnoredFile | undefined> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return { path, why: 'a broken link, or permission denied' };
@@ -101,7 +104,7 @@ async function readFolder(folder: string, recursive: boolean): Promise<FolderCon
       hint: 'name a folder inside it',
     });
   const contents: FolderContents = { files: [], ignored: [] };
-  // Kubernetes keeps the originals of a mounted Secret in folders that begin with two dots.
+  // Skip folders that begin with two dots, where Kubernetes keeps the originals of a mounted Secret's files.
   for (const path of names
     .filter((name) => !/(^|\/)\.\./.test(name))
     .sort()
@@ -114,7 +117,10 @@ async function readFolder(folder: string, recursive: boolean): Promise<FolderCon
   return contents;
 }
 
-/** Prefers the same folder, and then the longest common path and name. */
+/**
+ * Returns the file that is closest to `path`. It prefers the same folder, and then the longest common prefix of the
+ * paths.
+ */
 function nearestTo(path: string, files: readonly InventoryFile[]): InventoryFile | undefined {
   const score = ({ path: other }: InventoryFile): number =>
     (dirname(other) === dirname(path) ? 10_000 : 0) +
@@ -127,7 +133,9 @@ export class Inventory {
   readonly files: readonly InventoryFile[];
   /** The other files in the given folders. */
   readonly ignored: readonly IgnoredFile[];
-  /** `files`, plus the other files in the folder of a given file. */
+  /**
+   * The files that are searched for a matching key, certificate or CA: `files`, and the files beside each given file.
+   */
   readonly #candidates: readonly InventoryFile[];
 
   private constructor({ files, ignored }: FolderContents, neighbours: readonly InventoryFile[]) {
@@ -136,7 +144,10 @@ export class Inventory {
     this.#candidates = [...files, ...neighbours];
   }
 
-  /** Searches folders recursively. A file that can't be read is listed with its error. @throws PkiError for a folder */
+  /**
+   * Reads the given files, and searches the given folders recursively. An unreadable file is listed with its error.
+   * @throws {@link PkiError} if a given folder cannot be listed or has too many files.
+   */
   static async scan(paths: readonly string[]): Promise<Inventory> {
     const files: InventoryFile[] = [];
     const ignored: IgnoredFile[] = [];
@@ -175,7 +186,9 @@ export class Inventory {
     return nearestTo(path, this.#candidates.filter(isOwn));
   }
 
-  /** The file with the CA that has signed a certificate or a revocation list. Files with a root come first. */
+  /**
+   * Finds the file with the CA that signed a certificate or revocation list. Files that contain a root are preferred.
+   */
   authorityOf({ path, certificates: [leaf, ...chain], lists: [list] }: InventoryFile): InventoryFile | undefined {
     const hasSigned = ({ certificates }: InventoryFile): boolean =>
       leaf === undefined

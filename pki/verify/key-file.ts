@@ -62,13 +62,13 @@ export function unreadableFileFinding(
   return { code, severity: 'error', message, path, ...(hint === undefined ? {} : { hint }) };
 }
 
-// Finds certificate and key files that we read, but Go and OpenSSL do not: they need PEM, in which each BEGIN line is a
-// line of its own, without a byte-order mark.
+// Finds certificate and key files that Quorate can read, but Go and OpenSSL cannot. They need PEM without a byte-order
+// mark, with each BEGIN marker on a line of its own.
 
 const begins = /-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----/g;
 const blocks = /^-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----[ \t\r]*\n[^-]*^-----END [A-Z ]+-----[ \t\r]*$/gm;
 
-/** Returns at most one finding about the content of a file. */
+/** Returns a finding if servers could not read the file because of its encoding or PEM layout, and otherwise none. */
 export function serverPemFindings(bytes: Buffer, path: string, file: 'certificate' | 'key' | 'authority'): Finding[] {
   const what = file === 'key' ? file : 'certificate';
   const code = file === 'authority' ? 'authority-skipped' : (`${file}-unreadable` as const);

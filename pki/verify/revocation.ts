@@ -13,7 +13,7 @@ import { reasonCodes, revocationReasons } from '../x509/revocation-reasons.js';
 import { verifySignature } from '../x509/signature-algorithms.js';
 import { errorFinding, type Finding } from './finding.js';
 
-/** Enough for about a million entries. */
+/** The size limit for a revocation list, in bytes. It is enough for about a million entries. */
 const listSizeMax = 67_108_864;
 
 const reasons: readonly string[] = [
@@ -30,7 +30,9 @@ const reasons: readonly string[] = [
   'aACompromise',
 ];
 
-/** A revocation list: times and reasons by serial, in lower-case hexadecimal. */
+/**
+ * A verified revocation list. `revoked` maps each serial (lower-case hexadecimal) to a text with the time and reason.
+ */
 export interface ParsedCrl {
   readonly path: string;
   readonly signers: readonly Certificate[];
@@ -38,9 +40,10 @@ export interface ParsedCrl {
 }
 
 /**
- * Reads a revocation list in PEM or DER. Of a PEM file with the lists of several CAs, returns the first list with the
- * entries of all.
- * @throws PkiError `list-unreadable`, or a file error
+ * Reads a revocation list in PEM or DER. If a PEM file has the lists of several CAs, the result has the fields of the
+ * first list and the entries of all lists.
+ * @throws {@link PkiError} `list-unreadable` if the file is not a revocation list, or a file error such as
+ *   `file-missing`.
  */
 export const readRevocationList = async (path: string): Promise<RevocationListFields> => merged(await readLists(path));
 
@@ -53,9 +56,9 @@ function merged([first, ...more]: Lists): RevocationListFields {
 }
 
 /**
- * The entries of another tool's revocation lists, by serial number, as a ledger stores them.
- * @param signer if given, the lists of other CAs are skipped
- * @throws PkiError `list-unreadable`
+ * Parses another tool's revocation lists into ledger entries, by serial.
+ * @param signer - If given, lists that this CA did not sign are skipped.
+ * @throws {@link PkiError} `list-unreadable` if the content is not a revocation list.
  */
 export function parseRevocations(bytes: Buffer, path: string, signer?: Certificate): Map<string, RevocationEntry> {
   const lists = parseLists(bytes, path).filter((list) => signer === undefined || hasSigned(signer, list));
@@ -86,7 +89,7 @@ function parseLists(bytes: Buffer, path: string): Lists {
   }
 }
 
-/** Checks a revocation list. Returns its entries unless it cannot be trusted. */
+/** Checks a revocation list. The result includes `list` only if the file is readable and signed by trusted CAs. */
 export async function inspectCrl(
   path: string,
   trusted: readonly Certificate[],
@@ -127,7 +130,7 @@ function revocationText({ revokedAt, extensions }: Revoked): string {
   return `${revokedAt.date?.toISOString() ?? revokedAt.text}${reason === '' ? '' : ` (${reason})`}`;
 }
 
-/** CRLReason is an ENUMERATED of one octet. */
+/** Decodes a CRLReason, which is an ENUMERATED of one octet. Returns -1 if it is absent or malformed. */
 function reasonOf(value: Buffer | undefined): number {
   if (value === undefined) return -1;
   try {
@@ -145,7 +148,7 @@ function hasSigned({ pem }: Certificate, { algorithm, signed, signature }: Revoc
   }
 }
 
-/** @param der a revocation list, which may be damaged */
+/** Whether `authority` signed a revocation list in DER. False if the list is damaged. */
 export function isCrlSignedBy(der: Buffer, authority: Certificate): boolean {
   const fields = tryParseDer(() => readRevocationListFields(der));
   return fields !== undefined && hasSigned(authority, fields);
@@ -160,11 +163,12 @@ export function revocationFindings({ serial }: Certificate, path: string, list: 
 }
 
 /**
- * Finds intermediate CAs that the list revokes, such as one that a rotation has replaced.
- * @param issuers the root last
+ * Reports the intermediate CAs of a chain that the list revokes, such as a CA that a rotation has replaced.
+ * @param issuers - The CAs above the leaf, with the root last.
  */
 export function revokedIssuerFindings(issuers: readonly Certificate[], path: string, list: ParsedCrl): Finding[] {
-  // A CA revokes neither itself nor its issuers, whose serials may equal those that it has assigned.
+  // Check only the CAs below the list's signer. A CA revokes neither itself nor its issuers, and their serials may
+  // coincide with serials that it has assigned.
   const signer = issuers.findIndex((issuer) => list.signers.some((each) => haveSameKey(each, issuer)));
   return issuers.slice(0, signer === -1 ? issuers.length - 1 : signer).flatMap(({ serial, commonName }) => {
     const when = list.revoked.get(serial);
