@@ -1,4 +1,5 @@
-// The one answer to who should have which access. Pure.
+// Decides which users and roles the store should have. Commands, the portal and upkeep all use this one decision. The
+// functions are pure.
 
 import { isDeepStrictEqual } from 'node:util';
 import { rootUserAndRole } from '../../plan/plan.js';
@@ -22,9 +23,11 @@ import {
 export interface DesiredAccess {
   /** The users and roles that the store should have. */
   readonly target: UsersAndRoles;
-  /** To be logged before the store is changed. */
+  /** Events to add to the history before the store is changed. */
   readonly decisions: readonly NewAccessEvent[];
-  /** The portal's records that change with the store, by name. Undefined deletes one. */
+  /**
+   * The portal's user records to write along with the change, by user name. Undefined means that the record is deleted.
+   */
   readonly records: ReadonlyMap<string, PortalUser | undefined>;
   /** The users that the filter selects. */
   readonly users: readonly ResolvedUser[];
@@ -36,7 +39,9 @@ interface Context {
   exists(role: string): boolean;
 }
 
-/** Whether a role exists among these. The role root works without having been created. */
+/**
+ * Returns a test for whether a role is in `roles`. The role root always counts, because it works without being created.
+ */
 export const existsAmong =
   (roles: UsersAndRoles['roles']) =>
   (role: string): boolean =>
@@ -64,7 +69,10 @@ export function desiredAccess(facts: AccessFacts, filter: AccessFilter): Desired
   return { target: { roles, users: target }, decisions, records, users };
 }
 
-/** Applies a changed `portal.signIn.roles` without waiting for the user's next check. */
+/**
+ * Recomputes a single sign-on user's roles from their last known groups, and returns the events that record the change.
+ * A changed `portal.signIn.roles` thus takes effect without waiting for the next check with the provider.
+ */
 function withGroupRoles(user: ResolvedUser, { facts, exists }: Context) {
   const { claim, record, grants, isBehind } = user;
   const unchanged = { user, events: [] };
@@ -85,7 +93,10 @@ function withGroupRoles(user: ResolvedUser, { facts, exists }: Context) {
   };
 }
 
-/** Direct grants that are about to be revoked would otherwise leave no trace. A role that a restore has brought back is not one. */
+/**
+ * Returns `granted` events for roles that were granted directly in the store and are about to be revoked. Without them,
+ * the history would have no trace of these grants. A role that only reappeared through a restore gets no event.
+ */
 function unloggedGrants(user: ResolvedUser, kept: readonly string[], { facts, filter }: Context): NewAccessEvent[] {
   const { name, logged, grants, isBehind } = user;
   if (!(isExact(filter) || filter.revoked?.has(name)) || facts.log.users.size === 0) return [];
@@ -105,7 +116,7 @@ function isDeleted(user: ResolvedUser, { facts: { plan }, filter }: Context): bo
   return filter.removals === true && user.removal?.fromStore === true && user.claim === undefined;
 }
 
-/** @returns undefined if the store should not have the user */
+/** Returns the roles that the store should give a user, or undefined if the store should not have that user. */
 function rolesOf(user: ResolvedUser, hasNewGroupRoles: boolean, context: Context): readonly string[] | undefined {
   const { facts, exists } = context;
   const held = facts.store.users.get(user.name);
@@ -123,13 +134,17 @@ function rolesOf(user: ResolvedUser, hasNewGroupRoles: boolean, context: Context
 const isSelected = ({ name }: ResolvedUser, role: string, { roles, granted }: AccessFilter): boolean =>
   (granted?.get(name) ?? roles)?.includes(role) ?? true;
 
-/** Whether a role is revoked that the user holds, and has no grant for. If not, it stays as a direct grant. */
+/**
+ * Whether to revoke a role that the user has in the store without an active grant. If not, the role is kept, and counts
+ * as granted directly in the store.
+ */
 function isRevoked(user: ResolvedUser, role: string, { facts, filter }: Context): boolean {
   const { name, claim, grants, logged, removal, isKnown, isBehind } = user;
   if (filter.revoked?.get(name)?.includes(role)) return true;
   const open = logged.open.find((grant) => grant.role === role);
   if (grants.some((grant) => grant.role === role) || (open !== undefined && hasEnded(open, facts.now))) return true;
-  // Other users have no record that tells whether the end of a requested role has reached the store.
+  // Always revoke a requested role that has ended, unless the user was created by a request. Only such users have a
+  // record that shows whether the revocation has already reached the store.
   if (claim?.owner !== 'request' && logged.ended.get(role) === 'request') return true;
   if (!isKnown) return false;
   if (isBehind) {
@@ -143,7 +158,10 @@ function isRevoked(user: ResolvedUser, role: string, { facts, filter }: Context)
   return isExact(filter) && isSelected(user, role, filter);
 }
 
-/** Whether a role is granted that the user has a grant for, and does not hold. If not, it may have been revoked directly. */
+/**
+ * Whether to give the user a role that they have a grant for, but lack in the store. It is not always given, because an
+ * administrator may have revoked it directly in the store.
+ */
 function isGiven(user: ResolvedUser, role: string, { facts, filter }: Context): boolean {
   if (filter.level === 'add' && isSelected(user, role, filter)) return true;
   const isRolledBack = user.isBehind || filter.level === 'restored';
@@ -153,7 +171,11 @@ function isGiven(user: ResolvedUser, role: string, { facts, filter }: Context): 
   return isExact(filter) || (filter.level === 'update' && !isOfPortal(user));
 }
 
-/** A user whose record alone is missing was not rolled back: the store's keys were deleted, with its copy of the log. */
+/**
+ * Whether the store lags behind the log for this user, as after a restore, and should be brought up to date. This
+ * excludes a user who exists in the store but has no portal record. Such a user was not rolled back: the store's keys
+ * were deleted, including the record and the store's copy of the history.
+ */
 const isCatchingUp = ({ name, isBehind, record }: ResolvedUser, { store, records }: AccessFacts): boolean =>
   isBehind && (record !== undefined || records?.has(name) === true || !store.users.has(name));
 
@@ -161,7 +183,10 @@ function isCreatedWithoutRoles({ claim, isKnown, isBehind }: ResolvedUser, { fil
   return claim?.owner === 'plan' ? isKnown && filter.level !== 'decisions' : claim?.owner === 'request' && isBehind;
 }
 
-/** @param held the user's roles afterwards */
+/**
+ * Returns the portal's record for a user as it should be after the change, or undefined if there should be none.
+ * @param held - The user's roles after the change, or undefined if the store will not have the user.
+ */
 function recordOf(user: ResolvedUser, held: readonly string[] | undefined, context: Context): PortalUser | undefined {
   const { facts, filter, exists } = context;
   const { name, claim, isKnown, isBehind } = user;
@@ -170,7 +195,8 @@ function recordOf(user: ResolvedUser, held: readonly string[] | undefined, conte
   if (claim === undefined || !isKnown) return stored;
   const record = user.record ?? (claim.account === undefined ? undefined : newPortalUser(name, claim, claim.account));
   if (record === undefined || (held === undefined && user.record === undefined)) return stored;
-  // A role that could not be granted keeps the record behind the log.
+  // After a rollback, record only the roles that the user really has. If a role could not be granted, the record then
+  // still differs from the log, which marks the user as not up to date.
   const isRolledBack = isCatchingUp(user, facts) || filter.level === 'restored';
   const roles = recordedRoles(user, exists, facts.now).filter((role) => !isRolledBack || held?.includes(role));
   if (claim.owner === 'request' || !(isBehind || filter.level === 'restored')) return { ...record, roles };
@@ -178,7 +204,10 @@ function recordOf(user: ResolvedUser, held: readonly string[] | undefined, conte
   return { ...withoutGroups, roles, isStale: true };
 }
 
-/** The users for whom the level `decisions` has work, as far as log and records tell. `store` needs only its roles. */
+/**
+ * Returns the users who need a change at the level `decisions`: their record lags behind the log, or a grant has passed
+ * its end date. Of `facts.store`, only the roles have to be filled in.
+ */
 export function usersWithPendingDecisions(facts: AccessFacts): readonly string[] {
   const exists = existsAmong(facts.store.roles);
   return allNames(facts).filter((name) => {

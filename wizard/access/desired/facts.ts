@@ -1,4 +1,4 @@
-// The inputs of every decision about access.
+// The facts on which every decision about access is based: the plan, the access history, removals, and the store.
 
 import type { Permission } from '../../client/permissions.js';
 import { rootUserAndRole, type SignInSettings, type User } from '../../plan/plan.js';
@@ -6,38 +6,46 @@ import { type AccessLog, accessLog } from '../history/log.js';
 import type { PortalUser } from '../records/people.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../users-and-roles.js';
 
-/** The last removal of a name. Whatever happened under that name until then concerns a former user. */
+/** The last removal of a user name. Anything that happened under that name up to this time concerns the former user. */
 export interface Removal {
   readonly name: string;
   readonly at: string;
-  /** The former user's roles. Only DIR knows this field and the next. */
+  /** The former user's roles. Only DIR knows this field and `fromStore`; the portal and the hosts do not. */
   readonly roles?: readonly string[];
   /** Whether the user has to be deleted from the store. */
   readonly fromStore?: boolean;
 }
 
 export interface PlanFacts {
-  /** Including root. */
+  /** The users of the plan, including root. */
   readonly users: ReadonlyMap<string, Pick<User, 'roles' | 'until'>>;
   readonly roles: ReadonlyMap<string, readonly Permission[]>;
-  /** Everything that the plan has ever granted. It tells a narrowed plan from a direct grant. */
+  /**
+   * Everything that the plan has ever granted. It distinguishes access that was removed from the plan from access that
+   * was granted directly in the store.
+   */
   readonly everDeclared: UsersAndRoles | undefined;
 }
 
-/** What decides access, as far as one party knows it. */
+/**
+ * The sources that decide who has access, as far as the caller can read them. The caller is DIR, the portal or a host.
+ */
 export interface Authorities {
-  /** The portal and the hosts have no plan. */
+  /** Undefined on the portal and on the hosts, which do not have the plan. */
   readonly plan: PlanFacts | undefined;
   readonly log: AccessLog;
-  /** Whether the log has the portal's events. Otherwise a user of single sign-on may have left unnoticed. */
+  /**
+   * Whether the log includes the portal's latest events. If not, it may miss that a single sign-on user has lost
+   * access.
+   */
   readonly isLogCurrent: boolean;
   readonly removals: ReadonlyMap<string, Removal>;
   /**
-   * If set, the plan can't postpone or delete an end date of the log, except for these roles, by user. A command that does
-   * not apply the plan sets it, so that a pending edit extends no access.
+   * If set, the plan can't postpone or remove an end date that is in the log, except for the roles listed here by user.
+   * Commands that do not apply the whole plan set this, so that a pending edit of the plan extends no user's access.
    */
   readonly redated?: ReadonlyMap<string, readonly string[]> | undefined;
-  /** If set, users of single sign-on get the roles that their last known groups have in these settings. */
+  /** If set, single sign-on users get the roles that these settings assign to their last known groups. */
   readonly groupRoles?: Pick<SignInSettings, 'roles' | 'blocked'> | undefined;
   /** The administrator who applies `groupRoles`, for the history. */
   readonly groupRolesAuthor?: string | undefined;
@@ -47,8 +55,9 @@ export interface AccessFacts extends Authorities {
   /** The users and roles in the store. */
   readonly store: UsersAndRoles;
   /**
-   * The portal's records in the store; undefined without their key. A record has the roles that were last applied, and is
-   * rolled back together with them. So a record that differs from the log reveals a restore or an interrupted change.
+   * The portal's user records in the store, or undefined if the caller lacks their encryption key. A record lists the
+   * roles that were last applied, and a restore rolls it back together with those roles. A record that differs from the
+   * log therefore reveals a restore or an interrupted change.
    */
   readonly records: ReadonlyMap<string, PortalUser> | undefined;
   readonly now: Date;
@@ -66,7 +75,7 @@ export const planFacts = (declared: DeclaredAccess, everDeclared?: UsersAndRoles
 export const byName = <Item extends { readonly name: string }>(items: readonly Item[]): ReadonlyMap<string, Item> =>
   new Map(items.map((item) => [item.name, item]));
 
-/** For a cluster that DIR has no records of. */
+/** Returns facts that consist of a declaration alone, without history or removals, for a cluster unknown to DIR. */
 export const declarationOnly = (declared: DeclaredAccess): Authorities => ({
   plan: planFacts(declared),
   log: accessLog([]),
@@ -74,7 +83,7 @@ export const declarationOnly = (declared: DeclaredAccess): Authorities => ({
   removals: new Map(),
 });
 
-/** Every name that occurs in the facts, those of the plan first. */
+/** Returns every user name that occurs in the facts, starting with the plan's users. */
 export const allNames = ({ plan, store, records, log }: AccessFacts): readonly string[] => [
   ...new Set([...(plan?.users.keys() ?? []), ...store.users.keys(), ...(records?.keys() ?? []), ...log.users.keys()]),
 ];

@@ -1,23 +1,25 @@
-/** How much of the desired access a caller applies. */
+/** Selects how much of the desired access a caller applies to the store. */
 export interface AccessFilter {
   /**
-   * - `decisions`: end dates, and what the log has decided about users of the portal. Every other level includes this.
+   * Which changes are made:
+   * - `decisions`: enforces end dates, and applies what the log says about the portal's users. Every other level
+   *   includes this.
    * - `add`: also grants what is missing.
-   * - `update`: also revokes what the plan no longer declares. Direct grants stay.
-   * - `exact`: also revokes direct grants from the users and roles that have an owner.
-   * - `restored`: like `exact`, and deletes the users and roles that have left the plan.
-   * - `prune`: like `exact`, and deletes the users and roles that have no owner.
+   * - `update`: also revokes what the plan no longer declares. Grants that were made directly in the store stay.
+   * - `exact`: also revokes direct grants from the users and roles that the plan or the portal manages.
+   * - `restored`: like `exact`, and deletes the users and roles that were removed from the plan.
+   * - `prune`: like `exact`, and deletes the users and roles that neither the plan nor the portal manages.
    */
   readonly level: 'decisions' | 'add' | 'update' | 'exact' | 'restored' | 'prune';
   /** Changes only these users. */
   readonly users?: readonly string[] | undefined;
-  /** Limits the level to these of their roles. */
+  /** Applies `level` only to these roles of the selected users. */
   readonly roles?: readonly string[] | undefined;
-  /** Limits the level further, to these roles of each user. */
+  /** By user, the only roles to which `level` applies. For a user who is listed here, this replaces `roles`. */
   readonly granted?: ReadonlyMap<string, readonly string[]>;
-  /** By user, roles that are revoked at any level, unless the user still has a grant for them. */
+  /** By user, roles to revoke whatever the level is, unless the user still has an active grant for them. */
   readonly revoked?: ReadonlyMap<string, readonly string[]>;
-  /** Deletes removed users, and revokes their roles from new users of the same name. */
+  /** Whether to delete removed users from the store, and to revoke their roles from new users with the same name. */
   readonly removals?: boolean;
 }
 

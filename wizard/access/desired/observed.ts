@@ -1,4 +1,5 @@
-// Keeps the log complete: compares it with the store, which may have been changed with etcdctl or by an interrupted command. Pure.
+// Finds the events that the history lacks by comparing it with the store, which may have been changed with etcdctl or
+// by an interrupted command. The functions are pure.
 
 import { hash } from 'node:crypto';
 import { type NewAccessEvent, unknownAuthor } from '../history/events.js';
@@ -8,7 +9,10 @@ import type { AccessFacts } from './facts.js';
 import { signInAuthor } from './sign-in.js';
 import { hasEnded, isAfterRemoval, type ResolvedUser, resolveUser } from './user.js';
 
-/** Several parties may record the same expiry, so its id is derived from the grant. */
+/**
+ * Builds the event for an expired grant. Its id is derived from the grant, so that DIR and the portal produce the same
+ * event if both notice the expiry.
+ */
 const expiryEvent = ({ user, role, from, until }: RoleGrant): NewAccessEvent => ({
   id: hash('sha256', JSON.stringify([user, role, from]), 'base64url').slice(0, 16),
   kind: 'expired',
@@ -25,7 +29,7 @@ function losses(user: ResolvedUser, held: readonly string[], author: string, now
       const { role } = open;
       const grant = user.grants.find((each) => each.role === role);
       if (hasEnded(open, now) || (grant !== undefined && hasEnded(grant, now))) return expiryEvent(open);
-      // The store has yet to get this role.
+      // This is not a revocation: the store lags behind the log, and has yet to get this role.
       if (grant !== undefined && user.isBehind) return [];
       return { kind: 'revoked', user: user.name, role, by: grant === undefined ? author : unknownAuthor } as const;
     });
@@ -54,8 +58,8 @@ function gains(
 }
 
 /**
- * The events after which the log has the roles that these users hold.
- * @param authorOf who made the changes that the plan explains
+ * Returns the events that make the log match the roles that these users have in the store.
+ * @param authorOf - Returns the author to record for a user's changes that follow from the plan.
  */
 export function observedEvents(
   facts: AccessFacts,

@@ -1,4 +1,5 @@
-// The access that is in effect, for lists, pages and `status`. Pure.
+// Reports the access that is in effect, for user lists, the portal's pages and `quorate status`. The functions are
+// pure.
 
 import { formatEndDate } from '../../plan/until.js';
 import type { GrantSource } from '../history/events.js';
@@ -12,9 +13,11 @@ export interface RoleReport {
   readonly source: GrantSource;
   readonly until: string | undefined;
   /**
-   * - `overdue`: held, although its grant has ended
-   * - `pending`: granted, but not held
-   * - `unverified`: the provider or the store could not be asked
+   * How the store compares with the grant:
+   * - `active`: the user has the role.
+   * - `overdue`: the user still has the role, although its grant has ended.
+   * - `pending`: the role is granted, but the user does not have it in the store.
+   * - `unverified`: the OIDC provider or the store could not be queried.
    */
   readonly state: 'active' | 'overdue' | 'pending' | 'unverified';
 }
@@ -22,12 +25,12 @@ export interface RoleReport {
 export interface UserReport {
   readonly name: string;
   readonly id: string;
-  /** `store` if the user exists only there. */
+  /** What manages the user. It is `store` if the user exists only in the store. */
   readonly owner: Owner | 'store';
   readonly grants: readonly RoleReport[];
-  /** Since when the provider's checks of this user fail. */
+  /** Set while checks of this user with the OIDC provider fail: the time of the first failure. */
   readonly failingSince?: string;
-  /** Another owner that has used this name since its last removal, so that two people may share it. */
+  /** Set if a second owner has also used this name since its last removal. Two different people may then share it. */
   readonly sharedWith?: Owner;
 }
 
@@ -51,8 +54,8 @@ function sharedWith(facts: AccessFacts, user: ResolvedUser): Owner | undefined {
 }
 
 /**
- * @param isObserved false if the store could not be read; then the intended roles are listed
- * @returns nothing for names without a user
+ * Reports each user's roles with their source and state. Names that belong to no current user are left out.
+ * @param isObserved - False if the store could not be read. The intended roles are then listed as `unverified`.
  */
 export function reportAccess(facts: AccessFacts, isObserved = true, names = allNames(facts)): readonly UserReport[] {
   const { store, now } = facts;
@@ -81,7 +84,10 @@ export function reportAccess(facts: AccessFacts, isObserved = true, names = allN
   });
 }
 
-/** What sets a role apart from a permanent one of the user's owner: `['approved', 'until 2030-01-31', 'overdue']` */
+/**
+ * Returns the remarks to show beside a role, such as `['approved', 'until 2030-01-31', 'overdue']`. There are none for
+ * an active, permanent role that comes from the user's own owner, such as the plan for a user of the plan.
+ */
 export const roleRemarks = ({ owner }: Pick<UserReport, 'owner'>, { source, until, state }: RoleReport): string[] => [
   ...(source === owner && source !== 'store'
     ? []

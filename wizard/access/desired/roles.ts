@@ -1,4 +1,4 @@
-// The roles that the store should have. Pure.
+// Decides which roles the store should have, and with which permissions. The functions are pure.
 
 import { coversPermissions, type Permission, toEffectivePermissions } from '../../client/permissions.js';
 import { rootUserAndRole } from '../../plan/plan.js';
@@ -17,7 +17,7 @@ function grantedDirectly(live: readonly Permission[], everDeclared: readonly Per
   });
 }
 
-/** The roles that a change of some users creates if they are missing. */
+/** Returns the roles that must be created, if they are missing, when the filter grants access to specific users. */
 export function rolesOfNamedUsers(
   { plan }: Pick<AccessFacts, 'plan'>,
   { level, users = [], roles }: AccessFilter,
@@ -49,7 +49,10 @@ export function desiredRoles(facts: AccessFacts, filter: AccessFilter): Map<stri
   return roles.set(rootUserAndRole, liveOf(rootUserAndRole));
 }
 
-/** Roles that have left the plan without an event, such as under an earlier release, and that no user has. */
+/**
+ * Returns the roles that were once in the plan, no longer are, and that no user has. This finds roles whose removal the
+ * history lacks, for example because an earlier release removed them.
+ */
 export function abandonedRoles(
   { plan, store }: AccessFacts,
   users: ReadonlyMap<string, readonly string[]>,

@@ -1,4 +1,4 @@
-// Decisions about users of single sign-on. Pure.
+// Decides the roles of single sign-on users. The functions are pure.
 
 import type { SignInSettings } from '../../plan/plan.js';
 import type { NewAccessEvent } from '../history/events.js';
@@ -10,8 +10,9 @@ import { isAfterRemoval, type ResolvedUser, resolveUser } from './user.js';
 export const signInAuthor = 'single sign-on';
 
 /**
- * The events that give a user exactly these roles through their groups. A user who gets none also loses the roles that they requested.
- * @param account identifies the user from now on
+ * Returns the events that give a user exactly these roles through their groups. If `roles` is empty, the user also
+ * loses the roles that they got through access requests.
+ * @param account - The `accountKey` that identifies the user from now on.
  */
 export function groupRoleEvents(
   { name: user, claim, logged }: Pick<ResolvedUser, 'name' | 'claim' | 'logged'>,
@@ -33,7 +34,10 @@ export function groupRoleEvents(
   ];
 }
 
-/** The roles of a user's last known groups. If these are unknown, the user only loses roles that no group gives. */
+/**
+ * Returns the roles that a user's last known groups give them. If the groups are unknown, the user keeps their recorded
+ * roles, except those that no group gives any more.
+ */
 export function rolesOfRecord(
   { name, groups, roles }: PortalUser,
   settings: Pick<SignInSettings, 'roles' | 'blocked'>,
@@ -47,15 +51,15 @@ const suspendAfterMinutes = 24 * 60;
 const minStrikes = 3;
 
 /**
- * Counts a failed check. Some providers answer with a server error for a deleted account, which differs from an outage only in that
- * the checks of other users succeed.
- * @param hasOtherSucceeded whether another user's check has succeeded since this user's previous one
+ * Counts a failed check of a user with the OIDC provider, and decides whether to suspend the user. Some providers
+ * return a server error for a deleted account. That differs from an outage only in that other users' checks succeed.
+ * @param hasOtherSucceeded - Whether another user's check has succeeded since this user's previous check.
  */
 export function afterFailedCheck(
   { failing }: Pick<PortalUser, 'failing'>,
   { hasOtherSucceeded, checkMinutes, now }: { hasOtherSucceeded: boolean; checkMinutes: number; now: Date },
 ): { readonly failing: NonNullable<PortalUser['failing']>; readonly isSuspended: boolean } {
-  // The first failure may be the start of an outage.
+  // The first failure is not a strike, because it may be the start of an outage.
   const strikes = failing === undefined ? 0 : failing.strikes + (hasOtherSucceeded ? 1 : 0);
   return {
     failing: { since: failing?.since ?? now.toISOString(), strikes },
@@ -64,8 +68,8 @@ export function afterFailedCheck(
 }
 
 /**
- * Chooses between a user's record in the store and the account in the portal's journal.
- * @returns it with the roles that the log has
+ * Chooses the newer of a user's two records: `stored` from the store, and `kept` from the portal's journal.
+ * @returns That record, with the roles that the log has for the account.
  */
 export function newestAccount(
   { log, removals }: Pick<AccessFacts, 'log' | 'removals'>,
@@ -83,7 +87,10 @@ export function newestAccount(
   return { ...newest, roles: open.flatMap(({ role, source }) => (source === 'sign-in' ? role : [])).sort() };
 }
 
-/** Logs the accounts that a portal before 0.3.0 has only recorded in the store. Roles that the log has ended stay ended. */
+/**
+ * Returns events that add to the history the single sign-on accounts that a portal before 0.3.0 recorded only in the
+ * store. Roles that have ended according to the log are not granted again.
+ */
 export function adoptionEvents(facts: AccessFacts): readonly NewAccessEvent[] {
   return [...(facts.records?.keys() ?? [])].flatMap((name) => {
     const user = resolveUser(facts, name, () => true);

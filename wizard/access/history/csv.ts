@@ -1,6 +1,6 @@
 import { stringify } from 'csv-stringify/sync';
 
-/** RFC 4180. A cell that a spreadsheet would run as a formula begins with an apostrophe. */
+/** Formats rows as CSV (RFC 4180). A cell that a spreadsheet would run as a formula gets a leading apostrophe. */
 export const toCsv = <Row extends object>(rows: readonly Row[], columns: readonly (keyof Row & string)[]): string =>
   stringify([...rows], {
     header: true,

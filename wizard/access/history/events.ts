@@ -1,5 +1,5 @@
-// The access history, an append-only set of events. DIR, the portal and the store each have a copy. Copies are merged,
-// so a restore loses nothing. Pure.
+// The access history, an append-only set of events about users and roles. DIR, the portal and the store each keep a
+// copy. The copies are merged, so restoring one of them from a backup loses nothing. This file does no I/O.
 
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
@@ -24,33 +24,36 @@ export type EventKind =
   | 'role-changed'
   | 'role-removed';
 
-/** What gives a role: the plan, an approved request, a group of single sign-on, or a change made directly in the store. */
+/**
+ * Why a user has a role: the plan, an approved access request, a single sign-on group, or a change that was made
+ * directly in the store.
+ */
 export type GrantSource = 'plan' | 'request' | 'sign-in' | 'store';
 
-/** Preserves unknown kinds and fields, which later releases may write. */
+/** One event of the access history. Unknown kinds and fields are preserved, because later releases may write them. */
 export const eventSchema = z.looseObject({
   id: z.string().regex(/^[\w-]+$/),
   at: z.iso.datetime(),
   kind: z.string(),
-  /** Empty for the change or removal of a role. */
+  /** The user whom the event concerns. Empty if the event is the change or removal of a role. */
   user: z.string(),
   by: z.string(),
   role: z.string().optional(),
   source: z.string().optional(),
   until: z.iso.datetime().optional(),
-  /** The id of a device, and its name. */
+  /** The id of the device that the event concerns. `deviceName` has its name. */
   device: z.string().optional(),
   deviceName: z.string().optional(),
-  /** A digest of the invitation's id, which is part of its link. */
+  /** A digest of the invitation's id. The id itself is not stored, because it is part of the invitation's link. */
   invitation: z.string().optional(),
   reason: z.string().optional(),
-  /** When a request was sent. It is recorded when it is decided. */
+  /** When an access request was sent. It differs from `at`, because a request is recorded only once it is decided. */
   sentAt: z.string().optional(),
-  /** The issuer and subject of a user of single sign-on. */
+  /** For a single sign-on user, the account at the OIDC provider: its issuer and subject. */
   account: z.string().optional(),
-  /** Of a revoked certificate. */
+  /** The serial of the certificate that was revoked. */
   serial: z.string().optional(),
-  /** All permissions of a role after a change. Each character of a key is one byte. */
+  /** In a `role-changed` event, all permissions of the role afterwards. Each character of a key stands for one byte. */
   ranges: z
     .array(z.object({ access: z.enum(accessTypes), key: z.string(), end: z.string().exactOptional() }))
     .optional(),
@@ -58,7 +61,7 @@ export const eventSchema = z.looseObject({
 
 export type AccessEvent = z.infer<typeof eventSchema>;
 
-/** Sorted by time. */
+/** A list of events, sorted by time. */
 export type AccessHistory = readonly AccessEvent[];
 
 export interface NewAccessEvent
@@ -78,11 +81,13 @@ export interface NewAccessEvent
   > {
   readonly kind: EventKind;
   readonly source?: GrantSource;
-  /** Set if several parties may record the same event. */
+  /**
+   * A fixed id, for an event that several recorders may notice, so that their copies merge into one. Default: random.
+   */
   readonly id?: string;
 }
 
-/** The author of a change that Quorate only observed. */
+/** The author that is recorded for a change that Quorate did not make, but only observed. */
 export const unknownAuthor = 'unknown';
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
@@ -101,10 +106,13 @@ export function eventsMissingFrom(history: AccessHistory, events: AccessHistory)
 const subjectOf = ({ kind, user, role }: Pick<AccessEvent, 'kind' | 'user' | 'role'>): string =>
   kind === 'role-changed' ? `\0${role}` : user;
 
-/** Gives each event an id, and a time after the earlier events of its user or role, which may have been recorded with another clock. */
+/**
+ * Gives each new event an id and a time. The time is later than that of all earlier events of the same user or role,
+ * even if they were recorded with a clock that is ahead.
+ */
 export function stampEvents(history: AccessHistory, events: readonly NewAccessEvent[], now: Date): AccessHistory {
   const latest = new Map(history.map((event) => [subjectOf(event), event.at]));
-  // The removal of a role follows the grants of all users.
+  // The removal of a role has an empty user. It must sort after the events of all users, which include its grants.
   latest.set('', history.at(-1)?.at ?? '');
   return events.map(({ id = randomBytes(9).toString('base64url'), ...event }) => {
     const at = new Date(Math.max(now.getTime(), Date.parse(latest.get(subjectOf(event)) ?? '') + 1 || 0)).toISOString();

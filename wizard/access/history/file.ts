@@ -15,7 +15,7 @@ import {
   stampEvents,
 } from './events.js';
 
-/** Enough for more than 200,000 events. */
+/** The size limit of the history file. It is enough for more than 200,000 events. */
 const maxBytes = 64 * 1024 * 1024;
 
 const parseHistory = memoizeRecent((text: string, path: string): AccessHistory => {
@@ -30,12 +30,18 @@ const parseHistory = memoizeRecent((text: string, path: string): AccessHistory =
   return mergeHistories(events);
 });
 
-/** A copy of the history, with one line of JSON for each event. Methods throw WizardError `files-refused` if it is damaged. */
+/**
+ * A copy of the access history in a file, with one line of JSON for each event. The methods throw a {@link WizardError}
+ * `files-refused` if the file is damaged.
+ */
 export class HistoryFile {
   readonly #path: string;
   readonly #exclusively: (update: () => Promise<void>) => Promise<void>;
 
-  /** @param exclusively runs an update under a write lock */
+  /**
+   * Opens the history in `folder`.
+   * @param exclusively - Runs an update under a write lock. The default only serialises the updates of this object.
+   */
   constructor(folder: string, exclusively: (update: () => Promise<void>) => Promise<void> = pLimit(1)) {
     this.#path = join(folder, historyFile);
     this.#exclusively = exclusively;
@@ -49,7 +55,10 @@ export class HistoryFile {
     return (await this.exists()) ? parseHistory(await readText(this.#path, { bytesMax: maxBytes }), this.#path) : [];
   }
 
-  /** Adds the events that are missing. @returns the whole history, once it is on disk */
+  /**
+   * Adds the events that the file lacks.
+   * @returns The whole history, once it is on disk.
+   */
   async merge(events: AccessHistory): Promise<AccessHistory> {
     const before = await this.read();
     if (eventsMissingFrom(before, events).length === 0) return before;

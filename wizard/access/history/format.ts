@@ -9,7 +9,7 @@ const deviceOf = ({ device = '', deviceName }: AccessEvent): string =>
 
 const untilOf = (until: string | undefined): string => (until === undefined ? '' : ` until ${formatEndDate(until)}`);
 
-/** What a role allows after this event; undefined for other events. */
+/** Describes the permissions that a role has after a `role-changed` event. Undefined for other events. */
 export const describeRanges = ({ ranges }: AccessEvent): string | undefined =>
   ranges && (formatPermissions(toEffectivePermissions(ranges)).join(', ') || 'nothing');
 
@@ -34,6 +34,6 @@ const descriptions: Readonly<Record<EventKind, (event: AccessEvent) => string>> 
   'role-removed': ({ role }) => `removed role ${role}`,
 };
 
-/** `granted role app-writer until 2026-03-02 09:14` */
+/** Describes an event for users, for example `granted role app-writer until 2026-03-02 09:14`. */
 export const describeEvent = (event: AccessEvent): string =>
   Object.hasOwn(descriptions, event.kind) ? descriptions[event.kind as EventKind](event) : event.kind;

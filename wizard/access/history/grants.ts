@@ -1,8 +1,8 @@
-// Who had which role when, according to the history. Pure.
+// Derives from the access history who had which role, and when. The functions are pure.
 
 import type { AccessEvent, AccessHistory } from './events.js';
 
-/** A period in which a user had a role. Changing its end date or its source begins a new one. */
+/** A period in which a user had a role. A change of the grant's end date or source starts a new period. */
 export interface RoleGrant {
   readonly user: string;
   readonly role: string;
@@ -10,21 +10,24 @@ export interface RoleGrant {
   readonly grantedBy: string;
   readonly source: string;
   readonly reason: string | undefined;
-  /** The scheduled expiry. */
+  /** The end date that was set for the grant, if any. */
   readonly until: string | undefined;
-  /** The actual end; undefined while the user has the role. */
+  /** When the period actually ended. Undefined while the user still has the role. */
   readonly to: string | undefined;
   readonly endedBy: string | undefined;
 }
 
-/** Other events only report what was observed, and may repeat what a decision has recorded. */
+/**
+ * Whether a `granted` event records a decision, which starts a new period even if the user already has the role. Other
+ * such events only report what was observed in the store, and may repeat an earlier decision.
+ */
 const isDecision = ({ source, account }: AccessEvent): boolean =>
   source === 'plan' || source === 'request' || account !== undefined;
 
-/** In the order in which they began. */
+/** Returns all periods in which users had roles, in the order in which they began. */
 export function grantsFromHistory(history: AccessHistory): readonly RoleGrant[] {
   const grants: RoleGrant[] = [];
-  /** Positions in `grants`, by user and role. */
+  /** The index in `grants` of each period that has not ended, by user and then by role. */
   const open = new Map<string, Map<string, number>>();
   for (const event of history) {
     const { kind, user, role = '', at, by, source = '', reason, until } = event;

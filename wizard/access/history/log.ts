@@ -1,4 +1,5 @@
-// What the history says about each user and role now. Pure.
+// Summarises the access history into the current state of each user and role. Other files call this summary "the log".
+// The functions are pure.
 
 import { coversIntervals } from '#cluster';
 import { type EffectivePermissions, toEffectivePermissions } from '../../client/permissions.js';
@@ -11,21 +12,27 @@ export type Owner = 'plan' | 'request' | 'sign-in';
 export interface Claim {
   readonly owner: Owner;
   readonly at: string;
-  /** The id of the approval, or the `accountKey` at the provider. Portals before 0.3.0 logged no accounts. */
+  /**
+   * Identifies the person: the id of the approval event, or the `accountKey` of their single sign-on account. Portals
+   * before 0.3.0 logged no accounts.
+   */
   readonly account?: string | undefined;
 }
 
 export interface LoggedUser {
-  /** The latest claim to the name. */
+  /** The latest claim to this user name, which says whether the plan, a request or single sign-on owns it. */
   readonly claim: Claim | undefined;
-  /** A claim of the portal that the plan replaced without a removal, which releases before 0.3.0 allowed. */
+  /**
+   * The portal's earlier claim to this name, if the plan took the name over without removing that user. Releases before
+   * 0.3.0 allowed this.
+   */
   readonly mergedClaim: Claim | undefined;
   readonly open: readonly RoleGrant[];
-  /** The roles that the user had, and no longer has, with the source of the last grant. */
+  /** The roles that the user once had and no longer has, each with the source of its last grant. */
   readonly ended: ReadonlyMap<string, string>;
-  /** The grant that ended last among those. */
+  /** The most recently ended grant of a role in `ended`. */
   readonly lastLost?: RoleGrant;
-  /** Of the grants that ended together with that one, the one with the latest end date. */
+  /** Among the grants that ended at about the same time as `lastLost`, the grant with the latest scheduled end date. */
   readonly lastTemporary?: RoleGrant;
   /** When certificates with this name were last revoked. */
   readonly revokedAt?: string;
@@ -33,7 +40,7 @@ export interface LoggedUser {
 
 export interface LoggedRole {
   readonly permissions: EffectivePermissions;
-  /** When it last lost read access to a key. */
+  /** When the role last lost read access to any key. */
   readonly narrowedAt: string | undefined;
 }
 
@@ -103,7 +110,7 @@ function noteUserEvent(users: Map<string, Draft>, event: AccessEvent): void {
   users.set(event.user, user);
 }
 
-/** The last grant of a role decides whether it has ended. */
+/** Fills in each user's `open` grants and `ended` roles. A role counts as ended if its most recent grant has ended. */
 function noteGrants(users: ReadonlyMap<string, Draft>, grants: readonly RoleGrant[]): void {
   for (const grant of grants) {
     const user = users.get(grant.user);
@@ -113,7 +120,7 @@ function noteGrants(users: ReadonlyMap<string, Draft>, grants: readonly RoleGran
   }
 }
 
-/** Needs the ended roles from `noteGrants`. */
+/** Sets each user's `lastLost`. It must run after `noteGrants`, which fills in `ended`. */
 function noteLastLosses(users: ReadonlyMap<string, Draft>, grants: readonly RoleGrant[]): void {
   for (const grant of grants) {
     const { user: name, role, to = '' } = grant;
@@ -122,10 +129,13 @@ function noteLastLosses(users: ReadonlyMap<string, Draft>, grants: readonly Role
   }
 }
 
-/** One command logs its revocations at slightly different times, and in no particular order. */
+/**
+ * Grants that end within this time of each other count as ending together. One command logs its revocations at slightly
+ * different times, and in no particular order.
+ */
 const togetherMs = 10_000;
 
-/** Needs the result of `noteLastLosses`. */
+/** Sets each user's `lastTemporary`. It must run after `noteLastLosses`, which sets `lastLost`. */
 function noteLastTemporary(users: ReadonlyMap<string, Draft>, grants: readonly RoleGrant[]): void {
   const lastGrants = new Map(grants.map((grant) => [`${grant.user}\0${grant.role}`, grant]));
   for (const grant of lastGrants.values()) {
@@ -145,7 +155,9 @@ export function accessLog(history: AccessHistory): AccessLog {
   return log;
 }
 
-/** The users who got access by a request. One who was removed or added to the plan since is not among them. */
+/**
+ * Returns the users who were created by an approved access request, except those removed or added to the plan since.
+ */
 export const approvedUsers = (history: AccessHistory): ReadonlyMap<string, Claim> =>
   new Map(
     [...accessLog(history).users].flatMap(([name, { claim }]) => (claim?.owner === 'request' ? [[name, claim]] : [])),
