@@ -13,7 +13,10 @@ const fileSchema = z.object({ sealId: z.string(), account: z.base64() });
 const context = 'account in the journal';
 const remedy = 'delete it: the portal then uses the record in the store, and at worst this user has to sign in again';
 
-/** The accounts of single sign-on in the portal's journal, one encrypted file for each, because they contain refresh tokens. */
+/**
+ * The single sign-on accounts in the portal's journal, one file for each. The files are encrypted, because they contain
+ * refresh tokens.
+ */
 export class AccountFiles {
   readonly #folder: string;
 
@@ -21,7 +24,10 @@ export class AccountFiles {
     this.#folder = join(journalFolder, 'accounts');
   }
 
-  /** Skips the accounts of an earlier key of the portal. @throws WizardError `files-refused` if a file is damaged */
+  /**
+   * Reads all accounts, except those that were encrypted with an earlier key of the portal.
+   * @throws {@link WizardError} `files-refused` if a file is damaged.
+   */
   async read(seal: Uint8Array): Promise<readonly PortalUser[]> {
     const files = (await listFolder(this.#folder)).filter((file) => /^[\da-f]+\.json$/.test(file));
     const accounts = await mapConcurrent(files, async (file) => {

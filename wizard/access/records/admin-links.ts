@@ -1,4 +1,5 @@
-// Links that open the administration page once, for browsers without a client certificate, as behind a reverse proxy.
+// One-time links that open the portal's administration page. They are for browsers that present no client certificate,
+// for example behind a reverse proxy.
 
 import { hash, randomBytes } from 'node:crypto';
 import * as z from 'zod';
@@ -11,7 +12,10 @@ const linkSchema = z.object({ by: z.string(), ends: z.iso.datetime() });
 const prefix = '/quorate/portal/admin-links/';
 const keyOf = (token: string): string => prefix + hash('sha256', token);
 
-/** @returns its token */
+/**
+ * Creates a one-time link, and deletes expired ones.
+ * @returns The link's secret token.
+ */
 export async function createAdminLink(store: EncryptedStore, by: string, now: Date): Promise<string> {
   for (const { key, value } of await store.list(prefix, linkSchema))
     if (Date.parse(value.ends) < now.getTime()) await store.client.delete(key, storeCallOptions);
@@ -20,7 +24,10 @@ export async function createAdminLink(store: EncryptedStore, by: string, now: Da
   return token;
 }
 
-/** @returns who created the link; undefined if it is unknown, used or expired */
+/**
+ * Uses up a one-time link.
+ * @returns The name of its creator, or undefined if the link is unknown, used or expired.
+ */
 export async function redeemAdminLink(store: EncryptedStore, token: string, now: Date): Promise<string | undefined> {
   const link = (await store.get(keyOf(token), linkSchema))?.value;
   if (link === undefined || (await store.client.delete(keyOf(token), storeCallOptions)).deleted === 0) return undefined;

@@ -17,8 +17,8 @@ import { type PortalView, synchronizeHistory, synchronizePortal, withPortalRecor
 // Administrative access to the portal's records from DIR.
 
 /**
- * Like `synchronizePortal`.
- * @returns the invitations; none without a portal, undefined if the cluster does not answer
+ * Synchronises DIR, the store and the portal with `synchronizePortal`, and returns only the invitations.
+ * @returns An empty list if there is no portal, and undefined if the cluster does not respond.
  */
 export const syncPortalRecords = async (
   plan: Plan,
@@ -26,7 +26,10 @@ export const syncPortalRecords = async (
   now: Date,
 ): Promise<readonly InvitationWithId[] | undefined> => (await synchronizePortal(plan, dir, now)).store?.invitations;
 
-/** The same for the plan in DIR. It is parsed only if it may have a portal: a large one takes a second. */
+/**
+ * Runs `syncPortalRecords` with the plan in DIR. The plan is parsed only if its text mentions a portal, because parsing
+ * a large plan takes a second.
+ */
 export async function syncPortalRecordsInDir(dir: string, now: Date): Promise<void> {
   const text = (await readTextIfPresent(join(dir, planFile))) ?? '';
   if (text.includes('portal'))
@@ -37,7 +40,11 @@ export async function syncPortalRecordsInDir(dir: string, now: Date): Promise<vo
     );
 }
 
-/** Makes decisions about invitations from DIR, and sends them to the portal. @throws ClusterError */
+/**
+ * Runs `work`, which records an administrator's decisions about invitations from DIR, and then sends the new events to
+ * the portal.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export async function withDecisionContext<Result>(
   plan: Plan,
   dir: string,
@@ -59,7 +66,10 @@ export async function withDecisionContext<Result>(
   return result;
 }
 
-/** The invitations that are neither used nor expired. @throws WizardError `not-running` */
+/**
+ * Returns the invitations that are neither used nor expired.
+ * @throws {@link WizardError} `not-running` if the cluster did not respond when the view was read.
+ */
 export function pendingInvitations({ store }: PortalView, now: Date): readonly InvitationWithId[] {
   if (store === undefined)
     throw new WizardError('not-running', 'the cluster does not answer', { hint: `${command('status')} shows why` });

@@ -5,17 +5,20 @@ import { type InvitationWithId, invitationDigest, maxCodeTries, type PortalRecor
 import type { Revocations } from './revocations.js';
 import type { EncryptedStore } from './sealed.js';
 
-/** Where decisions are recorded. */
+/** What is needed to record a decision about an invitation or an access request. */
 export interface DecisionContext {
   readonly store: EncryptedStore;
   readonly revocations: Revocations;
   readonly now: Date;
   readonly by: string;
-  /** @returns the whole history */
+  /** Adds events to the access history, and returns the whole history. */
   record(events: readonly NewAccessEvent[], at: Date): Promise<AccessHistory>;
 }
 
-/** A request that a revoked device has signed may be a thief's. Portals record only the name of that device. */
+/**
+ * Whether an access request was signed by a device that has since been revoked, and so may come from a thief. Devices
+ * are compared by name, because portals record only the name in a request.
+ */
 const isFromLostDevice = ({ name, at, deviceName, request }: InvitationWithId, revocations: AccessHistory): boolean =>
   request?.proof === 'kit' &&
   revocations.some((event) => event.user === name && event.deviceName === deviceName && event.at >= at);
@@ -35,7 +38,8 @@ export function applyDecisions(
     const decision = decisions.get(invitationDigest(each.id));
     if (decision === undefined) return [each];
     if (decision !== 'approved') return [];
-    // Only requests get their approval back: an invitation may now have a different public key than the approved one.
+    // Restore the approval only for access requests. An invitation may now have a different public key than the one
+    // that was approved.
     return each.request !== undefined && each.state === 'waiting' ? [{ ...each, state: 'approved' as const }] : [each];
   });
 }
@@ -46,7 +50,10 @@ export const isPending = ({ state, ends, tries }: InvitationWithId, now: Date): 
 export const isAwaitingApproval = (invitation: InvitationWithId, now: Date): boolean =>
   invitation.state === 'waiting' && isPending(invitation, now);
 
-/** The access requests and keys that an administrator has to decide on, the newest first. @throws ClusterError */
+/**
+ * Returns the access requests and keys that await an administrator's decision, newest first.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export const readWaitingRequests = async (
   records: PortalRecords,
   history: AccessHistory,

@@ -1,4 +1,5 @@
-// A device is a key for which the portal issues certificates. It keeps its id when it moves to another key type. Pure.
+// Derives the state of users' devices. A device is a key for which the portal issues certificates. It keeps its id when
+// that key is replaced by one of another type. The functions are pure.
 
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { dayMs, keyIdOf } from '#pki';
@@ -7,7 +8,7 @@ import type { AccessHistory } from '../history/events.js';
 import type { IssuedCertificate } from './invitations.js';
 import { predatesRemoval, type Revocations } from './revocations.js';
 
-/** The key's short fingerprint, without spaces. */
+/** Returns the id of a new device: the short fingerprint of its key, without spaces. */
 export const deviceIdOf = (key: KeyObject): string => keyIdOf(key);
 
 export const certificateDeviceId = ({ device, certificate }: IssuedCertificate): string =>
@@ -15,17 +16,23 @@ export const certificateDeviceId = ({ device, certificate }: IssuedCertificate):
 
 export const certificateKeyId = (issued: IssuedCertificate): string => issued.keyId ?? certificateDeviceId(issued);
 
-/** Whether the portal can renew it with the keys that have this `recordKeyId`. */
+/**
+ * Whether a certificate was issued under the portal key whose `recordKeyId` is `sealId`. Only then can it be renewed.
+ */
 export const isOfPortalKey = (issued: IssuedCertificate, sealId: string): boolean =>
   (issued.sealId ?? sealId) === sealId || issued.nextSealId === sealId;
 
 type Grace = Pick<PortalSettings, 'graceDays'>;
 
-/** The time up to which a certificate can be renewed, in milliseconds. */
+/** Returns the time until which a certificate can be renewed, in milliseconds since the Unix epoch. */
 export const renewableUntil = ({ ends }: Pick<IssuedCertificate, 'ends'>, { graceDays = 0 }: Grace): number =>
   Date.parse(ends) + graceDays * dayMs;
 
-/** Must exceed an invitation's lifetime: until it expires, the first certificate proves that it was used. */
+/**
+ * For at least how many days a device's first record is kept after issue, and its latest record after expiry. This must
+ * exceed an invitation's lifetime, because until the invitation expires, the record of the first certificate proves
+ * that it was used.
+ */
 const listedDays = 30;
 
 /** The last certificate of each device. */
@@ -61,16 +68,16 @@ export function obsoleteRecords(
 
 export interface Device {
   readonly id: string;
-  /** The id that its kit computes, if its key was replaced. */
+  /** Set if the device's key was replaced: the id of the current key, which is the id that the kit itself computes. */
   readonly keyId?: string;
   readonly user: string;
   readonly name: string | undefined;
-  /** `expired`: it can still renew. `lapsed`: it needs a new invitation. */
+  /** An `expired` device can still renew its certificate. A `lapsed` device cannot, and needs a new invitation. */
   readonly state: 'valid' | 'expired' | 'lapsed' | 'revoked';
   readonly added: string | undefined;
   readonly renewed: string | undefined;
   readonly validUntil: string | undefined;
-  /** Whether its renewal fails when the portal's TLS key changes. */
+  /** Whether the device renews with an old script, which fails when the portal's TLS key changes. */
   readonly hasOldScript: boolean;
 }
 
@@ -80,7 +87,10 @@ interface DeviceRecords {
   readonly history: AccessHistory;
 }
 
-/** The devices of present users, by user and age. @param sealId of the portal's present key */
+/**
+ * Lists the devices of current users, sorted by user and then from oldest to newest.
+ * @param sealId - The `recordKeyId` of the portal's current key.
+ */
 export function listDevices(records: DeviceRecords, grace: Grace, sealId: string, now: Date): readonly Device[] {
   const { issued, revocations, history } = records;
   const latest = latestCertificateByDevice(issued.filter(({ ephemeral }) => ephemeral !== true));

@@ -1,5 +1,6 @@
-// DIR sends its revocations and history to the running portal, and receives the portal's journal. This also works while
-// the store is down. Both messages are encrypted and authenticated, so they may pass through a reverse proxy.
+// The exchange of records between DIR and the running portal. DIR sends its revocations and history, and receives the
+// portal's journal. This also works while the store is down. Both messages are encrypted and authenticated, so they may
+// pass through a reverse proxy.
 
 import { createHmac, hash, randomUUID } from 'node:crypto';
 import { request } from 'node:https';
@@ -19,10 +20,10 @@ export const maxExchangeBytes = 64 * 1024 * 1024;
 const timeoutMs = 5_000;
 
 const offerSchema = z.object({
-  /** Binds the report to this request. */
+  /** A random value that binds the portal's response to this request. */
   nonce: z.string(),
   revocations: revocationsSchema,
-  /** The serial numbers of the records that DIR has; absent if it needs none. */
+  /** The serials of the certificate records that DIR already has. Absent if DIR wants no certificate records. */
   serials: z.array(z.string()).optional(),
   events: z.array(eventSchema).readonly(),
   historyDigest: z.string(),
@@ -31,20 +32,23 @@ const offerSchema = z.object({
 const reportSchema = z.object({
   issued: z.array(certificateSchema),
   revocations: revocationsSchema,
-  /** Absent if it is the same as DIR's. */
+  /** The portal's access history. Absent if it is the same as DIR's. */
   history: z.array(eventSchema).readonly().optional(),
-  /** The digest of the single sign-on settings that it uses. */
+  /** The digest of the single sign-on settings that the portal runs with. */
   signIn: z.string(),
-  /** Whether it can move kits to another key type. Missing up to release 0.4.0. */
+  /** Whether the portal can switch kits to another key type. Missing up to release 0.4.0. */
   movesKeys: z.boolean().optional(),
-  /** The version of its Node.js. Missing up to release 0.5.0. */
+  /** The portal's Node.js version. Missing up to release 0.5.0. */
   node: z.string().optional(),
 });
 
 export type ExchangeRequest = z.infer<typeof offerSchema>;
 export type ExchangeResponse = z.infer<typeof reportSchema>;
 
-/** A token that only raises the request size limit. It grants no access. */
+/**
+ * Derives the bearer token for an exchange. The token only raises the portal's request size limit, and grants no
+ * access.
+ */
 export const exchangeToken = (seal: Uint8Array): string =>
   createHmac('sha256', seal).update('exchange of records').digest('base64url');
 
@@ -64,7 +68,7 @@ export const historyDigest = (history: AccessHistory): string =>
 const offerContext = 'offer of DIR';
 const reportContext = (nonce: string): string => `report ${nonce}`;
 
-/** Undefined unless DIR encrypted it with this key. */
+/** Decrypts a request from DIR. Returns undefined unless it is well-formed and was encrypted with this key. */
 export const decryptExchangeRequest = (seal: Uint8Array, body: Uint8Array): ExchangeRequest | undefined =>
   offerSchema.safeParse(decryptValue(seal, offerContext, body)).data;
 
@@ -74,7 +78,10 @@ export const encryptExchangeResponse = (
   report: ExchangeResponse,
 ): Buffer => encryptValue(seal, reportContext(nonce), report);
 
-/** A reverse proxy comes last, because it may limit the size of requests. */
+/**
+ * Returns the portal's URLs in the order to try them. A reverse proxy comes last, because it may limit the request
+ * size.
+ */
 function addressesOf(portal: PortalSettings): readonly string[] {
   if (portal.url === undefined) return [httpsUrl(portal.host, portal.port)];
   const { host, port } = listenAddressOf(portal);
@@ -88,7 +95,8 @@ async function post(address: string, token: string, body: Uint8Array): Promise<U
   const headers = { 'content-type': 'application/octet-stream', authorization: `Bearer ${token}` };
   const signal = AbortSignal.timeout(timeoutMs);
   return new Promise((resolve, reject) => {
-    // The encrypted messages authenticate the portal. An empty `ca` avoids loading the system's CAs.
+    // The TLS certificate is not verified, because the encrypted messages authenticate the portal. An empty `ca` avoids
+    // loading the system's CAs.
     const options = { ...tunnel, method: 'POST', headers, signal, agent: false, ca: [], rejectUnauthorized: false };
     request(url, options, (response) => resolve(readAtMost(response, maxExchangeBytes, () => new Error('too large'))))
       .on('error', reject)
@@ -96,7 +104,10 @@ async function post(address: string, token: string, body: Uint8Array): Promise<U
   });
 }
 
-/** @returns undefined if the portal does not respond, has other keys than DIR, or is of an earlier release */
+/**
+ * Sends DIR's records to the portal, and returns the portal's response.
+ * @returns Undefined if the portal does not respond, has different keys than DIR, or is too old to support this.
+ */
 export async function exchangeRecords(
   seal: Uint8Array,
   portal: PortalSettings,

@@ -1,4 +1,4 @@
-// The portal that DIR has files for, which may differ from the plan's.
+// Finds the portal that DIR has files for. It may differ from the portal in the plan, if the plan was edited since.
 
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -9,7 +9,9 @@ import type { Plan, PortalSettings } from '../../plan/plan.js';
 import { defaultPortal } from '../../plan/values.js';
 import { readJsonFile } from './json-file.js';
 
-/** The folder in DIR that has the portal's keys. It differs from the planned one while the portal is being moved. */
+/**
+ * Finds the folder in DIR that has the portal's keys. While the portal is being moved, this is not the planned folder.
+ */
 export async function findExistingPortalFolder({ portal }: Plan, dir: string): Promise<string | undefined> {
   const members = await listSubfolders(join(dir, membersFolder));
   for (const folder of [portal?.member, undefined, ...members].map((member) => join(dir, portalFolder(member))))
@@ -18,8 +20,8 @@ export async function findExistingPortalFolder({ portal }: Plan, dir: string): P
 }
 
 /**
- * Gives the plan the portal's settings as they were last applied. A portal that was deleted or moved in the plan still runs
- * at its old address, and its users and their certificates still exist.
+ * Returns the plan with the portal settings that were last applied. A portal that was deleted or moved in the plan
+ * still runs at its old address, and its users and their certificates still exist.
  */
 export async function withExistingPortal(plan: Plan, dir: string): Promise<Plan> {
   const folder = await findExistingPortalFolder(plan, dir);
@@ -27,7 +29,7 @@ export async function withExistingPortal(plan: Plan, dir: string): Promise<Plan>
   const remedy = `add the section portal to the plan again, and run ${command('apply')}, which rewrites it`;
   const read = readJsonFile(join(folder, portalFiles.settings), z.looseObject({ host: z.string() }), remedy);
   const isPlanned = plan.portal !== undefined && folder === join(dir, portalFolder(plan.portal.member));
-  // The plan can stand in for a damaged file.
+  // If the settings file is damaged but the plan has the same portal, use the plan's settings.
   const written = await (isPlanned ? read.catch(() => undefined) : read);
   if (written === undefined) return plan;
   const { cluster, endpoints, revocationList, nameConstraints, ...settings } = written;

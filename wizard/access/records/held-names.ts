@@ -1,4 +1,5 @@
-// The names of removed users that the portal gives to no new user.
+// Tracks the names of removed users that are held: the portal must not give them to a new user, because a member may
+// still accept the former user's certificate.
 
 import { findNameRisks, type NameRisk } from '../../dir/name-risks.js';
 import type { Plan } from '../../plan/plan.js';
@@ -7,8 +8,9 @@ import type { Removal } from './revocations.js';
 import { readRoster } from './roster.js';
 
 /**
- * DIR's removals for the portal, which can't try revoked certificates itself. A member that has not responded is trusted
- * to get the revocation list only if Quorate provides its files.
+ * Returns the removals that DIR sends to the portal, with `held` on each name that is not yet safe to reuse. DIR
+ * decides this, because the portal can't test whether members reject a revoked certificate. A member that did not
+ * respond to that test is assumed to get the revocation list, but only if Quorate manages the files of all members.
  */
 export async function readRemovals(plan: Plan, dir: string, now: Date): Promise<Removal[]> {
   const { removed } = await readRoster(plan, dir, now);
@@ -24,7 +26,10 @@ export async function readRemovals(plan: Plan, dir: string, now: Date): Promise<
   return removed.map(({ name, at }) => (held.has(name) ? { name, at, nameState: 'held' } : { name, at }));
 }
 
-/** What the portal holds and DIR no longer does. A copy of DIR from before a removal does not release its name. */
+/**
+ * Returns the removals whose names the portal still holds but DIR no longer does, marked as `released`. The times of
+ * removal must match, so that a copy of DIR from before a removal does not release that name.
+ */
 export function releasedRemovals(own: readonly Removal[], ofPortal: readonly Removal[]): Removal[] {
   const free = new Map(own.filter(({ nameState }) => nameState !== 'held').map(({ name, at }) => [name, at]));
   return ofPortal

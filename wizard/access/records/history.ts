@@ -1,4 +1,4 @@
-// The store's copy of the access history. It connects DIR and portals that can't reach each other.
+// The store's copy of the access history. DIR and portals that can't reach each other exchange events through it.
 
 import { keysWithPrefix } from '#cluster';
 import { type AccessHistory, eventSchema } from '../history/events.js';
@@ -6,7 +6,7 @@ import { type EncryptedStore, maxTxnOperations, storeCallOptions } from './seale
 
 const historyPrefix = '/quorate/portal/history/';
 
-/** Records of an earlier key are unreadable, so each key has its own copy. */
+/** Each encryption key has its own copy of the history, because events encrypted with an earlier key are unreadable. */
 const prefixOf = ({ sealId }: EncryptedStore): string => `${historyPrefix}${sealId}/`;
 
 export async function storeEvents(store: EncryptedStore, events: AccessHistory): Promise<void> {
@@ -39,7 +39,10 @@ async function readUnknown(
 export const eventsOnlyInStore = async (store: EncryptedStore, known: AccessHistory): Promise<AccessHistory> =>
   readUnknown(store, await storedIds(store), known);
 
-/** Writes the events that the store lacks. @returns those that only the store has */
+/**
+ * Writes the events that the store lacks.
+ * @returns The events that the store has and `known` lacks.
+ */
 export async function exchangeEvents(store: EncryptedStore, known: AccessHistory): Promise<AccessHistory> {
   const stored = await storedIds(store);
   await storeEvents(

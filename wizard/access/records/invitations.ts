@@ -6,22 +6,22 @@ import { WizardError } from '../../errors/errors.js';
 import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
-// Invitations and the certificates that the portal issued, as keys of the store: an administrator and any number of
-// portals share them. sealed.ts encrypts them.
+// The portal's invitations, issued certificates and revocations. They are kept as keys in the store, so that an
+// administrator and any number of portals can share them. sealed.ts encrypts them.
 
 const folder = '/quorate/portal/';
 const invitationKey = (id: string): string => `${folder}invitations/${id}`;
 const certificatesFolder = `${folder}certificates/`;
 const certificateKey = ({ name, serial }: Named): string => `${certificatesFolder}${name}/${serial}`;
 const revocationsKey = `${folder}revocations`;
-/** Only the serial numbers, which portals of earlier releases read. */
+/** The key of a second list that has only the revoked serials. Portals of earlier releases read this list. */
 const revokedKey = `${folder}revoked`;
 
 const requestSchema = z.object({
   role: z.string(),
   reason: z.string(),
   from: z.string(),
-  /** How an existing user has proven who they are. A newcomer has no proof, and sends a key. */
+  /** How an existing user proved their identity. Absent for a new user, who sends a public key instead. */
   proof: z.enum(['kit', 'sign-in']).optional(),
   until: z.string().optional(),
 });
@@ -43,22 +43,25 @@ const invitationSchema = z.object({
   /** The number of attempts since the last correct code. */
   tries: z.number(),
   state: z.enum(['open', 'waiting', 'approved', 'joined']),
-  /** The hash of the ticket that was given for the code. */
+  /**
+   * The hash of the ticket, a secret that the portal gives the user's client, for example in exchange for the correct
+   * code.
+   */
   ticket: z.string().optional(),
   /** The public key in PEM that the certificate is for. */
   key: z.string().optional(),
-  /** The certificate in PEM, with its CA's. */
+  /** The issued certificate in PEM, followed by its CA's certificate. */
   certificate: z.string().optional(),
-  /** For a user who signed in: `accountKey`. */
+  /** For a single sign-on user, the `accountKey` of their account. */
   account: z.string().optional(),
   // The following fields are missing in records of earlier releases.
-  /** How it came about, unless an administrator invited. */
+  /** How the invitation was created: `request`, `sign-in` or `token`. Absent if an administrator created it. */
   method: z.string().optional(),
   request: requestSchema.optional(),
   deviceName: z.string().optional(),
   /** False if its certificate can't be renewed. */
   renewable: z.boolean().optional(),
-  /** The validity of a job's certificate. */
+  /** For an automated job, the lifetime of its certificate in minutes. */
   minutes: z.number().optional(),
 });
 
@@ -70,32 +73,35 @@ export const certificateSchema = z.object({
   serial: z.string(),
   at: z.string(),
   ends: z.string(),
-  /** In PEM, without its CA's. */
+  /** The certificate in PEM, without its CA's certificate. */
   certificate: z.string(),
   // The following fields are missing in records of earlier releases.
   /** For the first certificate of a key: the id of its invitation. */
   invitation: z.string().optional(),
-  /** The time of the invitation from which it derives, through any number of renewals. */
+  /** The time of the invitation that led to the device's first certificate. Renewals keep this time. */
   enrolledAt: z.string().optional(),
   account: z.string().optional(),
   /** The `recordKeyId` of the portal key that signed it. */
   sealId: z.string().optional(),
-  /** If the portal's new key signed it during a change of the key type: the `sealId` once that change is finished. */
+  /**
+   * Set if the portal's new key signed the certificate during a change of the key type. It is the `sealId` that the
+   * portal will have once that change is finished.
+   */
   nextSealId: z.string().optional(),
-  /** The common name of the CA above the portal's, in the chain that its holder has fetched. */
+  /** The common name of the CA that signed the portal's CA, in the chain that the certificate's holder has fetched. */
   chainedTo: z.string().optional(),
-  /** The fingerprints of the CA bundle that its holder has fetched last. */
+  /** The fingerprints of the trusted CAs that the certificate's holder fetched last. */
   trusts: z.array(z.string()).optional(),
-  /** The `deviceIdOf` of its device's first key. */
+  /** The id of the device, which is the `deviceIdOf` of the device's first key. */
   device: z.string().optional(),
-  /** The `deviceIdOf` of its key, if that has replaced the first one. */
+  /** The `deviceIdOf` of the certificate's key, if that is no longer the device's first key. */
   keyId: z.string().optional(),
-  /** The type of its kit's portal.pub; P-256 if it is missing. */
+  /** The type of the portal's public key (portal.pub) in the holder's kit. P-256 if this field is missing. */
   portalKeyType: z.enum(['ecdsa-p256', 'ecdsa-p384']).optional(),
   deviceName: z.string().optional(),
   /** Whether its holder renews with signed requests, which do not depend on the portal's TLS certificate. */
   signsRequests: z.boolean().optional(),
-  /** Set for a job's certificate, which is not renewed. */
+  /** Set for the certificate of an automated job, which is never renewed. */
   ephemeral: z.boolean().optional(),
 });
 
@@ -105,7 +111,9 @@ type Named = Pick<IssuedCertificate, 'name' | 'serial'>;
 /** The number of code attempts before an invitation is blocked. */
 export const maxCodeTries = 10;
 
-/** How the history refers to an invitation, without revealing its link. */
+/**
+ * Returns the digest by which the history refers to an invitation. The id itself would reveal the invitation's link.
+ */
 export const invitationDigest = (id: string): string => hash('sha256', id).slice(0, 16);
 
 /** Limits retries after a transaction conflict, which is rare. */
@@ -127,8 +135,9 @@ export class PortalRecords {
   }
 
   /**
-   * Changes an invitation, and records a certificate with it, in one transaction.
-   * @param change may be called again with a newer state, and throws to leave it as it is
+   * Updates an invitation, and records the certificate that `change` returns, if any, in the same transaction.
+   * @param change - Computes the new state. After a conflict, it is called again with the newer state. It can throw to
+   *   leave the invitation unchanged.
    */
   async change(
     id: string,
@@ -152,7 +161,10 @@ export class PortalRecords {
     throw new WizardError('busy', 'the invitation is being used by others at the same time', { hint: 'try again' });
   }
 
-  /** Approves exactly this key. @throws WizardError `answer-refused` if it is not the key that awaits approval */
+  /**
+   * Approves the public key that an invitation is waiting with, provided that it is still `key`.
+   * @throws {@link WizardError} `answer-refused` if the invitation is no longer waiting, or has a different key.
+   */
   async approve(id: string, key: string | undefined): Promise<void> {
     await this.change(id, async (known) => {
       if (known?.state === 'waiting' && known.key === key) return { next: { ...known, state: 'approved' } };
@@ -182,7 +194,7 @@ export class PortalRecords {
 
   /** The last certificate of each user. */
   async latestCertificates(): Promise<readonly IssuedCertificate[]> {
-    // Serial numbers increase with time, so the last key of each user remains.
+    // Serials increase with time, so the map ends up with the store key of each user's newest certificate.
     const latest = new Map((await this.#certificateKeys()).map((key) => [key.slice(0, key.lastIndexOf('/')), key]));
     return (await this.#store.getAll([...latest.values()], certificateSchema)).map(({ value }) => value);
   }
@@ -213,12 +225,15 @@ export class PortalRecords {
     return (await this.#store.get(revocationsKey, revocationsSchema))?.value ?? noRevocations;
   }
 
-  /** The serial numbers alone, which an earlier release may have written. */
+  /** Reads the list that has only the revoked serials, which an earlier release may have written. */
   async revoked(): Promise<readonly string[]> {
     return (await this.#store.get(revokedKey, z.array(z.string())))?.value ?? [];
   }
 
-  /** Writes only if something is new. @returns all revocations */
+  /**
+   * Merges revocations into the store's copy. Nothing is written unless that changes it.
+   * @returns All revocations.
+   */
   async addRevocations(added: Revocations, now: Date): Promise<Revocations> {
     const store = this.#store;
     for (let tries = 0; tries < triesMax; tries += 1) {
@@ -226,7 +241,7 @@ export class PortalRecords {
       const known = found?.value ?? noRevocations;
       const merged = mergeRevocations([known, added], now);
       if (isDeepStrictEqual(known, merged)) return merged;
-      // A value that can't be decrypted is overwritten, so compare against its revision.
+      // A value that can't be decrypted reads as absent but has to be overwritten, so compare with its actual revision.
       const number = found?.modRevision ?? (await store.unreadableRevision(revocationsKey));
       const serials = merged.certificates.map(({ serial }) => serial);
       const { succeeded } = await store.client.txn(

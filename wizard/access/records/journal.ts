@@ -11,18 +11,18 @@ import { certificateSchema, type IssuedCertificate } from './invitations.js';
 import { readJsonFile } from './json-file.js';
 import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.js';
 
-/** Beside the portal's folder, which may be replaced by a new copy. */
+/** Returns the journal's folder. It is beside the portal's folder rather than inside, because that may be replaced. */
 export const journalFolderFor = (folder: string): string => `${resolve(folder)}-state`;
 
-/** The journal of a portal that runs from DIR. */
+/** Returns the journal's folder for a portal that runs directly from DIR. */
 export const journalFolderIn = (dir: string): string => journalFolderFor(join(dir, portalFolder()));
 
 const remedy = (): string =>
   `restore it from a backup; or delete it, and run ${command('device list')} while portal and cluster run`;
 
 /**
- * The portal's issued certificates, revocations, history and accounts, on its own disk, where a restore of the store does not roll them
- * back.
+ * The portal's journal: its issued certificates, revocations, history and accounts. It is kept on the portal's own
+ * disk, so that a restore of the store does not roll it back.
  */
 export class Journal {
   readonly history: HistoryFile;
@@ -38,7 +38,10 @@ export class Journal {
     this.#revocations = join(folder, 'revocations.json');
   }
 
-  /** @throws PkiError if the folder can't be created */
+  /**
+   * Creates the journal's folder if it is missing.
+   * @throws {@link PkiError} if the folder can't be created.
+   */
   async create(): Promise<void> {
     await ensureFolder(this.#issued);
   }
@@ -65,7 +68,10 @@ export class Journal {
     return (await readJsonFile(this.#revocations, revocationsSchema, remedy())) ?? noRevocations;
   }
 
-  /** Adds revocations. @returns all of them, once they are on disk */
+  /**
+   * Adds revocations to the journal.
+   * @returns All revocations, once they are on disk.
+   */
   revoke(added: Revocations, now: Date): Promise<Revocations> {
     const written = this.#writing.then(async () => {
       const known = await this.revocations();

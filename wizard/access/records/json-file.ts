@@ -3,7 +3,11 @@ import { readTextIfPresent } from '#pki';
 import { WizardError } from '../../errors/errors.js';
 import { parseJson } from '../../util/input.js';
 
-/** @returns undefined if there is no file. @throws WizardError `files-refused`, with `remedy` as its hint, if it is damaged */
+/**
+ * Reads and validates a JSON file.
+ * @returns Undefined if the file does not exist.
+ * @throws {@link WizardError} `files-refused` if the file is damaged. `remedy` becomes the error's hint.
+ */
 export async function readJsonFile<Value>(
   path: string,
   shape: z.ZodType<Value>,

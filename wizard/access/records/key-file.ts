@@ -1,5 +1,6 @@
-// The key file of the portal's CA. While a rotation changes the key type, the outgoing key and its certificate follow the
-// new key in it, so that kits which have not moved yet can renew. In one file, they are replaced and delivered together.
+// The key file of the portal's CA. While a CA rotation changes the key type, the file has the new key followed by the
+// outgoing key and its certificate, so that kits which still use the old type can renew. Keeping them in one file means
+// that they are replaced and delivered together.
 
 export interface PortalKeyFile {
   readonly keyPem: string;

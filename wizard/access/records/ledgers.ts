@@ -7,7 +7,9 @@ import { certificateDeviceId, certificateKeyId } from './devices.js';
 import type { IssuedCertificate } from './invitations.js';
 import type { Revocations } from './revocations.js';
 
-/** A revoked certificate of the portal. Its key could otherwise get another one. */
+/**
+ * A revoked certificate from the portal. Its device has to be revoked too, or the same key could get a new certificate.
+ */
 export interface LostDevice {
   readonly issued: IssuedCertificate;
   readonly by: string;
@@ -18,9 +20,10 @@ interface Revoked extends Pick<Revocations, 'certificates'> {
 }
 
 /**
- * Records certificates in the ledger of each CA of a rotation, since all certify the portal's key. Those of an earlier key are not
- * recorded for the newest CA, under which they are invalid.
- * @returns what they have revoked, of the users with these names
+ * Records the portal's certificates in the ledger of every CA in DIR. During a rotation there are several CAs, and all
+ * of them certify the portal's key. Certificates from an earlier portal key are not recorded for the newest CA, under
+ * which they are invalid.
+ * @returns The certificates that the ledgers have revoked for the users in `names`, and the devices to revoke.
  */
 export async function updateLedgers(
   dir: string,
@@ -51,8 +54,8 @@ export async function updateLedgers(
 }
 
 /**
- * Makes the CA refuse the keys of revoked devices, as the portal does.
- * @returns all keys that the CA refuses, for the portal
+ * Marks the keys of revoked devices as compromised in the ledger, so that the CA rejects them as the portal does.
+ * @returns The ids of all keys that the CA rejects, to be sent to the portal.
  */
 export async function exchangeCompromisedKeys(
   dir: string,

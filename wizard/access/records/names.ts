@@ -5,7 +5,10 @@ import { quoteValue } from '../../util/format.js';
 import type { Revocations } from './revocations.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
-/** @param reason for the log and for administrators */
+/**
+ * Builds the error for a user name that is not available.
+ * @param reason - The explanation for the log and for administrators.
+ */
 export const nameTakenError = (name: string, reason: string): WizardError =>
   new WizardError('not-invited', `the name ${name} is taken`, {
     reason,
@@ -13,9 +16,10 @@ export const nameTakenError = (name: string, reason: string): WizardError =>
   });
 
 /**
- * Refuses a name for a new user that a user or a member has, that looks like one, or that is held after a removal.
- * @param mayExist for an account that has owned the name before
- * @throws WizardError `not-invited`
+ * Checks that a new user may have this name. It must not be the name of a user or a member, look like one, or be held
+ * after a removal.
+ * @param mayExist - Allows an existing user with exactly this name, for an account that has owned the name before.
+ * @throws {@link WizardError} `not-invited` if the name is not available.
  */
 export async function checkNameIsFree(
   { client }: EncryptedStore,
@@ -35,7 +39,7 @@ export async function checkNameIsFree(
       `the name ${name} can't be used again: a member may accept a certificate of the removed user. Once all reject it, quorate apply --live on the machine with DIR frees the name`,
     );
   const looks = confusableSkeleton(name);
-  // A member's certificate would sign in as this user.
+  // Reject a member's name, because that member's certificate would authenticate as the new user.
   if (members.some((member) => confusableSkeleton(member.name) === looks))
     throw nameTakenError(name, `${quoteValue(name)} is the name of a member`);
   const other = [rootUserAndRole, ...users].find((user) => user !== name && confusableSkeleton(user) === looks);

@@ -5,49 +5,55 @@ import { mapConcurrent } from '../../util/concurrent.js';
 import type { Claim } from '../history/log.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
-// The users whom the portal manages, in keys of the store: those of single sign-on, and those whose request was
-// approved. Their names are the keys; the rest is encrypted. The roles of all other users follow from the plan.
+// The records of the users whom the portal manages: single sign-on users, and users whose access request was approved.
+// Each record is a key in the store that ends with the user's name, and its value is encrypted. The roles of all other
+// users come from the plan.
 
 const prefix = '/quorate/portal/people/';
 
 export const portalUserSchema = z.object({
   name: z.string(),
-  /** The provider and its id of the account, which stays when its owner is renamed. */
+  /** The OIDC provider. `subject` is the account's id there, which stays the same when the user is renamed. */
   issuer: z.string(),
   subject: z.string(),
   /** The roles that were last applied to the store. */
   roles: z.array(z.string()),
-  /** What the provider reported the last time. Missing in records of earlier releases. */
+  /** The groups that the provider last reported. Missing in records of earlier releases. */
   groups: z.array(z.string()).optional(),
-  /** Where the provider reported them. */
+  /** Where the provider last reported the groups: `idToken` or `userInfo`. */
   groupsFrom: z.string().optional(),
   /** The time of the last sign-in. */
   at: z.string(),
   /** Used to recheck the user with the provider at each renewal. */
   refreshToken: z.string().optional(),
-  /** Counts the portal's changes, so that it can tell whether the store or its journal has the newer refresh token. */
+  /**
+   * Increases with each change by the portal. It shows whether the store or the journal has the newer refresh token.
+   */
   version: z.number().optional(),
   /** Set if the record was rolled back or rebuilt, until the portal has updated it. */
   isStale: z.boolean().optional(),
-  /** Set while the checks with the provider fail. `strikes` counts those that failed while other users' succeeded. */
+  /**
+   * Set while checks with the provider fail. `strikes` counts the checks that failed while those of other users
+   * succeeded.
+   */
   failing: z.object({ since: z.string(), strikes: z.number() }).optional(),
 });
 
 export type PortalUser = z.infer<typeof portalUserSchema>;
 
-/** The issuer of users whose request was approved. Their subject is the id of the approval. */
+/** The `issuer` in the record of a user who was created by an approved request. The `subject` is the approval's id. */
 export const requestIssuer = 'request';
 
 export const isFromAccessRequest = ({ issuer }: PortalUser): boolean => issuer === requestIssuer;
 
-/** A slash at the end of an issuer's URL is a common difference between two spellings of one provider. */
+/** Compares two issuer URLs. A trailing slash is ignored, because one provider is often spelled with and without it. */
 export const isSameIssuer = (a: string, b: string): boolean => a.replace(/\/$/, '') === b.replace(/\/$/, '');
 
 /** Identifies an account across providers. */
 export const accountKey = ({ issuer, subject }: Pick<PortalUser, 'issuer' | 'subject'>): string =>
   `${issuer} ${subject}`;
 
-/** The record of a user of whom only the log's claim is known. */
+/** Builds a record without roles for a user who is known only from a claim in the access history. */
 export function newPortalUser(name: string, { owner, at }: Claim, account: string): PortalUser {
   if (owner === 'request') return { name, issuer: requestIssuer, subject: account, roles: [], at };
   const space = account.indexOf(' ');
@@ -74,7 +80,7 @@ export const listPortalUsers = async (store: EncryptedStore): Promise<readonly P
 export const savePortalUser = (store: EncryptedStore, person: PortalUser): Promise<void> =>
   store.put(prefix + person.name, person);
 
-/** The readable records of these users, or of all. */
+/** Reads the records of these users, or of all users if `names` is undefined. Skips records that can't be decrypted. */
 export async function readPortalRecords(
   store: EncryptedStore,
   names: readonly string[] | undefined,
@@ -90,9 +96,9 @@ export async function readPortalRecords(
 }
 
 /**
- * Writes or deletes a record, unless it was changed since it was read.
- * @param revision at which it was read; 0 if there was none
- * @returns its new revision; undefined if it was changed
+ * Writes a user's record, or deletes it if `record` is undefined. Does nothing if it has changed since it was read.
+ * @param revision - The revision at which the record was read, or 0 if there was no record.
+ * @returns The new revision, or undefined if the record had changed.
  */
 export async function replacePortalRecord(
   store: EncryptedStore,
@@ -111,11 +117,16 @@ export async function replacePortalRecord(
   return succeeded ? header.revision : undefined;
 }
 
-/** The revision at which to replace a record that can't be decrypted; 0 if there is none. */
+/**
+ * Returns the revision of a record that can't be decrypted, which is needed to replace it. Returns 0 if there is none.
+ */
 export const unreadableRecordRevision = (store: EncryptedStore, name: string): Promise<number> =>
   store.unreadableRevision(prefix + name);
 
-/** The names that have a record, readable or not, which any client with the role root can list. @param among by default all */
+/**
+ * Lists the users who have a portal record. This needs the role root, but not the records' encryption key.
+ * @param among - Checks only these names. By default, all names are listed.
+ */
 export async function listPortalUserNames(
   client: Pick<EtcdClient, 'range' | 'get'>,
   signal?: AbortSignal,
@@ -130,6 +141,6 @@ export async function listPortalUserNames(
   return kvs.map(({ key }) => Buffer.from(key).toString().slice(prefix.length));
 }
 
-/** @returns whether there was such a record */
+/** Deletes a user's record, and returns whether it existed. */
 export const deletePortalUserRecord = async (client: Pick<EtcdClient, 'delete'>, name: string): Promise<boolean> =>
   (await client.delete(prefix + name, storeCallOptions)).deleted > 0;

@@ -1,19 +1,22 @@
 import * as z from 'zod';
 import type { AccessHistory } from '../history/events.js';
 
-// The revocations that the portal enforces. Copies are only ever merged, so neither a restore nor an old copy of DIR
-// undoes one.
+// The revocations that the portal enforces. Copies of them are only ever merged, so neither a restore nor an old copy
+// of DIR can undo a revocation.
 
 const removalSchema = z.object({
   name: z.string(),
   at: z.string(),
-  /** `held` while a member may accept a certificate of this user, so that no new user can get the name. */
+  /**
+   * `held` while a member may still accept a certificate of the removed user. No new user can get the name during that
+   * time.
+   */
   nameState: z.enum(['held', 'released']).optional(),
 });
 
 export type Removal = z.infer<typeof removalSchema>;
 
-/** Of the copies of one removal, the one in the latest state counts. */
+/** Ranks the states of a removal. When copies of one removal are merged, the most advanced state wins. */
 const progressOf = ({ nameState }: Removal): number => [undefined, 'held', 'released'].indexOf(nameState);
 
 export const revocationsSchema = z.object({
@@ -28,7 +31,7 @@ export type Revocations = z.infer<typeof revocationsSchema>;
 
 export const noRevocations: Revocations = { certificates: [], users: [], devices: [] };
 
-/** The union, without expired certificates, in a fixed order. */
+/** Returns the union of several sets of revocations, in a fixed order. Certificates that have expired are dropped. */
 export function mergeRevocations(all: readonly Revocations[], now: Date): Revocations {
   const certificates = all
     .flatMap((each) => each.certificates)
@@ -54,17 +57,22 @@ interface Enrolment {
 
 export const enrolmentTime = ({ at, enrolledAt = at }: Enrolment): string => enrolledAt;
 
-/** Whether it belongs to a user who was removed afterwards. */
+/** Whether an enrolment belongs to a user who was removed afterwards. */
 export const predatesRemoval = (enrolment: Enrolment, { users }: Pick<Revocations, 'users'>): boolean =>
   users.some(({ name, at }) => name === enrolment.name && enrolmentTime(enrolment) <= at);
 
-/** The time for a new enrolment: after the last removal of the name, even if that was recorded with another clock. */
+/**
+ * Returns the time to record for a new enrolment. It is later than the name's last removal, even if that was recorded
+ * with a clock that is ahead.
+ */
 export function timeAfterRemoval(name: string, { users }: Pick<Revocations, 'users'>, now: Date): string {
   const removed = users.filter((user) => user.name === name).map(({ at }) => Date.parse(at) + 1);
   return new Date(Math.max(now.getTime(), ...removed)).toISOString();
 }
 
-/** Like `timeAfterRemoval`, for events of any users. */
+/**
+ * Returns the time to record for these events: `now`, or just after the latest removal of their users if that is later.
+ */
 export function timeAfterRemovals(
   events: readonly { readonly user: string }[],
   { users }: Pick<Revocations, 'users'>,
@@ -76,7 +84,10 @@ export function timeAfterRemovals(
   );
 }
 
-/** The time for a removal: after all known events and enrolments of the name, which may have been recorded with a clock that is ahead. */
+/**
+ * Returns the time to record for a removal. It is no earlier than any known event or enrolment of that name, even if
+ * those were recorded with a clock that is ahead.
+ */
 export function removalTime(name: string, history: AccessHistory, enrolments: readonly Enrolment[], now: Date): string {
   const lastEvent = history.findLast(({ user }) => user === name);
   const times = enrolments.filter((each) => each.name === name).map((each) => Date.parse(enrolmentTime(each)));

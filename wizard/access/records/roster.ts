@@ -6,7 +6,8 @@ import { kitFiles, kitsFolder, pkiFolder } from '../../dir/layout.js';
 import { type rosterSchema, rosterSection } from '../../dir/roster-section.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 
-// The current and former users of DIR. The plan alone can't distinguish a removed user from one that never existed.
+// The roster: DIR's list of current and former users. It is needed because the plan alone can't distinguish a removed
+// user from one who never existed.
 
 export type UserRoster = z.infer<typeof rosterSchema>;
 export type RemovedUser = UserRoster['removed'][number];
@@ -16,10 +17,16 @@ export const plannedUsers = (plan: Plan): UserRoster['users'] =>
     .filter(({ name }) => name !== rootUserAndRole)
     .map(({ name, roles, password }) => ({ name, roles: [...roles], password }));
 
-/** @throws WizardError `files-refused` if the file is damaged */
+/**
+ * Reads the roster from DIR's state file. Returns undefined if none was recorded.
+ * @throws {@link WizardError} `files-refused` if the file is damaged.
+ */
 export const recordedRoster = (dir: string): Promise<UserRoster | undefined> => rosterSection.read(dir);
 
-/** The recorded roster, or else what client kits and ledger reveal. @throws like `recordedRoster` */
+/**
+ * Returns the recorded roster. If there is none, it is reconstructed from the plan, the client kits and the ledger.
+ * @throws {@link WizardError} `files-refused` if the state file is damaged.
+ */
 export async function readRoster(plan: Plan, dir: string, now: Date): Promise<UserRoster> {
   const recorded = await recordedRoster(dir);
   if (recorded !== undefined) return recorded;
@@ -41,7 +48,10 @@ export async function usersMissingFromPlan(plan: Plan, dir: string, now: Date): 
   return (await readRoster(plan, dir, now)).users.flatMap(({ name }) => (planned.has(name) ? [] : name));
 }
 
-/** `quorate user remove` revokes all certificates of a name, with this reason. */
+/**
+ * Finds removed users in the ledger. `quorate user remove` revokes all certificates of a name with the reason
+ * `cessation-of-operation`, so these are the names with such a revocation and no valid certificate.
+ */
 function removedInLedger(ledger: Ledger, now: Date): RemovedUser[] {
   const times = new Map<string, string>();
   for (const { subject, revocation } of ledger.select({ now, states: ['revoked'], profiles: ['client'] }))
@@ -52,5 +62,5 @@ function removedInLedger(ledger: Ledger, now: Date): RemovedUser[] {
     .map(([name, at]) => ({ name, at, roles: [], password: false, fromStore: true }));
 }
 
-/** Needs DIR's lock. */
+/** Saves the roster. The caller must hold the lock of DIR. */
 export const writeRoster = (dir: string, roster: UserRoster): Promise<void> => rosterSection.write(dir, roster);

@@ -7,13 +7,14 @@ import { portalFiles } from '../../dir/layout.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { type PortalKeyFile, parsePortalKeyFile } from './key-file.js';
 
-// What the portal records in the store is encrypted, and bound to its key. Otherwise users who may write every key could invite
-// themselves as root, and those who may read every key could take the tokens of others.
+// Encrypts the portal's records in the store, and binds each value to the store key that holds it. Otherwise a user who
+// may write every key could invite themselves as root, and a user who may read every key could steal the tokens of
+// others.
 
-/** For each request of the portal to the store. */
+/** The options for every request that the portal sends to the store. */
 export const storeCallOptions = { timeoutMs: 5_000 } as const;
 
-/** Small enough for any `max-txn-ops` used in practice. */
+/** The most operations to put in one transaction. It is below any `max-txn-ops` that is used in practice. */
 export const maxTxnOperations = 16;
 
 const algorithm = 'aes-256-gcm';
@@ -25,12 +26,15 @@ export function recordKeyOf(keyPem: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', secret, '', 'records of the quorate portal', 32));
 }
 
-/** The records stay with an outgoing key until its rotation is finished, so that cancelling the rotation loses none. */
+/**
+ * Derives the record encryption key from the portal's key file. During a rotation, the outgoing key is used until the
+ * rotation is finished, so that cancelling it loses no records.
+ */
 export const recordKeyIn = ({ keyPem, outgoing }: PortalKeyFile): Uint8Array => recordKeyOf(outgoing?.keyPem ?? keyPem);
 
 /**
  * Derives the record encryption key from the key of the portal's CA, which only the portal and DIR have.
- * @throws PkiError `file-missing`
+ * @throws {@link PkiError} `file-missing` if the folder has no key file.
  */
 export const deriveRecordKey = async (folder: string): Promise<Uint8Array> =>
   recordKeyIn(parsePortalKeyFile(await readText(join(folder, portalFiles.authorityKey))));
@@ -63,7 +67,7 @@ export class EncryptedStore {
     return found && this.#opened(found, shape)[0];
   }
 
-  /** The revision of a value that can't be decrypted; otherwise 0. */
+  /** Returns the revision of the value at `key` if that value can't be decrypted, and otherwise 0. */
   async unreadableRevision(key: string): Promise<number> {
     const found = await this.client.get(key, storeCallOptions);
     return found !== undefined && decryptValue(this.#seal, key, found.value) === undefined ? found.modRevision : 0;
@@ -96,7 +100,10 @@ export class EncryptedStore {
     await this.client.txn({ success: [this.putting(key, value)] }, storeCallOptions);
   }
 
-  /** Encrypts the values of an earlier key with this one. A value that is written meanwhile is left as it is. */
+  /**
+   * Re-encrypts the values under `prefix` from the key `earlier` to the current key. A value that another client writes
+   * in the meantime is left alone.
+   */
   async reencrypt(prefix: string, earlier: Uint8Array): Promise<void> {
     const { kvs } = await this.client.range(keysWithPrefix(prefix), storeCallOptions);
     await mapConcurrent(kvs, async ({ key, value, modRevision }) => {
@@ -108,19 +115,22 @@ export class EncryptedStore {
     });
   }
 
-  /** Returns the put as a transaction operation. */
+  /** Returns a transaction operation that puts the encrypted value at `key`. */
   putting(key: string, value: object): Operation {
     return putOperation(key, encryptValue(this.#seal, key, value));
   }
 
   #opened<Value>({ key, value, modRevision }: KeyValue, shape: z.ZodType<Value>): Opened<Value>[] {
     const opened = decryptValue(this.#seal, key, value);
-    // Throws on an invalid value: an unparsable revocation list must not count as empty.
+    // `parse` throws on an invalid value on purpose: an unparsable revocation list must not count as empty.
     return opened === undefined ? [] : [{ key: Buffer.from(key).toString(), value: shape.parse(opened), modRevision }];
   }
 }
 
-/** Encrypts a value as JSON. @param context associated data, which must match for decryption */
+/**
+ * Encrypts a value as JSON, with the key `seal`.
+ * @param context - The associated data. Decryption fails unless it is given the same context.
+ */
 export function encryptValue(seal: Uint8Array, context: string, value: object): Buffer {
   const iv = randomBytes(ivLength);
   const cipher = createCipheriv(algorithm, seal, iv).setAAD(Buffer.from(context));
@@ -128,7 +138,10 @@ export function encryptValue(seal: Uint8Array, context: string, value: object): 
   return Buffer.concat([iv, cipher.getAuthTag(), text]);
 }
 
-/** Undefined if it was encrypted with another key or context, or is not encrypted. */
+/**
+ * Decrypts a result of `encryptValue`. Returns undefined if the key or the context differs, or the data is not
+ * encrypted.
+ */
 export function decryptValue(seal: Uint8Array, context: string | Uint8Array, bytes: Uint8Array): unknown {
   const iv = bytes.subarray(0, ivLength);
   const tag = bytes.subarray(ivLength, ivLength + tagLength);

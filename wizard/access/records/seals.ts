@@ -4,14 +4,15 @@ import { type Plan, usersOf } from '../../plan/plan.js';
 import { listPortalUserNames, listPortalUsers, savePortalUser } from './people.js';
 import { EncryptedStore, recordKeyId } from './sealed.js';
 
-// When the key of the portal's CA is replaced, the portal can't read its earlier records. Invitations and certificates are meant to
-// be lost, because a leaked key could have forged them. The accounts of signed-in users are kept, or they could not sign in again.
+// Carries records over when the key of the portal's CA is replaced, after which the portal can't decrypt its earlier
+// records. Invitations and certificates are dropped on purpose, because a leaked key could have forged them. Users'
+// accounts are kept, because those users could otherwise not sign in again.
 
 const section = new StateSection('portalKeys', z.array(z.base64()));
 
 /**
- * Saves the current record encryption key.
- * @returns the earlier ones, which a restored snapshot may need at any time
+ * Saves the current record encryption key in DIR.
+ * @returns The earlier keys. They are kept because a snapshot that needs them may be restored at any time.
  */
 export async function rememberRecordKey(dir: string, seal: Uint8Array): Promise<readonly Uint8Array[]> {
   const known = (await section.read(dir)) ?? [];
@@ -20,7 +21,7 @@ export async function rememberRecordKey(dir: string, seal: Uint8Array): Promise<
   return known.filter((each) => each !== present).map((each) => Buffer.from(each, 'base64'));
 }
 
-/** Re-encrypts the accounts of SSO users with the current key, without their refresh tokens. */
+/** Re-encrypts the portal's user records from earlier keys to the current key, and drops their refresh tokens. */
 export async function reencryptPortalUsers(
   store: EncryptedStore,
   earlier: readonly Uint8Array[],
@@ -36,17 +37,24 @@ export async function reencryptPortalUsers(
   }
 }
 
-// A key that is replaced for its type has not leaked, so all its records are kept.
+// A key that is replaced only to change its type has not leaked, so all of its records are kept. This section of DIR's
+// state file tracks such a move.
 
 const moveSection = new StateSection('portalKeyMove', z.object({ from: z.base64(), toId: z.string() }));
 
 export const rememberRecordKeyMove = (dir: string, from: Uint8Array, to: Uint8Array): Promise<void> =>
   moveSection.write(dir, { from: Buffer.from(from).toString('base64'), toId: recordKeyId(to) });
 
-/** Call it once the portal no longer writes with the earlier key, whose records are not trusted from then on. */
+/**
+ * Ends the move to a new key type. Call this once the portal no longer writes with the earlier key. Records encrypted
+ * with that key are not trusted afterwards.
+ */
 export const forgetRecordKeyMove = (dir: string): Promise<void> => moveSection.write(dir, undefined);
 
-/** Must precede `reencryptPortalUsers`, which drops refresh tokens. */
+/**
+ * Re-encrypts all of the portal's records after its key was replaced by one of another type. Call this before
+ * `reencryptPortalUsers`, which would drop the refresh tokens.
+ */
 export async function reencryptMovedRecords(store: EncryptedStore, dir: string): Promise<void> {
   const move = await moveSection.read(dir);
   if (move?.toId === store.sealId) await store.reencrypt('/quorate/portal/', Buffer.from(move.from, 'base64'));

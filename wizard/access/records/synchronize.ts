@@ -31,7 +31,7 @@ import { readRoster } from './roster.js';
 import { deriveRecordKey, EncryptedStore, recordKeyId } from './sealed.js';
 import { forgetRecordKeyMove, reencryptMovedRecords, reencryptPortalUsers, rememberRecordKey } from './seals.js';
 
-// Makes DIR, store and portal agree on what was issued, what was revoked, and on the history.
+// Synchronises issued certificates, revocations and the access history between DIR, the store and the portal.
 
 /** What DIR has learned from the store and the portal. */
 export interface PortalView {
@@ -42,18 +42,18 @@ export interface PortalView {
   readonly devices: readonly Device[];
   readonly revocations: Revocations;
   readonly history: AccessHistory;
-  /** Undefined if the cluster does not respond. */
+  /** The invitations and user records in the store. Undefined if the cluster does not respond. */
   readonly store:
     | { readonly invitations: readonly InvitationWithId[]; readonly people: readonly PortalUser[] }
     | undefined;
   /**
-   * Whether the portal's own journal was read. Otherwise certificates that a restore removed from the store are
-   * unknown.
+   * Whether the portal's own journal was read. If not, certificates whose records a restore removed from the store are
+   * missing from this view.
    */
   readonly journalRead: boolean;
-  /** Whether the running portal has answered. */
+  /** Whether the portal responded. */
   readonly isRunning: boolean;
-  /** Whether it uses other single sign-on settings than the plan. */
+  /** Whether the running portal has different single sign-on settings than the plan. */
   readonly signInOutdated: boolean;
 }
 
@@ -68,7 +68,7 @@ const withoutPortal: Omit<PortalView, 'history'> = {
   signInOutdated: false,
 };
 
-/** How long expired invitations are listed. */
+/** For how many days an expired invitation is still listed. */
 const keptDays = 30;
 
 /** Whether the plan has a portal, and apply has created its files. */
@@ -78,7 +78,7 @@ export const hasPortal = async ({ portal }: Plan, dir: string): Promise<boolean>
 const sealOf = ({ portal }: Plan, dir: string): Promise<Uint8Array> =>
   deriveRecordKey(join(dir, portalFolder(portal?.member)));
 
-/** @returns undefined without a portal */
+/** Opens the portal's encrypted records in the store. Returns undefined if there is no portal. */
 export const openPortalStore = async (
   client: EtcdClient,
   plan: Plan,
@@ -108,9 +108,10 @@ function unlessStoreFails(error: unknown): undefined {
 }
 
 /**
- * Merges only the copies of the history.
- * @returns it, whether the portal or the store has answered, and whether the portal's journal was read
- * @param mayLag skips the store if the portal answers, which exchanges events with the store every minute
+ * Merges the copies of the access history in DIR, the store and the portal. No other records are synchronised.
+ * @param mayLag - Skips the store if the portal responds. The portal exchanges events with the store every minute.
+ * @returns The merged history. `isComplete` is false if there is a portal and neither it nor the store responded.
+ *   `hasJournal` says whether the portal's journal was read.
  */
 export async function synchronizeHistory(
   plan: Plan,
@@ -141,7 +142,7 @@ export async function synchronizeHistory(
 /** Whether this cluster's portal responds. Changes nothing. */
 export async function isPortalRunning(plan: Plan, { dir, signal }: Pick<Session, 'dir' | 'signal'>): Promise<boolean> {
   if (plan.portal === undefined || !(await hasPortal(plan, dir))) return false;
-  // Its certificate also identifies a portal without a journal, which refuses the exchange.
+  // Try to recognise the portal by its TLS certificate first, because a portal without a journal refuses the exchange.
   if (plan.portal.url === undefined) {
     const { host, port, member } = plan.portal;
     const [served] = (await tlsHandshake({ endpoint: { host, port }, signal })).chain;
@@ -152,7 +153,7 @@ export async function isPortalRunning(plan: Plan, { dir, signal }: Pick<Session,
   return (await askPortal(plan, dir)) !== undefined;
 }
 
-/** The portal's report, for an offer that changes nothing. Undefined if it does not respond. */
+/** Queries the portal with an exchange that changes nothing. Returns undefined if the portal does not respond. */
 export async function askPortal(plan: Plan, dir: string): Promise<ExchangeResponse | undefined> {
   if (plan.portal === undefined || !(await hasPortal(plan, dir))) return undefined;
   const digest = historyDigest(await openHistoryFile(dir).read());
@@ -166,17 +167,20 @@ export async function isPortalWithoutKeyMoves(plan: Plan, dir: string): Promise<
   return report !== undefined && report.movesKeys !== true;
 }
 
-/** What a list of users needs. `latest` has the last certificate of each, which the ledger may not know yet. */
+/** The data for a list of users. `latest` has each user's newest certificate, which may not be in the ledger yet. */
 export interface UsersView {
   readonly history: AccessHistory;
-  /** Undefined if the cluster does not respond. */
+  /** The invitations in the store. Undefined if the cluster does not respond. */
   readonly invitations: readonly InvitationWithId[] | undefined;
   readonly latest: readonly IssuedCertificate[];
-  /** The users whose latest certificate the portal can't renew, because it has new keys. */
+  /** The users whose latest certificate can't be renewed, because the portal's key was replaced since. */
   readonly stranded?: ReadonlySet<string>;
 }
 
-/** Much faster than `synchronizePortal` with many users, because it leaves the ledger as it is. */
+/**
+ * Reads the data for a list of users. With many users, this is much faster than `synchronizePortal`, because it does
+ * not update the ledger.
+ */
 export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersView> {
   if (!(await hasPortal(plan, dir))) return { history: await openHistoryFile(dir).read(), invitations: [], latest: [] };
   const earlierSeals = await rememberRecordKey(dir, await sealOf(plan, dir));
@@ -206,12 +210,13 @@ export async function synchronizePortal(given: Plan, dir: string, now: Date): Pr
 const revokedDevicesIn = (history: AccessHistory): string[] =>
   history.flatMap(({ kind, device }) => (kind === 'device-revoked' && device !== undefined ? [device] : []));
 
-/** Reads the store and the portal's journal. */
+/** Sends DIR's removals to the store and the portal, and collects their records and the portal's journal. */
 async function collect(plan: Plan, portal: PortalSettings, dir: string, seal: Uint8Array, now: Date) {
   const earlierSeals = await rememberRecordKey(dir, seal);
   const own = await openHistoryFile(dir).read();
   const users = await readRemovals(plan, dir, now);
-  // Revocations are sent first: once the portal has them, it issues nothing that is missing from what is read here.
+  // Send the revocations before reading. Once the portal has them, it issues no certificate to those users and devices
+  // that this read would miss.
   const removals = mergeRevocations([{ certificates: [], users, devices: revokedDevicesIn(own) }], now);
   const stored = await withPortalRecords(plan, dir, async (records, store) => {
     await reencryptMovedRecords(store, dir);
@@ -312,7 +317,10 @@ async function synchronize(
   };
 }
 
-/** The events for devices that were revoked by one of their certificates. Those of removed users need none. */
+/**
+ * Returns `device-revoked` events for the devices that had a certificate revoked in the ledger. Devices that already
+ * have such an event, and those of removed users, are skipped.
+ */
 function deviceRevocations(
   lost: readonly LostDevice[],
   { history, revocations }: Pick<PortalView, 'history' | 'revocations'>,
@@ -332,7 +340,10 @@ function deviceRevocations(
   return [...new Map(events.map((event) => [event.device, event])).values()];
 }
 
-/** Withdraws the invitations of removed users, and old ones. @returns the others */
+/**
+ * Deletes the invitations of removed users, and those that expired long ago.
+ * @returns The remaining invitations.
+ */
 async function withdrawObsolete(
   records: PortalRecords,
   users: readonly { readonly name: string }[],
@@ -344,7 +355,8 @@ async function withdrawObsolete(
     Date.parse(ends) + days * dayMs > now.getTime();
   const isKept = (invitation: InvitationWithId): boolean =>
     !predatesRemoval(invitation, revocations) &&
-    // A user who is signing in right now, or has only asked for access, is missing from `users`.
+    // Also keep the unexpired invitation of a user who is signing in right now, or has only requested access. Such a
+    // user is not in `users` yet.
     ((names.has(invitation.name) && isRecent(invitation, keptDays)) ||
       ((invitation.account ?? invitation.method) !== undefined && isRecent(invitation, 0)));
   const invitations = await records.invitations();
