@@ -17,7 +17,9 @@ interface AccessOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   readonly plan: Plan;
   /** Whether the cluster is new. */
   readonly begins?: boolean;
-  /** Applies changes of users and roles. Otherwise that is done only for a new or restored cluster. */
+  /**
+   * Whether to apply changes to users and roles in any case. Otherwise that is done only for a new or restored cluster.
+   */
   readonly appliesAccess?: boolean;
 }
 
@@ -38,13 +40,15 @@ export async function applyAccessAtStart(client: EtcdClient, options: AccessOpti
   });
 }
 
-/** Whether the command that started the members did not get as far as `applyAccessAtStart`. */
+/**
+ * Whether `applyAccessAtStart` still has work to do, because the command that started the members stopped before it.
+ */
 export const hasPendingAccess = async (client: EtcdClient, options: AccessOptions): Promise<boolean> =>
   (await hasRestoredAccess(options.dir)) || (await isEnablingAuth(options.dir)) || shouldEnableAuth(client, options);
 
 /**
- * etcd starts with auth disabled; the included store enables it itself. Where this could lock out existing clients, it is left to
- * `quorate bootstrap`, which checks first.
+ * Whether to enable auth now. etcd starts with auth disabled, whereas the included store enables it automatically. If
+ * enabling it could lock out existing clients, that is left to `quorate bootstrap`, which checks first.
  */
 async function shouldEnableAuth(client: EtcdClient, { plan, dir, signal }: AccessOptions): Promise<boolean> {
   if (engineFor(plan).readsInitialAccess || (await client.auth.status({ signal })).enabled) return false;
@@ -63,7 +67,10 @@ export async function canEnableAuth(
   return hasApiServer || !(await servesKubernetes(client, signal));
 }
 
-/** A new user whose password `quorate apply` has not generated yet must not keep the members from starting. */
+/**
+ * Returns the plan without the new users whose password `quorate apply` has not generated yet. Such a user must not
+ * keep the members from starting.
+ */
 async function withoutMissingPasswords(
   plan: Plan,
   dir: string,

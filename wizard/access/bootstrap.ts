@@ -17,7 +17,6 @@ import { flattenPhases } from './steps.js';
 import { type AccessChangeSet, applyAccessChange, planAccessChange } from './sync.js';
 
 interface BootstrapOptions {
-  /** If false, auth is not enabled. */
   readonly enablesAuth?: boolean;
   /**
    * Receives each output line. User and role changes are announced before they are made, so an interruption hides none.
@@ -26,9 +25,9 @@ interface BootstrapOptions {
 }
 
 /**
- * Gives the plan's users and roles what it declares, revokes what it no longer declares, then enables auth. Safe to repeat.
- * See `AccessFilter` for what is kept.
- * @returns a line for each step that was taken
+ * Applies the plan's users and roles, and then enables auth. It grants what the plan declares, and revokes what the
+ * plan no longer declares; `AccessFilter` describes what is kept. It is safe to run again.
+ * @returns An output line for each step that was taken.
  */
 export async function bootstrapUsersAndRoles(
   client: EtcdClient,
@@ -66,7 +65,11 @@ export async function bootstrapUsersAndRoles(
   return [...done, ...last];
 }
 
-/** Read before the first step, so that a missing file changes nothing. @throws WizardError `files-refused` */
+/**
+ * Reads the passwords of the users who will be added from their client kits. Call this before the first step, so that a
+ * missing file leaves the store unchanged.
+ * @throws {@link WizardError} `files-refused` if a password file is missing.
+ */
 export async function passwordsOfNewUsers(
   plan: Plan,
   dir: string,

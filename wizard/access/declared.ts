@@ -16,14 +16,14 @@ import { type AccessSite, logEvents, readAccessFacts } from './sync.js';
 import type { DeclaredAccess } from './users-and-roles.js';
 
 interface CompareOptions {
-  /** Its plan is `declared`. */
+  /** The cluster to compare. The plan that `site.read()` returns must be `declared`. */
   readonly site: AccessSite;
   readonly declared: DeclaredAccess;
-  /** Also deletes what is not declared. */
+  /** Whether to also delete the users and roles that are not declared. */
   readonly prune: boolean;
   /** The authenticated user; undefined while auth is disabled. */
   readonly operator: string | undefined;
-  /** Absolute. */
+  /** The absolute path of DIR. */
   readonly dir: string;
   /** Whether `declared` comes from the plan in DIR, in which case the passwords are in the client kits. */
   readonly isOfDir: boolean;
@@ -38,7 +38,11 @@ interface Compared {
   readonly decisions: readonly NewAccessEvent[];
 }
 
-/** How users, roles, permissions and passwords of a cluster differ from what is declared. @throws WizardError `locked-out` · ClusterError */
+/**
+ * Compares the users, roles, permissions and passwords of a cluster with a declaration.
+ * @throws {@link WizardError} `locked-out` if applying the declaration would take the role root from the operator.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export async function compareAccess(options: CompareOptions): Promise<Compared> {
   const { site, prune, operator } = options;
   const facts = await readAccessFacts(site);
@@ -60,9 +64,11 @@ interface ApplyOptions extends CompareOptions {
 }
 
 /**
- * Applies what is declared to the cluster, and verifies it.
- * @returns the number of steps, and what the store has afterwards
- * @throws WizardError `plan-differs` if another client changes it at the same time, and like `applyAccess`
+ * Applies a declaration to the cluster, and verifies the result.
+ * @returns The number of steps taken, and the facts afterwards.
+ * @throws {@link WizardError} `plan-differs` if another client changes users or roles at the same time.
+ * @throws {@link WizardError} `cancelled` if it is interrupted, or `not-running` if the connection is lost.
+ * @throws {@link ClusterError} if the store rejects a step.
  */
 export async function applyDeclaredAccess(
   options: ApplyOptions,
@@ -76,7 +82,7 @@ export async function applyDeclaredAccess(
   const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
   await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
   await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
-  // Compare again, because users were added.
+  // Compare the passwords again, because the steps may have added users.
   const changed = await updatePasswords(auth, await passwordsOf(options), dir, signal);
   const after = await readAccessFacts(site).catch((error: unknown) => {
     throw interruptedRunError(error, 'all changes were made, but not verified', signal);
@@ -89,8 +95,8 @@ export async function applyDeclaredAccess(
 }
 
 /**
- * The passwords of users that will be added. Those of DIR are in the client kits. Others are generated, and written or
- * printed before the first step, so that none is lost.
+ * Returns the passwords of the users who will be added. They are read from the client kits where possible. The rest are
+ * generated, and are written or printed before the first step, so that none is lost.
  */
 async function newPasswords(options: ApplyOptions, steps: readonly AccessStep[]): Promise<ReadonlyMap<string, string>> {
   const { declared, dir, hasKits } = options;
@@ -127,7 +133,8 @@ async function makePasswords(
 
 /**
  * Reads the passwords that an interrupted run has written.
- * @returns undefined if there is no file. @throws PkiError `file-exists` if it has another content
+ * @returns Undefined if the file does not exist.
+ * @throws {@link PkiError} `file-exists` if the file is not a password file.
  */
 async function writtenBefore(file: string): Promise<ReadonlyMap<string, string> | undefined> {
   const text = await readTextIfPresent(file);

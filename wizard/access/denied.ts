@@ -25,17 +25,20 @@ const pageSchema = z.array(
 
 export type DeniedRequest = Omit<z.infer<typeof pageSchema>[number], 'ranges'> & {
   readonly member: string;
-  /** `prefix /app/`, `key /one` */
+  /** The keys that the request was for, such as `prefix /app/` or `key /one`. */
   readonly keys: readonly string[];
 };
 
 interface Denied {
-  /** The oldest first. */
+  /** The denied requests, oldest first. */
   readonly requests: readonly DeniedRequest[];
   readonly unread: readonly { readonly member: string; readonly reason: string }[];
 }
 
-/** Members quote keys as in JSON, unless they are binary or truncated. */
+/**
+ * Describes a key range that a member reported. Members quote keys as JSON strings, unless they are binary or
+ * truncated.
+ */
 function rangeWords({ key, end }: z.infer<typeof rangeSchema>): string {
   const [from, to] = [key, end].map((text) => parseJson(z.string(), text));
   if (from === undefined || (end !== undefined && to === undefined))
@@ -43,11 +46,14 @@ function rangeWords({ key, end }: z.infer<typeof rangeSchema>): string {
   return formatKeyInterval(intervalOf({ key: Buffer.from(from), ...(to !== undefined && { end: Buffer.from(to) }) }));
 }
 
-/** Root asks for a user to learn whether one exists. No permission was missing. */
+/** Whether a rejected request was only root checking whether a user exists. No permission was missing in that case. */
 const isLookup = ({ method, reason = '' }: z.infer<typeof pageSchema>[number]): boolean =>
   /Auth\/User/.test(method) && reason.includes('user name not found');
 
-/** Counts together what a client has tried at several members. Each result has the details of its last request. */
+/**
+ * Merges identical requests that several members denied, and adds up their counts. Each result has the details of the
+ * last such request.
+ */
 export function mergeMembers(requests: readonly DeniedRequest[]): readonly DeniedRequest[] {
   const merged = new Map<string, DeniedRequest>();
   for (const request of requests) {
@@ -59,7 +65,10 @@ export function mergeMembers(requests: readonly DeniedRequest[]): readonly Denie
   return [...merged.values()];
 }
 
-/** Asks every member which requests it has rejected since it started. @throws PkiError if root's kit is unreadable */
+/**
+ * Asks every member which requests it has denied since it started.
+ * @throws {@link PkiError} if root's client kit is unreadable.
+ */
 export async function fetchDeniedRequests(plan: Plan, dir: string, signal: AbortSignal): Promise<Denied> {
   const tls = await readAdminTls(dir);
   const requests: DeniedRequest[] = [];

@@ -1,4 +1,5 @@
-// What users can do after a command that they could not do before, and the reverse. Pure.
+// Compares what users can do before and after a command, to report the access that they gain and lose. The comparison
+// is pure.
 
 import {
   type EffectivePermissions,
@@ -19,7 +20,7 @@ import { effectiveRolePermissions } from './users-and-roles.js';
 
 export const newPasswordOf = (user: string): AccessDifference => ({ user, change: 'gains', access: 'a new password' });
 
-/** The keys to which access ends at one time. */
+/** The part of a user's permissions that expires at `until`, or never if that is undefined. */
 interface Term {
   readonly until: string | undefined;
   readonly allowed: EffectivePermissions;
@@ -35,11 +36,13 @@ export const heldRoles = (facts: AccessFacts, user: string): readonly RoleReport
 const allOf = (terms: readonly Term[]): EffectivePermissions =>
   terms.map(({ allowed }) => allowed).reduce(unionPermissions, noPermissions);
 
-/** Where roles overlap, the one that ends last counts. */
+/**
+ * Groups a user's permissions by their end date. If several roles allow the same access, the latest end date applies.
+ */
 function termsOf(facts: AccessFacts, user: string): readonly Term[] {
   const logged = facts.log.users.get(user)?.open ?? [];
   const roles = heldRoles(facts, user).map((held): Term => {
-    // The plan may have another date, which the history gets when it is applied.
+    // Prefer the end date in the log. The plan may have a different date that has not been applied yet.
     const { until } = logged.find(({ role, source }) => role === held.role && source === held.source) ?? held;
     return { until: until && toPlanExpiry(until), allowed: effectiveRolePermissions(facts.store, held.role) };
   });
@@ -75,7 +78,10 @@ function compareTerms(user: string, before: readonly Term[], after: readonly Ter
   ];
 }
 
-/** The role root also administers users and members, so one entry replaces those for the keys that it gives. */
+/**
+ * Compares one user's access. Gaining or losing the role root is reported as one entry instead of its key permissions,
+ * because that role also administers users and members.
+ */
 function compareUser(user: string, before: AccessFacts, after: AccessFacts): readonly AccessDifference[] {
   const ofKeys = compareTerms(user, termsOf(before, user), termsOf(after, user));
   const isRoot = ({ store }: AccessFacts): boolean => store.users.get(user)?.includes(rootUserAndRole) === true;
@@ -87,7 +93,7 @@ function compareUser(user: string, before: AccessFacts, after: AccessFacts): rea
   return [{ user, change, access: 'the role root', ...(until && { until }) }, ...others];
 }
 
-/** Both facts have to be read for the same users, with all roles. */
+/** Returns how each user's access differs. `before` and `after` must cover the same users, and include all roles. */
 export function compareUserAccess(before: AccessFacts, after: AccessFacts): readonly AccessDifference[] {
   const users = new Set([...before.store.users.keys(), ...after.store.users.keys()]);
   return [...users].flatMap((user) => compareUser(user, before, after));
@@ -103,7 +109,10 @@ function describeEntry({ change, access, until, previousUntil }: AccessDifferenc
 
 const maxLines = 20;
 
-/** Users with the same change share a line. Permanent access that now ends is a warning. */
+/**
+ * Prints the changes, with one line for all users who have the same change. It warns if permanent access has been given
+ * an end date.
+ */
 export function reportDifference(report: Reporter, difference: readonly AccessDifference[]): void {
   const usersByLine = new Map<string, string[]>();
   for (const entry of difference) {

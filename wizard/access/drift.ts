@@ -27,7 +27,7 @@ export type AccessDrift =
   | { readonly changes: readonly AccessChange[]; readonly authIsOn: boolean }
   | { readonly unknown: string };
 
-/** Returns undefined before root has a certificate. */
+/** Compares the running cluster's users and roles with the plan. Returns undefined if root has no certificate yet. */
 export async function detectAccessDrift(
   plan: Plan,
   dir: string,
@@ -44,9 +44,9 @@ export function computeDrift(live: LiveAccess): AccessDrift {
 }
 
 /**
- * Reads users and roles of the running cluster.
- * @param asked the users whose passwords are compared, which takes up to 0.1 s for each
- * @throws WizardError `files-refused`
+ * Reads the users and roles of the running cluster.
+ * @param asked - The users whose passwords are compared, which takes up to 0.1 s for each.
+ * @throws {@link WizardError} `files-refused` if a file in DIR is damaged.
  */
 export async function readLiveAccess(
   plan: Plan,
@@ -54,7 +54,7 @@ export async function readLiveAccess(
   signal: AbortSignal,
   asked: Plan['access']['users'] = [],
 ): Promise<LiveAccess> {
-  // The etcd client would wait for members that are starting.
+  // Test the ports first, because the etcd client would wait for members that are still starting.
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
   try {

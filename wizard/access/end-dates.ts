@@ -1,5 +1,6 @@
-// The grants with an end date, for the upkeep on the members' hosts, which has neither the plan nor the history. Each host has its
-// own copy in the store, encrypted so that a user who may write every key can't have roles revoked.
+// Publishes the grants that have an end date, so that upkeep on the members' hosts can enforce them without the plan or
+// the history. Each host has its own copy in the store. The copies are encrypted, so that a user who may write every
+// key can't get other users' roles revoked.
 
 import { createPrivateKey, hkdfSync } from 'node:crypto';
 import { join } from 'node:path';
@@ -17,21 +18,24 @@ import { type AccessStep, flattenPhases } from './steps.js';
 import { applyAccessChange, planAccessChange } from './sync.js';
 
 const prefix = '/quorate/access/end-dates/';
-/** Where the portal finds the hosts' keys. */
+/** The store key of the record in which the portal finds the hosts' encryption keys. */
 const hostKeysRecord = '/quorate/portal/host-keys';
-/** The earliest ones, which stay well below the size limit of a request. */
+/** Only this many grants are published, those that end first. That stays well below the size limit of a request. */
 const maxGrants = 4_000;
 
 const eventsSchema = z.array(eventSchema);
 const keysSchema = z.array(z.base64());
 
-/** @param privateKey of the host's upkeep, in PEM */
+/**
+ * Derives the key that encrypts one host's copy of the end dates.
+ * @param privateKey - The private key of upkeep on that host, in PEM.
+ */
 const deriveHostKey = (privateKey: string): Buffer =>
   Buffer.from(
     hkdfSync('sha256', createPrivateKey(privateKey).export({ type: 'pkcs8', format: 'der' }), '', 'end dates', 32),
   );
 
-/** The open grants with an end date, as events. Pure. */
+/** Returns the current grants that have an end date, as `granted` events, starting with the first to end. */
 export const endDatesIn = ({ users }: AccessLog): AccessHistory =>
   [...users.values()]
     .flatMap(({ open }) => open.flatMap(({ until, ...grant }) => (until === undefined ? [] : { ...grant, until })))
@@ -60,7 +64,11 @@ async function publish(client: EtcdClient, keys: readonly string[], log: AccessL
   for (const path of obsolete) await client.delete(path, storeCallOptions);
 }
 
-/** Does nothing without `upkeep.onHosts`. @param portal its records @throws ClusterError */
+/**
+ * Publishes the end dates for each host, and shares the hosts' keys with the portal, if there is one. Does nothing
+ * unless the plan has `upkeep.onHosts`.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export async function publishEndDatesFromDir(
   { client, store: portal }: { readonly client: EtcdClient; readonly store: EncryptedStore | undefined },
   plan: Plan,
@@ -77,13 +85,20 @@ export async function publishEndDatesFromDir(
   await publish(client, keys, log);
 }
 
-/** @throws ClusterError */
+/**
+ * Publishes the end dates for each host, with the keys that DIR has shared. Does nothing if DIR has shared none.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export async function publishEndDatesFromPortal(store: EncryptedStore, log: AccessLog): Promise<void> {
   const keys = await store.get(hostKeysRecord, keysSchema);
   if (keys !== undefined) await publish(store.client, keys.value, log);
 }
 
-/** Revokes the roles whose end date has passed. DIR or the portal logs that later. @returns the steps @throws ClusterError */
+/**
+ * Runs on a host, and revokes the roles whose end date has passed. DIR or the portal adds that to the history later.
+ * @returns The steps that were taken.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export async function enforceEndDates(
   client: EtcdClient,
   privateKey: string,

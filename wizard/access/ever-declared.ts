@@ -7,8 +7,9 @@ import { accessTypes } from '../plan/values.js';
 import { mergePermissionsByRange } from './steps.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
 
-// Everything that the plan has ever granted. If the store grants more than the plan, this tells whether the plan was narrowed
-// or the permission was granted directly in the store. Nothing is dropped from it, because any snapshot may be restored.
+// Records everything that the plan has ever granted. If the store grants more than the plan, this record shows whether
+// the access was removed from the plan or was granted directly in the store. Nothing is ever dropped from it, because
+// any snapshot may be restored.
 
 const permission = z.object({ access: z.enum(accessTypes), key: z.string(), end: z.string().exactOptional() });
 
@@ -40,14 +41,21 @@ export function mergeDeclared(before: UsersAndRoles, added: UsersAndRoles): User
   return { roles, users };
 }
 
-/** 0.1.0 kept no other record of a user whose line was deleted from the plan, and did not revoke their certificate. */
+/**
+ * Finds former users by their retired client kits. Release 0.1.0 kept no other record of a user who was deleted from
+ * the plan, and did not revoke their certificate.
+ */
 async function usersOfRetiredKits(dir: string): Promise<UsersAndRoles> {
   const kits = await listSubfolders(join(dir, 'retired', kitsFolder));
   const names = kits.flatMap((kit) => /^(.+)-\d{8}T\d{6}Z$/.exec(kit)?.[1] ?? []);
   return { roles: new Map(), users: new Map(names.map((name) => [name, []])) };
 }
 
-/** Adds what the plan declares to the history. @returns the whole history @throws WizardError `files-refused` */
+/**
+ * Adds what the plan declares now to the record of everything that it has ever granted.
+ * @returns The whole record.
+ * @throws {@link WizardError} `files-refused` if DIR's state file is damaged.
+ */
 export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> {
   const withExpired = toUsersAndRoles(declared, new Date(0));
   const added = mergeDeclared(withExpired, await usersOfRetiredKits(dir));

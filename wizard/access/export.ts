@@ -22,8 +22,8 @@ interface Exported {
 }
 
 /**
- * Exports the users and roles of a running cluster as a declaration. Omits the built-in role root, and SSO users, whose
- * roles come from their groups.
+ * Exports the users and roles of a running cluster as a declaration. It omits the built-in role root, and the users
+ * whom the portal manages, whose roles come from their groups or requests.
  */
 export function toAccessDeclaration({ roles, users, people }: UsersAndRoles): Exported {
   const others = [...roles].filter(([name]) => name !== rootUserAndRole);
@@ -46,7 +46,7 @@ export function toAccessDeclaration({ roles, users, people }: UsersAndRoles): Ex
   };
 }
 
-/** Returns undefined if a key is not UTF-8 text. */
+/** Converts a permission to the plan's notation. Returns undefined if one of its keys is not UTF-8 text. */
 export function toPlanPermission({ access, key, end }: Permission): PlanPermission | undefined {
   if (end === '\0' && (key === '\0' || key === '')) return { access, prefix: '' };
   const keyAsBytes = keyFromLatin1(key);
@@ -73,10 +73,10 @@ export function printDeclaration({ roles, users }: DeclaredAccess): string {
 }
 
 /**
- * Reads users, roles and permissions from a plan, or from a file with its section `access` only. In the latter, user
- * names need not be valid in certificates.
- * @param file its name, for messages
- * @throws WizardError `plan-refused` listing all problems
+ * Reads users, roles and permissions from a plan, or from a file that has only an `access` section. In such a file,
+ * user names need not be valid in certificates.
+ * @param file - The name of the file, for messages.
+ * @throws {@link WizardError} `plan-refused` if the text is invalid. The error lists all problems.
  */
 export function parseAccessDeclaration(
   text: string,

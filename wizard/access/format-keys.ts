@@ -17,7 +17,7 @@ export function formatKey(key: string): string {
   return isUtf8(bytes) ? quoteIfNeeded(bytes.toString()) : `0x${bytes.toString('hex')}`;
 }
 
-/** `prefix /app/`, `key /one`, `a up to b`, `from a on`, `every key` */
+/** Describes a range of keys, such as `prefix /app/`, `key /one`, `a up to b`, `from a on` or `every key`. */
 export function formatKeyInterval({ from, to }: Interval): string {
   if (to === undefined) return from === '' || from === '\0' ? 'every key' : `from ${formatKey(from)} on`;
   if (to === `${from}\0`) return `key ${formatKey(from)}`;
@@ -30,7 +30,8 @@ export function formatPermissions({ read, write }: EffectivePermissions): string
   const both = subtractIntervals(read, subtractIntervals(read, write));
   const lines = (kind: string, intervals: IntervalSet): string[] =>
     intervals.map((interval) => `${kind} ${formatKeyInterval(interval)}`);
-  // Otherwise the keys around the narrower permission would be listed as ranges.
+  // If only one kind of access covers every key, list the two kinds separately. Otherwise the keys around the narrower
+  // permission would be listed as ranges.
   const isEveryKey = (intervals: IntervalSet): boolean => coversIntervals(intervals, everyKey);
   if (isEveryKey(read) !== isEveryKey(write)) return [...lines('read', read), ...lines('write', write)];
   return [
@@ -42,7 +43,7 @@ export function formatPermissions({ read, write }: EffectivePermissions): string
 
 const hasName = (interval: Interval): boolean => /^(prefix|key|every key)/.test(formatKeyInterval(interval));
 
-/** Joins what is left of a prefix without narrower ones: `prefix /a/ except prefix /a/b/`. */
+/** Describes intervals, and writes a prefix with gaps as one line, such as `prefix /a/ except prefix /a/b/`. */
 function formatRemainders(intervals: IntervalSet): string[] {
   const lines: string[] = [];
   let rest = intervals;
@@ -61,7 +62,7 @@ function formatRemainders(intervals: IntervalSet): string[] {
   return lines;
 }
 
-/** Like `formatPermissions`, for the difference between two sets of them. */
+/** Describes the difference between two sets of permissions, in lines such as `read prefix /a/ except prefix /a/b/`. */
 export function formatPermissionDifference({ read, write }: EffectivePermissions): string[] {
   const [reads, writes] = [new Set(formatRemainders(read)), new Set(formatRemainders(write))];
   const accessTo = (keys: string): string => (reads.has(keys) ? 'read' : '') + (writes.has(keys) ? 'write' : '');

@@ -4,16 +4,16 @@ import { mapConcurrent } from '../util/concurrent.js';
 import { listPortalUserNames } from './records/people.js';
 import type { UsersAndRoles } from './users-and-roles.js';
 
-/** Each user and each role takes a request. By default all are read. */
+/** Limits which users and roles are read, because each takes one request. By default, all are read. */
 export interface AccessScope {
   readonly users?: readonly string[] | undefined;
-  /** The other roles are listed without their permissions. */
+  /** The roles whose permissions are read. All other roles are listed without permissions. */
   readonly roles?: readonly string[] | undefined;
 }
 
-/** All users with their roles. Any change of them increases the auth revision. */
+/** All users with their roles, as of an auth revision. Any change to them increases that revision. */
 export interface UsersAtRevision {
-  /** Read before the users. etcd 3.4 reports none. */
+  /** The auth revision, read before the users. Undefined for etcd 3.4, which does not report it. */
   readonly revision: number | undefined;
   readonly users: UsersAndRoles['users'];
 }
@@ -24,9 +24,9 @@ function unlessMissing(error: unknown): undefined {
 }
 
 /**
- * Reads users and roles of a cluster.
- * @param earlier saves the request for each user, if nothing has changed since
- * @throws ClusterError: `permission-denied` unless the client is root or auth is disabled
+ * Reads the users and roles of a cluster.
+ * @param earlier - An earlier result. If the auth revision is unchanged, it is reused to save one request per user.
+ * @throws {@link ClusterError} `permission-denied` if auth is enabled and the client does not have the role root.
  */
 export async function readAccess(
   client: EtcdClient,

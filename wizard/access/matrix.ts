@@ -15,7 +15,7 @@ export interface MatrixRow {
   /** The end dates, by role. */
   readonly until: ReadonlyMap<string, string>;
   readonly rights: EffectivePermissions;
-  /** One for each range of the matrix. */
+  /** The user's access to each range, in the order of the matrix's `ranges`. */
   readonly cells: readonly { readonly read: RangeCoverage; readonly write: RangeCoverage }[];
 }
 
@@ -25,7 +25,7 @@ export interface AccessMatrix {
   readonly rows: readonly MatrixRow[];
 }
 
-/** `pay until 2027-03-31, reader` */
+/** Lists a user's roles with their end dates, such as `pay until 2027-03-31, reader`. */
 export function formatRowRoles({ roles, until }: MatrixRow, quote: (role: string) => string = String): string {
   const format = (role: string): string => {
     const end = until.get(role);
@@ -34,7 +34,10 @@ export function formatRowRoles({ roles, until }: MatrixRow, quote: (role: string
   return roles.map(format).join(', ') || 'no role';
 }
 
-/** @param log has the end dates, which the store does not know */
+/**
+ * Builds a table of which users can read and write which ranges of keys.
+ * @param log - Supplies the end dates, which the store does not know.
+ */
 export function buildAccessMatrix(access: UsersAndRoles, log?: AccessLog): AccessMatrix {
   const granted = [...access.roles.values()].flatMap((permissions) =>
     permissions.flatMap((permission) => toEffectivePermissions([{ ...permission, access: 'readwrite' }]).read),
@@ -66,11 +69,14 @@ export interface Explanation {
   readonly by: readonly { readonly role: string; readonly permission: string }[];
   /** The keys that no role of the user grants. */
   readonly missing: readonly string[];
-  /** Roles that would grant it, but that the user does not have. */
+  /** The roles that would allow the access, but that the user does not have. */
   readonly others: readonly string[];
 }
 
-/** Checks all roles of the user together: they may grant what none of them grants alone. */
+/**
+ * Explains whether a user may read or write these keys. All of the user's roles are considered together, because they
+ * may cover a range that none of them covers alone.
+ */
 export function explainPermission(access: UsersAndRoles, user: string, asked: AccessMode, keys: Interval): Explanation {
   const wanted = [keys];
   const held = access.users.get(user) ?? [];

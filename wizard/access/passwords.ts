@@ -13,15 +13,17 @@ import type { AccessChange } from './plan-access.js';
 import { recreateUser } from './reconcile.js';
 import type { DeclaredAccess } from './users-and-roles.js';
 
-// Compares the passwords in the store with those in the client kits. The store reveals neither passwords nor hashes, so this tries
-// to sign in.
+// Compares the passwords in the store with those in the client kits. The store reveals neither passwords nor hashes, so
+// the comparison tries to sign in.
 
 type Auth = EtcdClient['auth'];
 
 /** A user whose password in the store differs from the client kit. */
 export interface PasswordDifference {
   readonly user: string;
-  /** The password to set; undefined if the plan allows none, but the one in the client kit still works. */
+  /**
+   * The password to set. Undefined if the password must be removed: the plan allows none, but the kit's still works.
+   */
   readonly password: string | undefined;
 }
 
@@ -29,7 +31,7 @@ export interface PasswordDifference {
 const atOnce = 4;
 const signInTimeoutMs = 5_000;
 
-/** Returns undefined while auth is disabled. */
+/** Whether a user can sign in with this password. Returns undefined while auth is disabled. */
 export async function signsIn(
   auth: Auth,
   user: string,
@@ -46,7 +48,11 @@ export async function signsIn(
   }
 }
 
-/** Finds differences for users that exist in the store; none while auth is disabled. @throws ClusterError */
+/**
+ * Finds the users whose password in the store does not match the plan and their client kit. It skips users that the
+ * store lacks, and finds nothing while auth is disabled.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export async function findPasswordDifferences(
   auth: Auth,
   users: DeclaredAccess['users'],
@@ -92,9 +98,10 @@ export const addPasswordChanges = (
   });
 
 /**
- * Sets passwords in the store to those in the client kits. Earlier ones stop working.
- * @returns a line for each change
- * @throws WizardError `unverified` for root, which can't get a password later · ClusterError
+ * Sets the passwords in the store to those in the client kits. The earlier passwords stop working.
+ * @returns An output line for each change.
+ * @throws {@link WizardError} `unverified` if root was created without a password, because it can't get one later.
+ * @throws {@link ClusterError} if a request to the store fails.
  */
 export async function updatePasswords(
   auth: Auth,
@@ -104,7 +111,7 @@ export async function updatePasswords(
 ): Promise<readonly string[]> {
   const done: string[] = [];
   const admin = (await adoptedLogin.read(dir))?.user;
-  // A change of the administrator's password ends the login of this connection.
+  // Change the administrator's password last, because that invalidates the login of this connection.
   const ordered = differences.toSorted((a, b) => Number(a.user === admin) - Number(b.user === admin));
   for (const { user, password } of ordered) {
     if (password === undefined) {
@@ -116,10 +123,13 @@ export async function updatePasswords(
   return done;
 }
 
-/** Hashing a password takes a busy member seconds. */
+/** A long timeout, because a busy member takes seconds to hash a password. */
 const changeTimeoutMs = 15_000;
 
-/** If commands sign in with this password, both are kept until the store has responded. */
+/**
+ * Changes a password in the store. If Quorate itself signs in with that password, DIR keeps both the old and the new
+ * one until the store has responded.
+ */
 async function changeInStore(auth: Auth, login: AdminLogin, dir: string, signal: AbortSignal): Promise<void> {
   const isAdmin = (await adoptedLogin.read(dir))?.user === login.user;
   beginWork();
@@ -130,7 +140,10 @@ async function changeInStore(auth: Auth, login: AdminLogin, dir: string, signal:
   await pendingLogin.write(dir, undefined);
 }
 
-/** After an interrupted change of the administrator's password, keeps the one that signs in. @throws ClusterError */
+/**
+ * Recovers from an interrupted change of the administrator's password, by keeping whichever password works.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export async function settlePendingLogin(auth: Auth, dir: string, signal: AbortSignal): Promise<void> {
   const login = await pendingLogin.read(dir);
   if (login === undefined) return;
@@ -141,11 +154,18 @@ export async function settlePendingLogin(auth: Auth, dir: string, signal: AbortS
 interface NewPassword {
   readonly user: string;
   readonly password: string;
-  /** etcd accepts a password for a user who was created without one, but ignores it until the user is recreated. */
+  /**
+   * Whether the user may be deleted and added again. etcd accepts a password for a user who was created without one,
+   * but ignores it until the user is recreated.
+   */
   readonly mayRecreate: boolean;
 }
 
-/** @throws WizardError `unverified` if the user can't get a password · ClusterError */
+/**
+ * Sets a user's password, and checks that it works.
+ * @throws {@link WizardError} `unverified` if the user was created without a password and can't be recreated.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export async function setPassword(auth: Auth, wanted: NewPassword, dir: string, signal: AbortSignal): Promise<void> {
   const { user, password, mayRecreate } = wanted;
   await changeInStore(auth, { user, password }, dir, signal);

@@ -13,16 +13,16 @@ import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.
 interface AccessPlan {
   readonly changes: readonly AccessChange[];
   readonly phases: readonly AccessPhase[];
-  /** To be logged first. */
+  /** Events to add to the history before the steps are taken. */
   readonly decisions: readonly NewAccessEvent[];
-  /** The users of the store whom neither the plan nor the portal has. */
+  /** The users in the store whom neither the plan nor the portal manages. */
   readonly unowned: readonly string[];
 }
 
 /**
  * Plans the steps that give the store exactly the desired access.
- * @param operator the user that applies them; undefined if auth is disabled
- * @throws WizardError `locked-out` if that user would lose the role root
+ * @param operator - The user who will take the steps, or undefined if auth is disabled.
+ * @throws {@link WizardError} `locked-out` if that user would lose the role root.
  */
 export function planAccess(facts: AccessFacts, prune = false, operator?: string): AccessPlan {
   const { store: live, plan } = facts;
@@ -50,7 +50,7 @@ export interface AccessChange {
   readonly name: string;
   readonly action: 'create' | 'keep' | 'change' | 'remove';
   readonly because: string;
-  /** `+ read prefix /app/`, `- role app-writer` */
+  /** Lines for what is added and removed, such as `+ read prefix /app/` or `- role app-writer`. */
   readonly diff: readonly string[];
 }
 
@@ -60,7 +60,7 @@ const removed = (lines: readonly string[]): string[] => lines.map((line) => `- $
 const linesWith = (sign: '+' | '-', { diff }: AccessChange): string[] =>
   diff.filter((line) => line.startsWith(sign)).map((line) => line.slice(2));
 
-/** What the store lacks, and what it has beyond the plan. */
+/** Returns what a change adds to the store. `lossesOf` returns what it removes. */
 export const gainsOf = (change: AccessChange): string[] => linesWith('+', change);
 export const lossesOf = (change: AccessChange): string[] => linesWith('-', change);
 

@@ -27,20 +27,24 @@ interface ApplyAccess {
   readonly phases: readonly AccessPhase[];
   /** The password of a new user; undefined if they sign in with a certificate only. */
   passwordOf(user: string): Promise<string | undefined>;
-  /** Called after each step. */
+  /** Called after each step, with the number of steps taken and their total. */
   readonly progress: (taken: number, whole: number) => void;
   readonly signal: AbortSignal;
 }
 
 type StepOptions = Pick<ApplyAccess, 'auth' | 'passwordOf' | 'signal'>;
 
-/** Concurrent steps share one disk sync. An etcd with thousands of permissions needs tens of ms for each step. */
+/**
+ * The timeout for one step. Concurrent steps share one disk sync, and an etcd with thousands of permissions needs tens
+ * of milliseconds for each step.
+ */
 const timeoutMs = 10_000;
 
 /**
- * Runs the phases in order. Their order guarantees that no user has too many permissions in between. Steps that were
- * done before an interruption stay done, and the same call continues after them.
- * @throws WizardError `cancelled`, `not-running` if the connection is lost; ClusterError if a step is rejected
+ * Runs the phases in order, which guarantees that no user has excess permissions in between. Steps that were taken
+ * before an interruption stay in effect, and repeating the call continues after them.
+ * @throws {@link WizardError} `cancelled` if it is interrupted, or `not-running` if the connection is lost.
+ * @throws {@link ClusterError} if the store rejects a step.
  */
 export async function applyAccess(options: ApplyAccess): Promise<void> {
   const { phases, progress, signal } = options;
@@ -61,11 +65,17 @@ export async function applyAccess(options: ApplyAccess): Promise<void> {
   }
 }
 
-/** Deletes a user, which invalidates their tokens. Succeeds if the user is gone already. @throws ClusterError */
+/**
+ * Deletes a user, which invalidates their tokens. Succeeds if the user is already gone.
+ * @throws {@link ClusterError} if the request fails.
+ */
 export const deleteUser = (auth: Auth, user: string, signal: AbortSignal): Promise<void> =>
   takeOnce({ auth, signal, passwordOf: async () => undefined }, { does: 'delete-user', user });
 
-/** Deletes a user, and adds them again with this password and the same roles. @throws ClusterError */
+/**
+ * Deletes a user, and adds them again with this password and the same roles.
+ * @throws {@link ClusterError} if a request fails.
+ */
 export async function recreateUser(auth: Auth, user: string, password: string, signal: AbortSignal): Promise<void> {
   const roles = await auth.userGet(user, { signal, timeoutMs });
   for (const step of [{ does: 'delete-user', user } as const, ...planUserSteps(user, undefined, roles)])
@@ -82,7 +92,11 @@ const lost: readonly ClusterErrorCode[] = [
   'timeout-connection-lost',
 ];
 
-/** Turns the error that ended a run into one that says how far it got. @param when `stopped after 3 of 9 steps` */
+/**
+ * Converts an interruption or a lost connection to an error that says how far the run got. Other errors are returned
+ * unchanged.
+ * @param when - The progress for the message, such as `stopped after 3 of 9 steps`.
+ */
 export function interruptedRunError(error: unknown, when: string, signal: AbortSignal): unknown {
   if (signal.aborted) return new WizardError('cancelled', when, { hint: resumeHint });
   if (!(error instanceof ClusterError) || !lost.includes(error.code)) return error;

@@ -1,4 +1,4 @@
-// What a user can do according to the store, as it is shown after a grant and before an approval.
+// Describes what a user can do according to the store. This is shown after a grant and before an approval.
 
 import { formatEndDate, noEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
 import { quoteIfNeeded } from '../util/format.js';
@@ -10,7 +10,7 @@ import { type AccessSite, readAccessFacts } from './sync.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
 
 export interface HeldRole extends RoleReport {
-  /** `readwrite prefix /app/` */
+  /** The role's permissions as text, such as `readwrite prefix /app/`. */
   readonly permissions: readonly string[];
 }
 
@@ -18,16 +18,22 @@ export interface UserAccess {
   readonly name: string;
   /** Empty if the store has no such user. */
   readonly roles: readonly HeldRole[];
-  /** The end date to propose for another role, in the plan's format. Set if all of the user's roles end. */
+  /**
+   * The end date to propose for a further role, in the plan's format. If all of the user's roles have an end date, this
+   * is the latest of them.
+   */
   readonly proposedUntil: string | undefined;
-  /** Set instead if that date has passed. */
+  /** Set instead of `proposedUntil` if that end date has already passed. */
   readonly endedAt: string | undefined;
 }
 
 export const rolePermissions = (store: UsersAndRoles, role: string): readonly string[] =>
   formatPermissions(effectiveRolePermissions(store, role));
 
-/** A user without roles may be suspended, so the roles that they lost last count. */
+/**
+ * Returns when the user's access ends, or undefined if they have a permanent role. A user without roles may only be
+ * suspended, so in that case the roles that they lost most recently are used.
+ */
 function findLastEndDate(facts: AccessFacts, name: string, grants: readonly RoleReport[]): string | undefined {
   const lost = facts.log.users.get(name)?.lastTemporary;
   const suspended = lost !== undefined && isAfterRemoval(facts.removals.get(name), lost.from) ? [lost] : [];
@@ -36,7 +42,10 @@ function findLastEndDate(facts: AccessFacts, name: string, grants: readonly Role
   return until && toPlanExpiry(until);
 }
 
-/** Pure. @param facts with the permissions of the user's roles */
+/**
+ * Returns a user's roles with their permissions and end dates. The function is pure.
+ * @param facts - Must include the permissions of the user's roles.
+ */
 export function resultingAccess(facts: AccessFacts, name: string): UserAccess {
   const grants = reportAccess(facts, true, [name])[0]?.grants ?? [];
   const roles = grants
@@ -47,13 +56,16 @@ export function resultingAccess(facts: AccessFacts, name: string): UserAccess {
   return { name, roles, proposedUntil: hasPassed ? undefined : end, endedAt: hasPassed ? end : undefined };
 }
 
-/** The end date of the user's oldest role, which shows that the user is temporary despite later permanent roles. */
+/**
+ * Returns the end date of the user's oldest current role. If there is one, the user was meant to be temporary, even if
+ * they got permanent roles later.
+ */
 export function firstEndDate({ log }: AccessFacts, name: string): string | undefined {
   const until = log.users.get(name)?.open[0]?.until;
   return until && toPlanExpiry(until);
 }
 
-/** For a grant without an end date. Undefined unless the user's access is temporary. */
+/** Returns a warning for granting a role without an end date to a temporary user. Undefined for any other user. */
 export function missingEndDateWarning({ name, endedAt, proposedUntil }: UserAccess): string | undefined {
   const confirm = `--until ${noEndDate} confirms that it has none`;
   if (endedAt !== undefined)
@@ -63,13 +75,17 @@ export function missingEndDateWarning({ name, endedAt, proposedUntil }: UserAcce
 }
 
 export interface AccessOfUsers {
-  /** Of one of the users who were read. */
+  /** Returns a user's access. The user must be one of those that were read. */
   of(name: string): UserAccess;
-  /** Of any role, such as a requested one. */
+  /** Returns the permissions of any role as text, including a role that a user has only requested. */
   permissionsOf(role: string): readonly string[];
 }
 
-/** Changes nothing. @throws ClusterError · WizardError `files-refused` */
+/**
+ * Reads the current access of these users, and changes nothing.
+ * @throws {@link ClusterError} if a request to the store fails.
+ * @throws {@link WizardError} `files-refused` if a file in DIR is damaged.
+ */
 export async function readResultingAccess(site: AccessSite, users: readonly string[]): Promise<AccessOfUsers> {
   const facts = await readAccessFacts(site, { users });
   return {
@@ -78,7 +94,7 @@ export async function readResultingAccess(site: AccessSite, users: readonly stri
   };
 }
 
-/** `pay: readwrite prefix /pay/; until 2027-03-31` */
+/** Describes a role in one line, such as `pay: readwrite prefix /pay/; until 2027-03-31`. */
 export function describeRole({ role, permissions, until }: Pick<HeldRole, 'role' | 'permissions' | 'until'>): string {
   const end = until === undefined ? 'no end date' : `until ${formatEndDate(until)}`;
   return `${quoteIfNeeded(role)}: ${permissions.join(', ') || 'no permissions'}; ${end}`;

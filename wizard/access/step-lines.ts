@@ -13,7 +13,10 @@ import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.
 
 const sameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
 
-/** Undefined for a step that repeats a permission before the next one narrows it. */
+/**
+ * Describes a step that changes a role. Returns undefined for an intermediate step that only grants an existing
+ * permission again, before a later step narrows it.
+ */
 function roleLine(step: Exclude<AccessStep, { readonly user: string }>, live: UsersAndRoles): string | undefined {
   const role = quoteIfNeeded(step.role);
   if (!('permission' in step)) return `${step.does === 'add-role' ? 'added' : 'deleted'} role ${role}`;
@@ -40,7 +43,10 @@ function userLine(step: Extract<AccessStep, { readonly user: string }>): string 
   return step.does === 'give-role' ? `granted user ${user} role ${role}` : `revoked role ${role} from user ${user}`;
 }
 
-/** A line for each step: roles first, then users. @param live before the steps */
+/**
+ * Returns an output line for each step, first for the roles and then for the users.
+ * @param live - The users and roles in the store before the steps.
+ */
 export const formatAccessSteps = (steps: readonly AccessStep[], live: UsersAndRoles): readonly string[] => [
   ...steps.flatMap((step) => ('user' in step ? [] : (roleLine(step, live) ?? []))),
   ...steps.flatMap((step) => ('user' in step ? [userLine(step)] : [])),

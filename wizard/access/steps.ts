@@ -22,11 +22,11 @@ const membershipsOnlyIn = (a: UsersAndRoles, b: UsersAndRoles): Membership[] =>
   });
 
 /**
- * Returns the steps from `live` to `wanted`, in phases that run in order. In between no user has a permission that they
- * have neither before nor after:
- * - a role is granted before its permissions change only to users who may have its present ones,
- * - it is taken away after they change only from users who may have its new ones,
- * - users are deleted before any role gets more permissions, and roles are deleted last.
+ * Returns the steps from `live` to `wanted`, in phases that run in order. At no point does a user have a permission
+ * that they have neither before nor after the change:
+ * - A user gets a role before its permissions change only if the user may have its old permissions.
+ * - A user keeps a role until after its permissions change only if the user may have its new permissions.
+ * - Users are deleted before any role gets more permissions, and roles are deleted last.
  */
 export function planAccessPhases(live: UsersAndRoles, wanted: UsersAndRoles): AccessPhase[] {
   const allowed = rightsBeforeOrAfter(live, wanted);
@@ -93,7 +93,7 @@ export type AccessStep =
   | { readonly does: 'add-user' | 'delete-user'; readonly user: string }
   | { readonly does: 'give-role' | 'take-role'; readonly user: string; readonly role: string };
 
-/** Chains of steps. Chains run in parallel, the steps of a chain in order. */
+/** A phase consists of chains of steps. The chains run in parallel, and the steps of each chain run in order. */
 export type AccessPhase = readonly (readonly AccessStep[])[];
 
 export const flattenPhases = (phases: readonly AccessPhase[]): AccessStep[] => phases.flat(2);
@@ -101,9 +101,9 @@ export const flattenPhases = (phases: readonly AccessPhase[]): AccessStep[] => p
 const rangeOf = ({ key, end }: Permission): string => JSON.stringify([key, end]);
 
 /**
- * Returns the steps that change a role's permissions, none if both sets grant the same. Missing permissions are granted before
- * excess ones are revoked, so the role never lacks one that it keeps. The store has one permission for each range, so a permission
- * that replaces another one first grants both, and is narrowed at the end.
+ * Returns the steps that change a role's permissions, or none if both sets allow the same. Missing permissions are
+ * granted before excess ones are revoked, so the role never lacks a permission that it keeps. The store has only one
+ * permission per range. To change its type, the range is first granted as `readwrite`, and is narrowed at the end.
  */
 export function planRoleSteps(role: string, has: readonly Permission[], wanted: readonly Permission[]): AccessStep[] {
   const goal = toEffectivePermissions(wanted);
@@ -119,7 +119,7 @@ export function planRoleSteps(role: string, has: readonly Permission[], wanted: 
   const first = grants.map((permission) => widened(permission, heldAt.get(rangeOf(permission))));
   const granted = new Set(grants.map(rangeOf));
   const excess = has.filter((permission) => !kept.includes(permission) && !granted.has(rangeOf(permission)));
-  // etcd can hold two permissions for one range, and revokes both.
+  // etcd can hold two permissions for one range, and revoking either removes both. Grant the wanted one again.
   const twins = kept.filter((permission) => excess.some((each) => rangeOf(each) === rangeOf(permission)));
   const narrowed = grants.filter(({ access }, at) => access !== first[at]?.access);
   return [
@@ -129,7 +129,10 @@ export function planRoleSteps(role: string, has: readonly Permission[], wanted: 
   ];
 }
 
-/** Returns the steps that change a user's roles. Revoking comes first, so the user never has both sets. @param held undefined for a new user */
+/**
+ * Returns the steps that change a user's roles. Revocations come first, so the user never has both sets of roles.
+ * @param held - The user's current roles, or undefined for a new user.
+ */
 export function planUserSteps(
   user: string,
   held: readonly string[] | undefined,
@@ -150,7 +153,7 @@ const kindAtRange = (permissions: readonly Permission[]): ReadonlyMap<string, Ki
 const widened = (permission: Permission, kept: Kind | undefined): Permission =>
   kept === undefined || kept === permission.access ? permission : { ...permission, access: 'readwrite' };
 
-/** Merges permissions for the same range, of which the store has only one. */
+/** Merges permissions for the same range into one, because the store keeps only one per range. */
 export function mergePermissionsByRange(permissions: readonly Permission[]): Permission[] {
   const byRange = new Map<string, Permission>();
   for (const permission of permissions) {

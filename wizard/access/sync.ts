@@ -1,4 +1,5 @@
-// Makes the store, the portal's records and the log agree with `desiredAccess`. Commands, the portal and upkeep all come here.
+// Makes the store, the portal's records and the access history agree with `desiredAccess`. Commands, the portal and
+// upkeep all change access through this file.
 
 import type { EtcdClient } from '#cluster';
 import type { Permission } from '../client/permissions.js';
@@ -18,29 +19,35 @@ import { type PortalUser, readPortalRecords, replacePortalRecord } from './recor
 import type { EncryptedStore } from './records/sealed.js';
 import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from './steps.js';
 
-/** What one party knows about access, and where it logs. */
+/**
+ * The place from which access is changed: DIR, the portal or a host. It supplies the facts known there, and records
+ * events in its copy of the history.
+ */
 export interface AccessSite {
   readonly client: EtcdClient;
-  /** The portal's records; undefined without their key. */
+  /** The portal's encrypted records. Undefined if this site lacks their encryption key. */
   readonly store: EncryptedStore | undefined;
   readonly now: Date;
   readonly signal: AbortSignal;
   readonly earlierUsers?: UsersAtRevision | undefined;
   read(): Promise<Authorities>;
-  /** Rejects steps that would give access to the holder of another certificate. */
+  /** Throws if a step would also give access to the holder of another certificate with the same user name. */
   checkSteps?(steps: readonly AccessStep[]): Promise<void>;
-  /** @returns the whole history */
+  /** Adds events to the access history, and returns the whole history. */
   record(events: readonly NewAccessEvent[]): Promise<AccessHistory>;
 }
 
 export interface AccessChangeSet extends DesiredAccess {
   readonly facts: AccessFacts;
   readonly phases: readonly AccessPhase[];
-  /** Of the portal's records when they were read. */
+  /** The revision of each of the portal's records when it was read, by user name. */
   readonly revisions: ReadonlyMap<string, number>;
 }
 
-/** A change is logged, then made, then noted in the user's record. So the record is read first, and is never ahead of the rest. */
+/**
+ * Reads the portal's records, then the log, then the store's users and roles. A change is logged first, then made, and
+ * noted in the user's record last. Reading the record first thus ensures that it is never newer than the rest.
+ */
 async function read(
   site: AccessSite,
   users: AccessScope['users'],
@@ -54,11 +61,18 @@ async function read(
   return { facts, revisions: stored?.revisions ?? new Map<string, number>() };
 }
 
-/** @throws ClusterError · WizardError `files-refused` */
+/**
+ * Reads the facts about access for the given users and roles, by default for all.
+ * @throws {@link ClusterError} if a request to the store fails.
+ * @throws {@link WizardError} `files-refused` if a local file is damaged.
+ */
 export const readAccessFacts = async (site: AccessSite, { users, roles }: AccessScope = {}): Promise<AccessFacts> =>
   (await read(site, users, () => roles)).facts;
 
-/** Reads all records and the names of the roles, but no user. It takes a few requests however many users there are. */
+/**
+ * Reads all of the portal's records and the names of the roles, but none of the store's users. This takes only a few
+ * requests, however many users there are.
+ */
 export async function readRecordFacts(site: AccessSite): Promise<AccessFacts> {
   const { client, store, now, signal } = site;
   const records = store && (await readPortalRecords(store, undefined)).records;
@@ -68,22 +82,27 @@ export async function readRecordFacts(site: AccessSite): Promise<AccessFacts> {
 export const findPendingUsers = async (site: AccessSite): Promise<readonly string[]> =>
   usersWithPendingDecisions(await readRecordFacts(site));
 
-/** Reads what the filter needs, and changes nothing. @throws like `readAccessFacts` */
+/**
+ * Plans the change that a filter selects. It reads only what the filter needs, and changes nothing.
+ * @throws {@link ClusterError} if a request to the store fails.
+ * @throws {@link WizardError} `files-refused` if a local file is damaged.
+ */
 export async function planAccessChange(site: AccessSite, filter: AccessFilter): Promise<AccessChangeSet> {
   const isWhole = filter.users === undefined && filter.level !== 'decisions';
   const { facts, revisions } = await read(site, filter.users, (known) =>
     isWhole ? undefined : rolesOfNamedUsers(known, filter),
   );
   const desired = desiredAccess(facts, filter);
-  // Only a change of the whole plan creates the role root.
+  // Only applying the whole plan may create the role root, so a partial change treats that role as already there.
   const withRoot = <Access extends AccessFacts['store']>(access: Access): Access =>
     isWhole ? access : { ...access, roles: new Map(access.roles).set(rootUserAndRole, []) };
   return { ...desired, facts, revisions, phases: planAccessPhases(withRoot(facts.store), withRoot(desired.target)) };
 }
 
 /**
- * Changes only these roles, whatever the plan says about them.
- * @param change gets a role's permissions in the store, and returns its new ones; undefined stands for no role
+ * Plans a change to only these roles, whatever the plan says about them.
+ * @param change - Gets a role's permissions in the store, and returns its new permissions. In both places, undefined
+ *   means that the role does not exist.
  */
 export async function planRoleChange(
   site: AccessSite,
@@ -102,7 +121,7 @@ export async function planRoleChange(
   return { facts, revisions, target, phases, decisions: [], records: new Map(), users: [] };
 }
 
-/** @returns the log afterwards */
+/** Adds events to the history, and returns the updated log. */
 export const logEvents = async (
   site: AccessSite,
   log: AccessLog,
@@ -110,8 +129,11 @@ export const logEvents = async (
 ): Promise<AccessLog> => (events.length === 0 ? log : accessLog(await site.record(events)));
 
 /**
- * Safe to interrupt. @param passwords of the users who are added
- * @returns the facts afterwards @throws like `applyAccess`
+ * Logs a planned change, makes it in the store, and updates the portal's records. It is safe to interrupt.
+ * @param passwords - The passwords of the users who are added.
+ * @returns The facts afterwards.
+ * @throws {@link WizardError} `cancelled` if it is interrupted, or `not-running` if the connection is lost.
+ * @throws {@link ClusterError} if the store rejects a step.
  */
 export async function applyAccessChange(
   site: AccessSite,
@@ -125,7 +147,8 @@ export async function applyAccessChange(
   const records = new Map(facts.records);
   const revisions = new Map(change.revisions);
   const write = async (name: string, record: PortalUser | undefined): Promise<void> => {
-    // A record that was changed meanwhile may have a new refresh token. It stays behind the log until the next run.
+    // Don't overwrite a record that has changed since it was read, because it may have a new refresh token. It then
+    // lags behind the log until the next run.
     const revision = store && (await replacePortalRecord(store, name, record, revisions.get(name) ?? 0));
     if (revision === undefined) return;
     revisions.set(name, revision);
@@ -133,7 +156,7 @@ export async function applyAccessChange(
     else records.set(name, record);
   };
   await mapConcurrent([...change.records], async ([name, record]) => {
-    // A new user's record comes first, so that the user is never taken for one without an owner.
+    // Write a new user's record before creating the user, so that the user never appears to be unmanaged.
     if (record === undefined) await write(name, undefined);
     else if (!facts.store.users.has(name)) await write(name, { ...record, roles: [] });
   });
@@ -152,18 +175,25 @@ export async function applyAccessChange(
 
 export interface AccessOutcome {
   readonly change: AccessChangeSet;
-  /** Afterwards. */
+  /** The facts after the change. */
   readonly facts: AccessFacts;
   readonly expired: readonly NewAccessEvent[];
 }
 
 interface SyncOptions {
-  /** If given, all differences between log and store are logged, with this author for those that the plan explains. */
+  /**
+   * If given, every difference between the log and the store is logged, not only expiries. This function returns the
+   * author to record for a user's changes that follow from the plan.
+   */
   readonly authorOf?: (name: string) => string;
   readonly passwordsOf?: (change: AccessChangeSet) => Promise<ReadonlyMap<string, string | undefined>>;
 }
 
-/** Applies a filter, and logs the expiries. @throws like `applyAccessChange` */
+/**
+ * Plans and applies the change that a filter selects, and logs the grants that have expired.
+ * @throws {@link WizardError} `cancelled` if it is interrupted, or `not-running` if the connection is lost.
+ * @throws {@link ClusterError} if the store rejects a request.
+ */
 export async function syncAccess(
   site: AccessSite,
   filter: AccessFilter,

@@ -31,11 +31,14 @@ export async function testKit(client: EtcdClient, name: string, signal: AbortSig
 
 interface GrantedAccess {
   readonly checks: readonly KitCheck[];
-  /** Undefined if the kit does not sign in. */
+  /** The user's permissions. Undefined if signing in with the kit failed. */
   readonly rights?: EffectivePermissions;
 }
 
-/** Like `testKit`, without the forbidden read, which the store would log as a denied request. */
+/**
+ * Tests a client kit's connection, its user name and an allowed read. Unlike `testKit`, it tries no forbidden read,
+ * which the store would log as a denied request.
+ */
 export async function testGrantedAccess(client: EtcdClient, name: string, signal: AbortSignal): Promise<GrantedAccess> {
   let roles: readonly string[];
   try {
@@ -57,7 +60,10 @@ export async function testGrantedAccess(client: EtcdClient, name: string, signal
   return { checks: [connection, identity, allowed], rights };
 }
 
-/** Only signs in, so that the store logs no denied request. @returns why that failed */
+/**
+ * Tests only that a kit signs in, so that the store logs no denied request.
+ * @returns Why signing in failed, or undefined if it worked.
+ */
 export async function findSignInProblem(
   client: EtcdClient,
   name: string,
@@ -75,7 +81,7 @@ export async function findSignInProblem(
 const unreachable: readonly ConnectionFailure[] = ['refused', 'unresolved', 'no-route', 'timeout'];
 const rejected: readonly ConnectionFailure[] = ['client-rejected', 'client-expired', 'closed'];
 
-/** For the user of a kit, who can't read the servers' logs. */
+/** Explains a failed connection to the user of a kit, who can't read the servers' logs. */
 function describeFailure(error: ClusterError): string {
   const { message, hint } = error;
   const failures = connectionFailuresOf(error);
@@ -118,7 +124,7 @@ async function tryAllowed(client: EtcdClient, rights: EffectivePermissions, sign
   }
 }
 
-/** Reads a key without permission, which the store has to reject. */
+/** Tries to read a key outside the user's permissions. The test passes if the store rejects the request. */
 export async function testDeniedRead(
   client: EtcdClient,
   rights: EffectivePermissions,

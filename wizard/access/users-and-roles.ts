@@ -15,13 +15,13 @@ export interface UsersAndRoles {
   readonly roles: ReadonlyMap<string, readonly Permission[]>;
   /** Each user's roles. */
   readonly users: ReadonlyMap<string, readonly string[]>;
-  /** The roles of users whom the portal manages. Only of a running cluster. */
+  /** The roles of the users whom the portal manages. Set only if this was read from a running cluster. */
   readonly people?: ReadonlyMap<string, readonly string[]>;
 }
 
 export type DeclaredAccess = Plan['access'];
 
-/** The declared access without expired grants. It has the user and the role root, which always exist. */
+/** Converts a declaration, leaving out expired grants. The result always includes the user root and the role root. */
 export const toUsersAndRoles = ({ roles, users }: DeclaredAccess, now = new Date()): UsersAndRoles => ({
   roles: new Map([
     [rootUserAndRole, []],

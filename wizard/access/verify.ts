@@ -16,9 +16,10 @@ import { testDeniedRead } from './try-kit.js';
 import { effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
 /**
- * Verifies that access control works: reads users and roles back, and makes two requests that must be rejected.
- * @returns output lines
- * @throws WizardError `unverified`
+ * Verifies that access control works. It reads the users and roles back, and sends two kinds of request that must be
+ * rejected: one without a certificate, and one without permission.
+ * @returns The output lines.
+ * @throws {@link WizardError} `unverified` if a check fails.
  */
 export async function verifyAccess(
   client: EtcdClient,
@@ -33,7 +34,7 @@ export async function verifyAccess(
   if (!enabled)
     throw unverified('auth is disabled again', `${command('bootstrap')} enables it; was it disabled by someone else?`);
   const { changes: all, unowned: strangers } = planAccess(facts);
-  // Users of the portal are reconciled next.
+  // Ignore the portal's users here, because they are reconciled in a later step.
   const changes = all.filter(({ kind, name }) => kind === 'role' || facts.plan?.users.has(name));
   const lacking = changes.filter((each) => each.action === 'create' || gainsOf(each).length > 0);
   if (lacking.length > 0) {
@@ -65,21 +66,24 @@ export async function verifyAccess(
 
 const unverified = (what: string, hint: string): WizardError => new WizardError('unverified', what, { hint });
 
-/** The names of members, by what they do with a client that has no certificate. */
+/** The names of the members, grouped by how they treat a client that has no certificate. */
 interface AnonymousAccess {
   readonly rejected: readonly string[];
-  /** It connects, and could sign in with a password. */
+  /** The members that let such a client connect, so that it could sign in with a password. */
   readonly admitted: readonly string[];
   readonly unknown: readonly string[];
 }
 
-/** @throws WizardError `unverified` if such a client can read keys */
+/**
+ * Tries to read a key without a client certificate at every member.
+ * @throws {@link WizardError} `unverified` if a member allows the read.
+ */
 async function tryWithoutCertificate(plan: Plan, dir: string, signal: AbortSignal): Promise<AnonymousAccess> {
   const tls = await readAdminTls(dir);
   const call = { signal, timeoutMs: probeTimeoutMs };
   const tryMember = async (member: Member): Promise<keyof AnonymousAccess> => {
     try {
-      // Linearizable, since a follower may not have applied yet that auth is enabled.
+      // The read is linearizable, because a follower may not have applied the enabling of auth yet.
       const admission = await tryAs({ member, tls, call }, noCertificate, (client) => client.get('quorate', call));
       if (admission === 'rejected') return 'rejected';
     } catch (error) {
@@ -95,7 +99,10 @@ async function tryWithoutCertificate(plan: Plan, dir: string, signal: AbortSigna
   return { rejected: namesWith('rejected'), admitted: namesWith('admitted'), unknown: namesWith('unknown') };
 }
 
-/** @param deniedUser the user whose unauthorized request was rejected */
+/**
+ * Returns output lines that say which rejections were verified, and at which members.
+ * @param deniedUser - The user whose unauthorized request was rejected, if one was tried.
+ */
 function describeRejections(
   { rejected, admitted, unknown }: AnonymousAccess,
   deniedUser: string | undefined,
@@ -129,7 +136,10 @@ async function userToTry(plan: Plan, dir: string): Promise<User | undefined> {
   return undefined;
 }
 
-/** @returns the user it was tried as; undefined when no user with limited permissions has a valid certificate and its key here */
+/**
+ * Checks that the store rejects a user's read of a key outside their permissions.
+ * @returns The name of that user. Undefined if no user with limited permissions has a valid certificate and key in DIR.
+ */
 async function checkWithoutPermission(
   store: UsersAndRoles,
   plan: Plan,
@@ -140,7 +150,7 @@ async function checkWithoutPermission(
   if (user === undefined) return undefined;
   const client = await connectAs(user.name, plan, dir);
   try {
-    // The store may grant more than the plan, which the caller reports.
+    // Use the permissions in the store rather than the plan. The store may grant more, which the caller reports.
     const { outcome, said } = await testDeniedRead(client, effectiveUserPermissions(store, user.name), signal);
     if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, `${command('doctor')} looks for the reason`);
     return outcome === 'ok' ? user.name : undefined;

@@ -1,4 +1,4 @@
-// Access that the plan has withdrawn, and that the store still grants. Pure.
+// Finds access that was removed from the plan, but that the store still grants. The function is pure.
 
 import { subtractPermissions } from '../client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
@@ -8,7 +8,9 @@ import type { AccessFacts } from './desired/facts.js';
 import { formatPermissions } from './format-keys.js';
 import { effectiveUserPermissions } from './users-and-roles.js';
 
-/** For each such user: `ann (write prefix /app/)`. */
+/**
+ * Returns a line for each user who has more access in the store than they should, such as `ann (write prefix /app/)`.
+ */
 export function describeWithdrawnAccess(facts: AccessFacts): readonly string[] {
   const { store } = facts;
   const { target } = desiredAccess(facts, { level: 'exact' });
