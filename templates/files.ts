@@ -11,6 +11,9 @@ export type TemplateFile =
   | `host/${string}.sh`
   | `browser/${string}.js`;
 
-/** The build copies these files next to the bundle. The path works from both dist/templates/ and dist/bundle/. */
+/**
+ * Reads a static file. The build copies these files next to the bundle, and the relative path works from both
+ * dist/templates/ and dist/bundle/.
+ */
 export const templateFile = (path: TemplateFile): string =>
   readFileSync(new URL(`../bundle/${path}`, import.meta.url), 'utf8');

@@ -1,4 +1,5 @@
-// The public API of templates/: functions that write files for other programs, with each value quoted for the file's format.
+// The public API of templates/: functions that generate files for other programs, with each value quoted for the file's
+// format.
 
 export {
   type ApplicationConnection,

@@ -1,31 +1,32 @@
-// The README beside the members' trees, for users who install them without `quorate deploy` logging in.
+// Generates the README for users who install the members' files themselves, instead of letting `quorate deploy` log in
+// over SSH.
 
 import { markdownCode } from './quoting.js';
 
-/** A row of the table of files. */
+/** A row of the README's table of installed files. */
 export interface InstalledFile {
-  /** On the host. Names without a folder are beside the first. */
+  /** The paths on the host. A name without a folder is in the same folder as the first path. */
   readonly paths: readonly string[];
-  /** Markdown. */
+  /** What the files are for, in Markdown. */
   readonly purpose: string;
 }
 
-/** What differs between the engines, and between systemd units and static pods. */
+/** The parts of the README that depend on the engine, and on whether members run as systemd units or static pods. */
 export interface InstallSteps {
-  /** Markdown: what a host has to have already. */
+  /** A Markdown text that says what a host needs before the installation. */
   readonly requirements: string;
-  /** For static pods: the kubelet's folder. The portal then runs on the administrator's machine. */
+  /** Set only for static pods: the kubelet's manifest folder. The portal then runs on the administrator's machine. */
   readonly manifestFolder?: string;
-  /** Markdown: how the plan changes the unit or the pod. */
+  /** A Markdown text that says how to customise the unit or the pod in the plan. */
   readonly tuning: string;
-  /** Markdown: which program the installers have, and how to choose another. */
+  /** A Markdown text that says which release the installers contain, and how to choose another. */
   readonly release: string;
   /** The options of `deploy --script` that only a new host needs. */
   readonly firstOptions: readonly string[];
   readonly files: readonly InstalledFile[];
-  /** Checks a member from its host. */
+  /** A shell command that checks a member's health from its own host. */
   readonly healthCommand: string;
-  /** Markdown: how to install the trees with another tool. */
+  /** A Markdown text that says how to install the members' files with another tool. */
   readonly byOtherTools: string;
 }
 
@@ -36,7 +37,7 @@ export interface InstallGuide extends InstallSteps {
   readonly keepsHistory: boolean;
   /** Whether the members' certificates last as long as the CA. */
   readonly isLongLived: boolean;
-  /** Absent if the hosts save no backups. */
+  /** Where and how often the hosts save backups. Absent if they save none. */
   readonly hostBackups?: { readonly folder: string; readonly everyHours: number };
 }
 

@@ -1,10 +1,11 @@
-// The lines with which a user loads, tests and renews a client kit. Those for `sh` also work in bash, zsh and fish.
+// The shell commands with which a user loads, tests and renews a client kit. The `sh` forms also work in bash, zsh and
+// fish.
 
 import { quotePowerShell, quoteShell, quoteShellIfNeeded } from './quoting.js';
 
 export type KitShell = 'sh' | 'powershell';
 
-/** Paths are absolute, or names of files in the folder where the kit is unpacked. */
+/** The connection settings of a client kit. Each path is absolute, or is the name of a file in the kit's folder. */
 export interface KitSettings {
   readonly user: string;
   readonly cluster: string;
@@ -27,11 +28,17 @@ const oneLine = (text: string): string => text.replace(/\p{Cc}/gu, ' ');
 const titleComment = ({ user, cluster }: KitSettings): string =>
   `# ${oneLine(user)} on the cluster ${oneLine(cluster)}, for etcdctl`;
 
-/** A value without a slash is a file name in the kit's folder. */
+/**
+ * Quotes a path for the shell. A name without a slash is a file in the kit's folder, which must be the working
+ * directory.
+ */
 const pathWord = (path: string): string =>
   path.includes('/') ? quoteShell(path) : `"$PWD"/${quoteShellIfNeeded(path)}`;
 
-/** These have to precede the settings, because they test the earlier value of ETCDCTL_CERT. */
+/**
+ * Shell lines that unset the password of a previously loaded kit. They must come before the new settings, because they
+ * test the previous value of ETCDCTL_CERT.
+ */
 const forgetPassword: readonly string[] = [
   '# Forgets the password of a kit that was loaded before. The second line is for fish.',
   `! command -v unset >/dev/null || eval 'test -z "\${ETCDCTL_CERT:-}" || unset ETCDCTL_USER ETCDCTL_PASSWORD'`,
@@ -46,7 +53,7 @@ const selectApi: readonly string[] = [
 /** The commands that prepare a shell for a kit's settings. Kits are validated against these exact lines. */
 export const kitPreamble: readonly string[] = [...forgetPassword, ...selectApi];
 
-/** NAME.env: the settings for etcdctl, to be sourced by a shell. */
+/** Generates NAME.env, which a shell sources to set a kit's variables for etcdctl. */
 export function kitEnvironment(kit: KitSettings, { hasCommands = true } = {}): string {
   const variables: Readonly<Record<string, string>> = {
     ETCDCTL_ENDPOINTS: quoteShell(kit.endpoints.join(',')),
@@ -62,9 +69,9 @@ export function kitEnvironment(kit: KitSettings, { hasCommands = true } = {}): s
 export const kitLoaderFile = 'load.sh';
 
 /**
- * Loads a kit from the portal. Its NAME.env has to do without the preamble: users renew with their own Quorate, and
- * releases up to 0.5.0 refuse commands in that file.
- * @param folder where the kit is installed; undefined before that
+ * Generates load.sh, which loads a kit from the portal. The preamble is here rather than in the kit's NAME.env, because
+ * users renew with their own copy of Quorate, and releases up to 0.5.0 reject commands in that file.
+ * @param folder - Where the kit is installed, or undefined if it is not installed yet.
  */
 export function kitLoader(user: string, folder?: string): string {
   const inKit = (file: string): string => `"$QUORATE_KIT_FOLDER"/${quoteShellIfNeeded(file)}`;
@@ -80,17 +87,24 @@ export ETCDCTL_CACERT=${inKit('ca.crt')} ETCDCTL_CERT=${inKit(`${user}.crt`)} ET
 `;
 }
 
-/** Makes etcdctl sign in with the password that is beside the certificate. It follows the other settings. */
+/**
+ * A shell line that makes etcdctl sign in with the password file beside the certificate. It must come after the line
+ * that sets ETCDCTL_CERT.
+ */
 export const kitLoginLine = (user: string): string =>
   `export ETCDCTL_USER=${quoteShellIfNeeded(user)}:"$(cat "$(dirname "$ETCDCTL_CERT")"/${quoteShellIfNeeded(`${user}.password`)})"`;
 
-/** Like `kitEnvironment`. @param folder an expression for the kit's folder */
+/**
+ * Returns the PowerShell lines that set a kit's variables for etcdctl.
+ * @param folder - A PowerShell expression for the kit's folder.
+ */
 export const powerShellSettings = (
   { endpoints, caFile, certificateFile, keyFile }: KitSettings,
   folder = '$PWD',
 ): readonly string[] => [
   'if ($env:ETCDCTL_CERT) { Remove-Item env:ETCDCTL_USER, env:ETCDCTL_PASSWORD -ErrorAction Ignore }',
-  // Only the v2 API has mkdir. `etcdctl version` would write to stderr, which Windows PowerShell treats as an error.
+  // Detect an etcdctl that defaults to the v2 API by its `mkdir` command. `etcdctl version` would write to stderr
+  // there, which Windows PowerShell treats as an error.
   "if ((Get-Command etcdctl -ErrorAction Ignore) -and (etcdctl --help) -match 'mkdir') { $env:ETCDCTL_API = '3' }",
   `$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoints.join(','))}`,
   ...Object.entries({ CACERT: caFile, CERT: certificateFile, KEY: keyFile }).map(
@@ -98,14 +112,18 @@ export const powerShellSettings = (
   ),
 ];
 
-/** NAME.ps1: the same settings for PowerShell. */
+/** Generates NAME.ps1, which sets a kit's variables for etcdctl in PowerShell. */
 export function kitPowerShell(kit: KitSettings): string {
-  // With Invoke-Expression, which no execution policy restricts, there is no script file.
+  // Fall back to $PWD, because $PSScriptRoot is empty under Invoke-Expression. Users load kits that way because no
+  // execution policy restricts it.
   const folder = '$(if ($PSScriptRoot) { $PSScriptRoot } else { $PWD })';
   return [titleComment(kit), ...powerShellSettings(kit, folder), ''].join('\r\n');
 }
 
-/** Loads the settings of the kit in a folder. @param file NAME.env, or load.sh or NAME.ps1 of a kit from the portal */
+/**
+ * Returns the command that loads the settings of the kit in `folder`.
+ * @param file - NAME.env, or for a kit from the portal, load.sh or NAME.ps1.
+ */
 export const loadKitLine = (folder: string, file: string): string =>
   file.endsWith('.ps1')
     ? `cd ${quotePowerShell(folder)}; Get-Content ${file} -Raw | Invoke-Expression`
@@ -125,7 +143,10 @@ export function kitTestCommand(example: KitExample | undefined, shell: KitShell 
   return `etcdctl get ${options.join(' ')} ${word}`;
 }
 
-/** Renews a kit from the portal. @param folder undefined for the working directory */
+/**
+ * Returns the command that renews a kit from the portal, either once or every day.
+ * @param folder - The kit's folder, or undefined for the working directory.
+ */
 export function renewKitLine(when: 'once' | 'daily', shell: KitShell, folder?: string): string {
   if (shell === 'sh') {
     const script = folder === undefined ? 'renew.sh' : quoteShellIfNeeded(`${folder}/renew.sh`);
@@ -135,14 +156,14 @@ export function renewKitLine(when: 'once' | 'daily', shell: KitShell, folder?: s
   return `${change}powershell -ExecutionPolicy Bypass -File renew-kit.ps1${when === 'daily' ? ' -Daily' : ''}`;
 }
 
-/** Sets the command that runs after each renewal, in the kit's folder. */
+/** An example of how to set a command that runs after each renewal. The user types it in the kit's folder. */
 export const reloadExample = "sh renew.sh --reload 'systemctl restart SERVICE'";
 
 type EtcdctlConnection = Readonly<Record<'endpoints' | 'cacert' | 'cert' | 'key', string | undefined>>;
 
 /**
- * An etcdctl command that does not depend on the kit that the shell has loaded. It has variables instead of flags,
- * because etcdctl refuses a flag whose variable is set.
+ * Returns an etcdctl command that works whichever kit the shell has loaded. It sets environment variables instead of
+ * flags, because etcdctl rejects a flag whose variable is also set.
  */
 export function standaloneEtcdctlLine(connection: EtcdctlConnection, words: string): string {
   const variables = Object.entries({ user: undefined, api: '3', ...connection }).map(

@@ -9,7 +9,9 @@ export interface StaticPod {
   readonly image: string;
   readonly command: readonly string[];
   readonly variables: Variables;
-  /** The same path on the host and in the container. Static pods can't use Secrets, so the certificates are files. */
+  /**
+   * The folder with the certificates, at the same path on the host and in the container. Static pods can't use Secrets.
+   */
   readonly certificateFolder: string;
   readonly dataFolder: string;
   /** A folder of the host for log files, if the member writes any. */
@@ -20,11 +22,14 @@ export interface StaticPod {
   readonly lowPort?: boolean;
   /** A symbolic link to the member's data. While it exists and its target does not, the member does not start. */
   readonly dataLink?: string;
-  /** They override or extend the pod's defaults. */
+  /** The user's fields, which override or extend the pod's defaults. */
   readonly fields?: PodFields;
 }
 
-/** @internal Quotes a value, because YAML parsers differ on what needs quotes. */
+/**
+ * Makes YAML write a value in double quotes, because parsers differ on which values need quotes.
+ * @internal
+ */
 export function doubleQuotedScalar(value: string): Scalar {
   const scalar = new Scalar(value);
   scalar.type = Scalar.QUOTE_DOUBLE;
@@ -35,20 +40,28 @@ export function doubleQuotedScalar(value: string): Scalar {
 export const yamlDocuments = (documents: readonly object[]): string =>
   documents.map((document) => stringify(document, { version: '1.1', lineWidth: 0 })).join('---\n');
 
-/** @internal The member's variables, and then the user's. */
+/**
+ * Returns a container's `env` list: the member's variables, followed by the user's.
+ * @internal
+ */
 export function containerVariables(variables: Variables, { env = [] }: PodFields): readonly object[] {
   const own = Object.entries(variables).map(([name, value]) => ({ name, value }));
   return [...own, ...env].map(({ name, value }) => ({ name, value: doubleQuotedScalar(value) }));
 }
 
-/** The host scripts find the container's image by its line, which a label named `image` must not resemble. */
+/**
+ * Builds a YAML map in which the key `image` is quoted. The host scripts find the container's image by searching for
+ * its line, and must not match a label or annotation with that name.
+ */
 function withQuotedImageKey(entries: Readonly<Record<string, string>>): YAMLMap {
   const map = new YAMLMap();
   for (const [key, value] of Object.entries(entries)) map.set(key === 'image' ? doubleQuotedScalar(key) : key, value);
   return map;
 }
 
-/** Without an API server, priorityClassName is not resolved to a number. */
+/**
+ * The values of the built-in priority classes. Without an API server, nothing resolves priorityClassName to a number.
+ */
 const builtInPriorities: ReadonlyMap<string, number> = new Map([
   ['system-node-critical', 2_000_001_000],
   ['system-cluster-critical', 2_000_000_000],
@@ -95,7 +108,8 @@ export function staticPod(pod: StaticPod): string {
           resources: containerResources({ cpu: '100m', memory: '100Mi' }, fields),
           ...containerProbes({ host: '127.0.0.1', port: pod.metricsPort }, fields),
           securityContext: {
-            // The host's keys belong to root. The data may belong to another user, from an etcd that ran there before.
+            // Run as root, which owns the host's keys. The data may belong to another user, from an etcd that ran there
+            // before.
             runAsUser: 0,
             runAsGroup: 0,
             ...containerSecurity(capabilities, fields),
@@ -122,15 +136,15 @@ export function staticPod(pod: StaticPod): string {
 /** A certificate as a Kubernetes Secret. */
 export interface TlsSecret {
   readonly name: string;
-  /** If absent, kubectl's current namespace. */
+  /** If absent, kubectl uses its current namespace. */
   readonly namespace?: string;
-  /** Ingresses need kubernetes.io/tls, which requires a key. */
+  /** The Secret's type. An Ingress needs kubernetes.io/tls, which requires a private key. */
   readonly type: 'kubernetes.io/tls' | 'Opaque';
-  /** In PEM. Absent if the Secret only contains a CA certificate. */
+  /** The certificate in PEM. Absent if the Secret contains only a CA certificate. */
   readonly certificatePem?: string;
   readonly keyPem?: string;
   readonly caPem: string;
-  /** Further keys, such as `endpoints`. */
+  /** Additional entries for the Secret's data, such as `endpoints`. */
   readonly extra?: Readonly<Record<string, string>>;
 }
 
@@ -145,7 +159,10 @@ export const isNamespaceName = (text: string): boolean => new RegExp(`^${label}$
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** The manifest for kubectl apply. @throws TemplateError for invalid names, or if kubernetes.io/tls has no key */
+/**
+ * Returns the manifest of a Secret, for `kubectl apply`.
+ * @throws {@link TemplateError} if a name is invalid, or if the type kubernetes.io/tls lacks a certificate or key.
+ */
 export function tlsSecret({ name, namespace, type, certificatePem, keyPem, caPem, extra = {} }: TlsSecret): string {
   if (!isSecretName(name))
     throw new TemplateError(`${JSON.stringify(name)} is not a valid name for a Secret`, { name });
@@ -176,7 +193,7 @@ export type KubeadmVersion = (typeof kubeadmVersions)[number];
 /** An etcd cluster that kubeadm does not manage (external etcd). */
 export interface ExternalEtcd {
   readonly apiVersion: KubeadmVersion;
-  /** Instead of /registry/. Needs v1beta4. */
+  /** The prefix under which Kubernetes stores its keys, instead of /registry/. It requires the API version v1beta4. */
   readonly prefix?: string | undefined;
   readonly endpoints: readonly string[];
   /** Paths on the hosts of the control plane. */
@@ -189,7 +206,7 @@ export interface ExternalEtcd {
 export function kubeadmConfiguration({ apiVersion, prefix, ...external }: ExternalEtcd): string {
   const extraArgs = [
     { name: 'etcd-prefix', value: prefix },
-    // Compaction affects all keys, so it is left to the store.
+    // With its own prefix, Kubernetes shares the store. Compaction affects all keys, so it is left to the store.
     { name: 'etcd-compaction-interval', value: '0s' },
   ];
   const configuration = {

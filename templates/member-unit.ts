@@ -4,36 +4,39 @@ import { directiveValues, type UnitDirectives, withDirectives } from './unit-dir
 import { inlineChecks } from './unit-inline-checks.js';
 import { accountOrdering, header, type ServiceAccount, systemdSandboxDirectives } from './unit-parts.js';
 
-/** The differences between the units of the two engines. */
+/** The options for a member's systemd unit, including what differs between etcd and the included store. */
 export interface MemberUnit {
   readonly description: string;
   readonly documentation?: string;
   /** The program and its arguments; systemd looks up a name without a path. */
   readonly command: readonly [program: string, ...args: string[]];
-  /** The exit code after which systemd must not restart the member. Default: 0, that of a removed etcd. */
+  /**
+   * The exit code after which systemd must not restart the member. The default is 0, which etcd returns when it has
+   * been removed from the cluster.
+   */
   readonly finalExitCode?: number;
   /** Whether the member listens on a port below 1024. */
   readonly lowPort?: boolean;
   readonly environmentFile: string;
   /** The system user that runs the member. Its folder in /var/lib has the same name. */
   readonly user: string;
-  /** Runs the member instead of `user`, which then only names its folders. */
+  /** An existing account that runs the member instead of `user`. `user` then only gives the folders their name. */
   readonly account?: ServiceAccount;
   /** A data folder to use instead of the one in /var/lib. */
   readonly dataFolder?: string;
   /** Whether the member writes log files, to the folder with its user's name in /var/log. */
   readonly writesLogs?: boolean;
-  /** The name prefix of its `certificateUnits`. Default: `quorate`. */
+  /** The prefix of the names of the member's `certificateUnits`. Default: `quorate`. */
   readonly prefix?: string;
   /** A symbolic link to the member's data. While it exists and its target does not, the member does not start. */
   readonly dataLink?: string;
-  /** With these, the unit counts as started only when the member listens. */
+  /** If set, the unit counts as started only once the member listens on these ports. */
   readonly readinessPorts?: ReadinessPorts;
   /** The path of Quorate's start-checks.sh. Without it, `dataLink` and `readinessPorts` add shell code to the unit. */
   readonly checksScript?: string;
   /** Whether a child process of the member sends the notification for Type=notify. */
   readonly notifiesFromChild?: boolean;
-  /** They override or extend the unit's own lines, as a drop-in would. */
+  /** The user's directives, which override or extend the unit's own lines as a drop-in would. */
   readonly directives?: UnitDirectives;
 }
 
@@ -81,9 +84,11 @@ function startLines(unit: MemberUnit): string {
 }
 
 /**
- * The systemd unit of a member. Its name, addresses and settings are in the environment file.
- * The member runs as an unprivileged user. `certificateUnits` create this user and give it the keys, which only root can read on the host.
- * The member wants them and does not require them: if copying fails, older copies are better than no member.
+ * Returns the systemd unit of a member. The member's name, addresses and settings are in the environment file.
+ *
+ * The member runs as an unprivileged user. The `certificateUnits` create this user and give it copies of the keys,
+ * which only root can read on the host. The member depends on those units with Wants= rather than Requires=, because if
+ * copying fails, it is better to run with older copies than not at all.
  */
 export function memberUnit(unit: MemberUnit): string {
   const capabilities = unit.lowPort === true ? 'CAP_NET_BIND_SERVICE' : '';

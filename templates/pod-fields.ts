@@ -1,4 +1,4 @@
-// The user's fields of a pod, merged with the defaults of static pods and of the StatefulSet.
+// Merges the pod fields that the user set in the plan with the defaults, for static pods and the StatefulSet.
 
 type Quantities = Readonly<Partial<Record<string, string | number>>>;
 type ProbeTiming = Readonly<
@@ -24,26 +24,32 @@ export interface PodFields {
   readonly readinessProbe?: ProbeTiming;
 }
 
-/** A resource with a limit gets no default request, which might exceed it. Kubernetes then requests the limit. */
+/**
+ * Returns a container's resources. A resource for which the user set a limit gets no default request, because the
+ * default might exceed that limit. Kubernetes then uses the limit as the request.
+ */
 export function containerResources(defaults: Quantities, { resources = {} }: PodFields): object {
   const { requests, limits } = resources;
   const unlimited = Object.entries(defaults).filter(([name]) => limits?.[name] === undefined);
   return { requests: { ...Object.fromEntries(unlimited), ...requests }, limits };
 }
 
-/** @param needed the capabilities that the member can't run without */
+/**
+ * Returns a container's security context, which drops all capabilities except `needed` and those that the user adds.
+ * @param needed - The capabilities that the member can't run without.
+ */
 export function containerSecurity(needed: readonly string[], { securityContext = {} }: PodFields): object {
   const { capabilities, ...others } = securityContext;
   const add = [...new Set([...needed, ...(capabilities?.add ?? [])])];
   return {
-    // Kubernetes rejects a privileged container that forbids it.
+    // Kubernetes rejects a privileged container that forbids privilege escalation.
     allowPrivilegeEscalation: securityContext.privileged === true,
     ...others,
     capabilities: { drop: ['ALL'], ...(add.length > 0 && { add }) },
   };
 }
 
-/** Without a host, the kubelet probes the address of the pod. */
+/** Where the kubelet sends its probes. Without `host`, it uses the pod's address. */
 interface ProbeTarget {
   readonly host?: string;
   readonly port: number;
@@ -55,7 +61,7 @@ const probe = (path: string, { host, port }: ProbeTarget, timing: ProbeTiming): 
   ...timing,
 });
 
-/** By default with the timings of kubeadm's etcd pod, which tolerate slow disks. */
+/** Returns a container's probes. The default timings are those of kubeadm's etcd pod, which tolerate slow disks. */
 export const containerProbes = (target: ProbeTarget, fields: PodFields): object => ({
   startupProbe: probe('/readyz', target, { periodSeconds: 10, failureThreshold: 24, ...fields.startupProbe }),
   livenessProbe: probe('/livez', target, { periodSeconds: 10, failureThreshold: 8, ...fields.livenessProbe }),

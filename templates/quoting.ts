@@ -1,10 +1,13 @@
-// One function for each file format: quotes any text so that the format's parser returns exactly that text.
+// Quoting functions, one for each file format. Each quotes any text so that the format's parser returns exactly that
+// text.
 
 function refuse(dialect: string, value: string, what: string): never {
   throw new TemplateError(`${dialect} can't contain ${JSON.stringify(value)}: ${what}`, { dialect, value });
 }
 
-/** A word for a POSIX shell, in single quotes, between which only the quote itself is special (POSIX.1-2024, XCU 2.2.2). */
+/**
+ * Quotes a word for a POSIX shell. Inside single quotes, only the quote itself is special (POSIX.1-2024, XCU 2.2.2).
+ */
 export function quoteShell(value: string): string {
   if (value.includes('\0')) refuse('a shell word', value, 'it has a NUL byte');
   return `'${value.replaceAll("'", `'\\''`)}'`;
@@ -14,10 +17,16 @@ export function quoteShell(value: string): string {
 export const quoteShellIfNeeded = (value: string): string =>
   /^[A-Za-z0-9_./:=@%+-]+$/.test(value) ? value : quoteShell(value);
 
-/** Also escapes typographic quotes, which PowerShell treats as plain ones. */
+/**
+ * Quotes a string for PowerShell. Typographic single quotes are escaped too, because PowerShell treats them as plain
+ * ones.
+ */
 export const quotePowerShell = (value: string): string => `'${value.replace(/['\u2018-\u201b]/g, '$&$&')}'`;
 
-/** Like `quoteShellIfNeeded`, with printf escapes for invisible characters. Line breaks at the end are lost, because shells remove them. */
+/**
+ * Like `quoteShellIfNeeded`, but writes a value with invisible characters as printf escapes. Trailing line breaks are
+ * lost, because the shell removes them from the output of printf.
+ */
 export const quoteShellPrintable = (value: string): string =>
   /[\p{C}\u2028\u2029]/u.test(value)
     ? `"$(printf '${Buffer.from(value)
@@ -28,8 +37,9 @@ export const quoteShellPrintable = (value: string): string =>
 const octal = (byte: string): string => `\\${byte.charCodeAt(0).toString(8).padStart(3, '0')}`;
 
 /**
- * A value of a systemd EnvironmentFile. Between double quotes a backslash escapes `"`, `\`, `$` and the backtick, and only
- * these (systemd.exec(5)); systemd drops assignments with other control characters than tab and line break.
+ * Quotes a value for a systemd EnvironmentFile. Inside double quotes, a backslash escapes only `"`, `\`, `$` and the
+ * backtick (systemd.exec(5)). Control characters other than tab and line break are rejected, because systemd would drop
+ * the assignment.
  */
 export function quoteEnvironmentValue(value: string): string {
   if (/[^\P{Cc}\t\n]/u.test(value)) refuse('an environment file', value, 'it has a control character');
@@ -43,7 +53,9 @@ export function escapeUnitValue(value: string): string {
   return value.replaceAll('%', '%%').replace(/\\$/, '\\\\');
 }
 
-/** One word of an Exec line (systemd.service(5), "Command lines"): `$` and `%` are doubled to prevent expansion. */
+/**
+ * Quotes one word of an Exec line (systemd.service(5), "Command lines"). `$` and `%` are doubled to prevent expansion.
+ */
 export function quoteExecArgument(value: string): string {
   if (/\p{Cc}/u.test(value)) refuse('a unit file', value, 'it has a control character');
   const escaped = value.replaceAll('%', '%%').replaceAll('$', '$$$$');
@@ -53,7 +65,10 @@ export function quoteExecArgument(value: string): string {
 /** Text for a line of Markdown, with markup escaped. */
 export const escapeMarkdown = (value: string): string => visible(value).replace(/[\\`*_{}[\]()<>#+\-.!|~&]/g, '\\$&');
 
-/** A code span: fenced by one backtick more than the longest run inside (CommonMark 6.1). */
+/**
+ * Formats a value as a Markdown code span. Its fence has one more backtick than the longest run inside (CommonMark
+ * 6.1).
+ */
 export function markdownCode(value: string): string {
   if (/^[\w.:/-]+$/.test(value)) return `\`${value}\``;
   const text = visible(value);

@@ -1,5 +1,6 @@
-// Shell completion scripts. Each Tab runs `quorate __complete WORD…`, which prints one candidate per line, with its
-// description after a tab. A line that begins with a tab tells the shell what to complete itself.
+// Shell completion scripts. Each press of Tab runs `quorate __complete WORD…`, which prints one candidate per line,
+// followed by a tab and its description. A line that begins with a tab tells the shell to complete file or folder names
+// itself.
 
 export const shells = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof shells)[number];

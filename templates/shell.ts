@@ -1,3 +1,4 @@
-// What every process needs of templates/ (`#templates/shell`). The main entry point would load a YAML library too.
+// The small part of templates/ that every Quorate process needs. It is a separate entry point (`#templates/shell`),
+// because the main entry point also loads a YAML library.
 export { quoteShellIfNeeded } from './quoting.js';
 export { completionSubcommand } from './shell-completion.js';

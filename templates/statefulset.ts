@@ -11,9 +11,11 @@ export interface StatefulSet {
   readonly replicas: number;
   readonly image: string;
   readonly command: readonly [string, ...string[]];
-  /** May refer to `$(POD_NAME)`. */
+  /** The member's environment variables. Their values may refer to `$(POD_NAME)`. */
   readonly variables: Variables;
-  /** Variables that only a member's first start reads. Changing them restarts no pod. */
+  /**
+   * Variables that a member reads only at its first start. They are in a ConfigMap, so changing them restarts no pod.
+   */
   readonly initialVariables: Variables;
   readonly ports: { readonly client: number; readonly peer: number; readonly metrics: number };
   /** Where the Secret and the volume are mounted. */
@@ -71,7 +73,7 @@ function podOf(set: StatefulSet): object {
   const { runAsUser: user = defaultUser } = set.pod;
   return {
     automountServiceAccountToken: false,
-    // A Service named etcd would set ETCD_* variables.
+    // With service links, a Service named etcd would set ETCD_* variables, which the member would read as settings.
     enableServiceLinks: false,
     securityContext: {
       runAsNonRoot: true,

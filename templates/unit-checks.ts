@@ -1,20 +1,26 @@
-// The lines of a member's unit that call host/start-checks.sh.
+// Generates the lines of a member's systemd unit that call host/start-checks.sh.
 
 import { quoteExecArgument } from './quoting.js';
 
 export interface ReadinessPorts {
   readonly client: number;
-  /** Only for a member that opens its client port once it has a quorum. */
+  /** The peer port. It is set only for a member that does not open its client port until it has a quorum. */
   readonly peer?: number;
 }
 
 export interface StartChecks {
   dataLines(dataLink: string): readonly string[];
-  /** Type=notify would wait for a quorum instead, which blocks a script that starts the members in turn. */
+  /**
+   * Returns unit lines that wait until the member listens. Type=notify would wait for a quorum instead, which would
+   * block a script that starts the members one at a time.
+   */
   readinessLines(ports: ReadinessPorts): readonly string[];
 }
 
-/** @param script its path on the host */
+/**
+ * Returns the checks that run through start-checks.sh.
+ * @param script - The path of that script on the host.
+ */
 export function scriptChecks(script: string): StartChecks {
   const call = (...args: readonly string[]): string => ['sh', script, ...args].map(quoteExecArgument).join(' ');
   return {

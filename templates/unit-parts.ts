@@ -1,4 +1,4 @@
-// What several kinds of unit share.
+// The parts that several kinds of systemd unit share.
 
 /** An account that the units expect on the host, and do not create. */
 export interface ServiceAccount {
@@ -13,11 +13,11 @@ export const header = (...purpose: readonly string[]): string =>
     .map((line) => `# ${line}\n`)
     .join('');
 
-/** The account may come from a directory service. */
+/** Orders a unit after user lookups are available, because an existing account may come from a directory service. */
 export const accountOrdering = (account: ServiceAccount | undefined): string =>
   account === undefined ? '' : 'After=nss-user-lookup.target\n';
 
-// Without MemoryDenyWriteExecute=yes, which V8's JIT compiler can't run with.
+// The sandbox for members and the portal. It omits MemoryDenyWriteExecute=yes, which would break V8's JIT compiler.
 export const systemdSandboxDirectives = `NoNewPrivileges=yes
 ProtectSystem=strict
 ProtectHome=yes

@@ -3,20 +3,22 @@ import { header } from './unit-parts.js';
 
 /** A command that a systemd timer runs on the machine with the CA. */
 export interface UpkeepUnits {
-  /** The name of the cluster. */
   readonly cluster: string;
   /** The plan file. If it is missing, for example after the cluster was deleted, the service is skipped. */
   readonly plan: string;
   readonly command: readonly [program: string, ...args: string[]];
-  /** The command's standard input. */
+  /** The path of a file to use as the command's standard input. */
   readonly input?: string;
   /** The user to run the command as. Default: the service manager's user. */
   readonly user?: string;
-  /** The command runs on the hour, at hours that are multiples of this. */
+  /**
+   * The interval in hours. The command runs at the hours that are multiples of it, or at 03:00 if it is 24, after a
+   * random delay.
+   */
   readonly everyHours: number;
 }
 
-/** The timer and its service. */
+/** Returns the text of the systemd service that runs upkeep, and of the timer that starts it. */
 export function upkeepUnits(units: UpkeepUnits): { readonly service: string; readonly timer: string } {
   const { cluster, plan, command, input, user, everyHours } = units;
   const optional = [
@@ -59,7 +61,7 @@ interface HostUpkeepUnits extends Pick<UpkeepUnits, 'cluster' | 'command'> {
   readonly isSandboxed: boolean;
 }
 
-/** The file system stays writable, because the backups may go to any folder. */
+/** The sandbox for upkeep on a host. The file system stays writable, because backups may go to any folder. */
 const hostUpkeepSandbox = `CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER
 NoNewPrivileges=yes
 PrivateDevices=yes

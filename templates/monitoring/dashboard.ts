@@ -2,7 +2,7 @@ import { etcdJobName, labelSelector, type MonitoredCluster, nodeExporterJobName 
 
 interface Threshold {
   readonly color: 'green' | 'orange' | 'red';
-  /** Null for the first. */
+  /** The value from which the colour applies. It is null for the first threshold, which has no lower bound. */
   readonly value: number | null;
 }
 
@@ -14,7 +14,7 @@ interface Panel {
   readonly description: string;
   /** A Grafana unit id. */
   readonly unit: string;
-  /** Shows the name in the legend instead of the value. */
+  /** Whether the panel shows the series' legend name instead of its value. */
   readonly showsName?: true;
   /** Colours from the lowest value up. Without them, Grafana shows every value from 80 on in red. */
   readonly thresholds?: readonly Threshold[];
@@ -155,7 +155,7 @@ function resourceGraphs(monitored: MonitoredCluster): readonly Panel[] {
   ];
 }
 
-/** Grafana asks for the data source when the dashboard is imported, and lists it at its top. */
+/** The data source is a variable, which Grafana asks for on import and shows at the top of the dashboard. */
 const datasource = { type: 'prometheus', uid: '$datasource' };
 
 /** Grafana's grid is 24 columns wide. */

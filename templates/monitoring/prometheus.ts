@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import { quoteShellIfNeeded } from '../quoting.js';
 
-/** The first line of the configuration, by which a later run recognizes it. */
+/** The first line of prometheus.yml. A later run uses it to recognise the file as its own. */
 export const monitoringFileHeader = '# written by quorate monitoring; file names are relative to this folder';
 
 /** A complete configuration of Prometheus. File names in it are relative to its own folder. */
@@ -41,7 +41,7 @@ function portalJobs(monitored: MonitoredCluster): readonly object[] {
 /** The cluster's details needed to generate the Prometheus and Grafana files. */
 export interface MonitoredCluster {
   readonly cluster: string;
-  /** `target`: HOST:PORT, where it serves metrics over TLS. */
+  /** Each member's name, and the HOST:PORT at which it serves metrics over TLS. */
   readonly members: readonly { readonly name: string; readonly target: string }[];
   /** HOST:PORT of the node exporters on the members' hosts, and on the machine with DIR if that runs the upkeep. */
   readonly nodes: readonly string[];
@@ -52,13 +52,16 @@ export interface MonitoredCluster {
   readonly backupEveryHours: number;
   /** The systemd unit that runs upkeep on the hosts, if host upkeep is enabled. */
   readonly hostUpkeepUnit?: string;
-  /** `start`: the command that starts it. Without `usesClusterCa`, the system's CAs verify its certificate. */
+  /**
+   * The portal, if there is one. `start` is the command that starts it. Unless `usesClusterCa` is set, its certificate
+   * is verified with the system's CAs.
+   */
   readonly portal?: { readonly url: string; readonly usesClusterCa: boolean; readonly start: string };
   /** When the client certificate of Prometheus expires. */
   readonly accessEnds: Date;
 }
 
-/** The names of the files beside prometheus.yml, which it refers to. */
+/** The names of prometheus.yml and of the files that are written beside it. */
 export const monitoringFiles = {
   configuration: 'prometheus.yml',
   rules: 'rules.yml',
@@ -68,7 +71,9 @@ export const monitoringFiles = {
   key: 'metrics.key',
 } as const;
 
-/** With `etcd` in the name, because etcd's own rules and dashboards select their jobs by it. */
+/**
+ * The name of the members' scrape job. It contains `etcd`, because etcd's own rules and dashboards select jobs by that.
+ */
 export const etcdJobName = ({ cluster }: MonitoredCluster): string => `etcd-${cluster}`;
 export const nodeExporterJobName = ({ cluster }: MonitoredCluster): string => `node-${cluster}`;
 const portalJobName = ({ cluster }: MonitoredCluster): string => `portal-${cluster}`;
@@ -81,7 +86,7 @@ export const labelSelector = (labels: Readonly<Record<string, string>>): string 
 
 interface Alert {
   readonly name: string;
-  /** `critical`: clients are already affected. */
+  /** `critical` means that clients are already affected. */
   readonly severity: 'critical' | 'warning';
   readonly lasts: string;
   readonly when: string;
@@ -231,7 +236,7 @@ function upkeepAlerts(monitored: MonitoredCluster): readonly Alert[] {
       name: 'UpkeepNotWatched',
       severity: 'warning',
       lasts: '1h',
-      // With upkeep on the hosts, the machine with DIR is optional.
+      // If upkeep runs on the hosts, the machine with DIR is optional, so missing metrics from it raise no alert.
       when: monitored.hostUpkeepUnit === undefined ? `absent(${checked}) or ${isStale}` : isStale,
       summary: 'there are no recent metrics of certificates and backups',
       runbook: plain(`quorate cert renew --check --metrics-file ${file} ${dir} # every hour, from cron`),
@@ -258,7 +263,7 @@ function hostAlerts(monitored: MonitoredCluster): readonly Alert[] {
     {
       name: 'HostUpkeepNotWatched',
       severity: 'warning',
-      // The hosts write their metrics every hour, with a random delay.
+      // Wait more than an hour, because the hosts write their metrics every hour with a random delay.
       lasts: '90m',
       when: `absent(quorate_host_upkeep_errors${hosts})`,
       summary: 'no host exports metrics of certificates and backups',
