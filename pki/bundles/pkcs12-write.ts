@@ -66,7 +66,7 @@ const oids = {
 } as const;
 
 /** Copies the bytes into their own ArrayBuffer. Node's small Buffers share one, which also holds other data. */
-const own = (bytes: Uint8Array): ArrayBuffer => new Uint8Array(bytes).buffer;
+const toArrayBuffer = (bytes: Uint8Array): ArrayBuffer => new Uint8Array(bytes).buffer;
 
 /** Builds a PKCS #12 file with a key, its certificate and the chain. `createPkcs12` documents the algorithms. */
 export async function writePkcs12({ bundle, name, password, isLegacy = false }: Pkcs12Options): Promise<Buffer> {
@@ -74,7 +74,7 @@ export async function writePkcs12({ bundle, name, password, isLegacy = false }: 
   const encryption = encryptionOf(password, rounds);
   const names = attributes(name, leaf);
   const certificates = [certBag(leaf, names), ...[...intermediates, authority].map((each) => certBag(each))];
-  if (isLegacy) return sealedLegacy(keyPem, names, certificates, password);
+  if (isLegacy) return encodeLegacy(keyPem, names, certificates, password);
   const key = shroud(keyPem);
   await key.makeInternalValues(encryption, engine);
   // Encode as a single OCTET STRING: pkijs splits it, which is BER, and GnuTLS cannot read such a key.
@@ -88,7 +88,7 @@ export async function writePkcs12({ bundle, name, password, isLegacy = false }: 
     },
   });
   await safe.makeInternalValues({ safeContents: [{}, encryption] }, engine);
-  return sealed(safe, encryption);
+  return encodeWithMac(safe, encryption);
 }
 
 /** Builds a PKCS #12 file that has only trusted certificates. Callers use it through `createTruststore`. */
@@ -97,11 +97,11 @@ export async function writeTruststore({ certificates, password }: TruststoreOpti
   const bags = certificates.map((each) => certBag(each, trustedAttributes(each)));
   const safe = new AuthenticatedSafe({ parsedValue: { safeContents: [contents(1, bags)] } });
   await safe.makeInternalValues({ safeContents: [encryption] }, engine);
-  return sealed(safe, encryption);
+  return encodeWithMac(safe, encryption);
 }
 
 /** Builds a PKCS #12 file that is encrypted with 3DES, for programs without AES support. */
-async function sealedLegacy(
+async function encodeLegacy(
   keyPem: string,
   names: Attribute[],
   certificates: SafeBag[],
@@ -109,13 +109,16 @@ async function sealedLegacy(
 ): Promise<Buffer> {
   const encrypt = (content: Uint8Array) => {
     const { salt, encrypted } = encryptLegacy(content, password);
-    const parameters = [new OctetString({ valueHex: own(salt) }), new Integer({ value: legacyKdfIterations })];
+    const parameters = [
+      new OctetString({ valueHex: toArrayBuffer(salt) }),
+      new Integer({ value: legacyKdfIterations }),
+    ];
     return {
       algorithm: new AlgorithmIdentifier({
         algorithmId: oids.sha1And3Des,
         algorithmParams: new Sequence({ value: parameters }),
       }),
-      encrypted: new OctetString({ valueHex: own(encrypted) }),
+      encrypted: new OctetString({ valueHex: toArrayBuffer(encrypted) }),
     };
   };
   const inside = (safeBags: SafeBag[]) => Buffer.from(new SafeContents({ safeBags }).toSchema().toBER());
@@ -133,7 +136,7 @@ async function sealedLegacy(
     safeContents: [
       new ContentInfo({
         contentType: ContentInfo.DATA,
-        content: new OctetString({ valueHex: own(inside([keyBag])) }),
+        content: new OctetString({ valueHex: toArrayBuffer(inside([keyBag])) }),
       }),
       new ContentInfo({
         contentType: ContentInfo.ENCRYPTED_DATA,
@@ -141,11 +144,15 @@ async function sealedLegacy(
       }),
     ],
   });
-  return sealed(safe, { password: own(Buffer.from(password)), iterationCount: legacyKdfIterations }, 'SHA-1');
+  return encodeWithMac(
+    safe,
+    { password: toArrayBuffer(Buffer.from(password)), iterationCount: legacyKdfIterations },
+    'SHA-1',
+  );
 }
 
 const encryptionOf = (password: string, iterationCount: number) => ({
-  password: own(Buffer.from(password)),
+  password: toArrayBuffer(Buffer.from(password)),
   contentEncryptionAlgorithm: { name: 'AES-CBC', length: 256 },
   hmacHashAlgorithm: 'SHA-256',
   iterationCount,
@@ -159,7 +166,9 @@ const contents = (privacyMode: 0 | 1, safeBags: SafeBag[]) => ({ privacyMode, va
 
 const shroud = (keyPem: string): PKCS8ShroudedKeyBag =>
   new PKCS8ShroudedKeyBag({
-    parsedValue: PrivateKeyInfo.fromBER(own(createPrivateKey(keyPem).export({ type: 'pkcs8', format: 'der' }))),
+    parsedValue: PrivateKeyInfo.fromBER(
+      toArrayBuffer(createPrivateKey(keyPem).export({ type: 'pkcs8', format: 'der' })),
+    ),
   });
 
 const rawOf = ({ pem }: Certificate): Buffer => toX509Certificate(pem, 'the certificate').raw;
@@ -167,7 +176,7 @@ const rawOf = ({ pem }: Certificate): Buffer => toX509Certificate(pem, 'the cert
 const certBag = (certificate: Certificate, bagAttributes?: Attribute[]): SafeBag =>
   new SafeBag({
     bagId: oids.certBag,
-    bagValue: new CertBag({ parsedValue: Asn1Certificate.fromBER(own(rawOf(certificate))) }),
+    bagValue: new CertBag({ parsedValue: Asn1Certificate.fromBER(toArrayBuffer(rawOf(certificate))) }),
     ...(bagAttributes === undefined ? {} : { bagAttributes }),
   });
 
@@ -176,7 +185,7 @@ function attributes(name: string, leaf: Certificate): Attribute[] {
   const id = createHash('sha1').update(rawOf(leaf)).digest();
   return [
     new Attribute({ type: oids.friendlyName, values: [new BmpString({ value: name })] }),
-    new Attribute({ type: oids.localKeyId, values: [new OctetString({ valueHex: own(id) })] }),
+    new Attribute({ type: oids.localKeyId, values: [new OctetString({ valueHex: toArrayBuffer(id) })] }),
   ];
 }
 
@@ -196,13 +205,13 @@ const trustedAttributes = ({ commonName, fingerprint }: Certificate): Attribute[
  * Adds the MAC and encodes the finished file. This avoids pkijs's `PFX.makeInternalValues`, whose salt of 64 octets is
  * too long for certtool.
  */
-async function sealed(
+async function encodeWithMac(
   safe: AuthenticatedSafe,
   { password, iterationCount }: Pick<ReturnType<typeof encryptionOf>, 'password' | 'iterationCount'>,
   hashAlgorithm: 'SHA-256' | 'SHA-1' = 'SHA-256',
 ): Promise<Buffer> {
   const content = safe.toSchema().toBER(false);
-  const salt = own(randomBytes(macSaltOctets));
+  const salt = toArrayBuffer(randomBytes(macSaltOctets));
   const stamp = { password, hashAlgorithm, salt, iterationCount, contentToStamp: content };
   const digest = new OctetString({ valueHex: await engine.stampDataWithPassword(stamp) });
   const digestAlgorithm = new AlgorithmIdentifier({ algorithmId: hashAlgorithm === 'SHA-1' ? oids.sha1 : oids.sha256 });

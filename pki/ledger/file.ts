@@ -98,7 +98,7 @@ async function openFile(path: string, create: boolean): Promise<LedgerTables> {
   if (begins) await checkFreeSpace(path, beginningBytes);
   const short = begins ? 0 : await missingBytes(path);
   if (short > 0) await appendZeros(path, short);
-  await placeLock(path);
+  await createLockFile(path);
   const { open } = await import('lmdb');
   const root = await withLedgerErrors('open', path, async () =>
     open({
@@ -152,7 +152,7 @@ async function readTables(file: LedgerFile, create: boolean, filledUp: boolean):
   }
   const found = tables.about.get('format');
   if (found !== format) throw ledgerDamagedError(path, `its format is ${found}, but this version reads ${format}`);
-  if (filledUp) walk(tables);
+  if (filledUp) verifyTables(tables);
   return tables;
 }
 
@@ -160,7 +160,7 @@ async function readTables(file: LedgerFile, create: boolean, filledUp: boolean):
  * Creates LMDB's lock file at its full size. LMDB itself would create a sparse file and write to it through a memory
  * map, which crashes the process if the disk is full.
  */
-async function placeLock(path: string): Promise<void> {
+async function createLockFile(path: string): Promise<void> {
   if ((await sizeOf(lockOf(path))) !== undefined) return;
   try {
     await writeNewFile(lockOf(path), Buffer.alloc(lockBytes), privateMode);
@@ -170,7 +170,7 @@ async function placeLock(path: string): Promise<void> {
 }
 
 /** Reads the keys of every table, to check that a file that was too short is nevertheless intact. */
-function walk({ path, root, about, entries, subjects, profiles, reserved, revoked }: LedgerTables): void {
+function verifyTables({ path, root, about, entries, subjects, profiles, reserved, revoked }: LedgerTables): void {
   try {
     for (const table of [root, about, entries, subjects, profiles, reserved, revoked]) {
       const { entryCount } = table.getStats() as { entryCount: number };

@@ -60,9 +60,9 @@ function serialsFor(tables: LedgerTables, query: LedgerQuery): Iterable<string> 
   if (subject !== undefined && order === 'issue') return ofSubject(tables, subject, reverse);
   if (subject !== undefined) return sorted(tables, ofSubject(tables, subject, false), query);
   if (order === 'issue') return tables.entries.getKeys({ reverse }) as Iterable<string>;
-  if (order === 'subject') return last(tables.subjects.getKeys(prefixRange(subjectPrefix ?? '', reverse)));
+  if (order === 'subject') return serialsOfKeys(tables.subjects.getKeys(prefixRange(subjectPrefix ?? '', reverse)));
   if (subjectPrefix !== undefined && subjectPrefix !== '')
-    return sorted(tables, last(tables.subjects.getKeys(prefixRange(subjectPrefix, false))), query);
+    return sorted(tables, serialsOfKeys(tables.subjects.getKeys(prefixRange(subjectPrefix, false))), query);
   return merged(tables, query);
 }
 
@@ -88,7 +88,9 @@ const end = '\u{10ffff}';
 
 function ofSubject({ subjects }: LedgerTables, subject: string, reverse: boolean): Iterable<string> {
   const [first, behind]: [Key, Key] = [[subject], [subject, end]];
-  return last(subjects.getKeys(reverse ? { start: behind, end: first, reverse } : { start: first, end: behind }));
+  return serialsOfKeys(
+    subjects.getKeys(reverse ? { start: behind, end: first, reverse } : { start: first, end: behind }),
+  );
 }
 
 function prefixRange(prefix: string, reverse: boolean) {
@@ -97,7 +99,7 @@ function prefixRange(prefix: string, reverse: boolean) {
 }
 
 /** Yields the serial of each index key, which is the key's last part. */
-function* last(keys: Iterable<Key>): Generator<string> {
+function* serialsOfKeys(keys: Iterable<Key>): Generator<string> {
   for (const key of keys) yield String((key as Key[]).at(-1));
 }
 

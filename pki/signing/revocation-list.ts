@@ -47,7 +47,7 @@ export async function buildCrl(
     signer.crypto,
   );
   const der =
-    revocations.length === 0 ? new Uint8Array(empty.rawData) : await filled(empty.rawData, revocations, signer);
+    revocations.length === 0 ? new Uint8Array(empty.rawData) : await addEntries(empty.rawData, revocations, signer);
   // Encode the PEM here, because the library uses the label `CRL`, which OpenSSL does not read (RFC 7468 6).
   return { der, pem: toPem('X509 CRL', der) };
 }
@@ -57,7 +57,7 @@ export async function buildCrl(
  * entries, for two reasons. It writes an empty list of extensions for an entry without a reason, which is invalid (RFC
  * 5280 5.1). It also compares each serial with all previous ones, which is slow.
  */
-async function filled(
+async function addEntries(
   empty: ArrayBuffer,
   revocations: readonly Revocation[],
   { crypto, algorithm, key }: Signer,

@@ -74,9 +74,9 @@ function chainProblem(leaf: Certificate, { served, path, trusted, caPath }: Chai
   const between = served.filter((each) => each.isAuthority);
   let top = leaf;
   for (const _ of between) top = between.find((each) => each !== top && isSignedBy(top, each)) ?? top;
-  const opened = opener(top);
+  const opened = toX509(top);
   const others = [...trusted, ...served.filter((each) => each !== top)].filter(
-    (each) => opener(each).subject === opened.issuer,
+    (each) => toX509(each).subject === opened.issuer,
   );
   const ownIssuer = opened.subject === opened.issuer;
   const unfit = others.find((each) => !each.isAuthority && isSignedWithKeyOf(opened, each));
@@ -97,7 +97,7 @@ function chainProblem(leaf: Certificate, { served, path, trusted, caPath }: Chai
   return errorFinding(path, 'chain-incomplete', message, hint);
 }
 
-const opener = ({ pem }: Certificate): X509Certificate => toX509Certificate(pem, 'the certificate');
+const toX509 = ({ pem }: Certificate): X509Certificate => toX509Certificate(pem, 'the certificate');
 
 function isSignedWithKeyOf(certificate: X509Certificate, issuer: Certificate): boolean {
   const key = publicKeyOf(issuer);

@@ -137,7 +137,7 @@ const signs = (fields: CertificateFields): boolean =>
  * Whether clients will match the certificate's names against the address that they connect to. A certificate without
  * extended key usages is valid for every purpose, so its expected use decides.
  */
-function isDialled({ extendedUsages }: Certificate, { use, names }: CertificateExpectations): boolean {
+function needsHostNames({ extendedUsages }: Certificate, { use, names }: CertificateExpectations): boolean {
   if (extendedUsages.length > 0) return extendedUsages.includes('serverAuth');
   if (use === 'server' || use === 'client') return use === 'server';
   // If the list of expected names is empty, the peer has no https:// address, so no names are matched.
@@ -184,7 +184,7 @@ export function nameFindings(
     const message = `its common name is ${JSON.stringify(leaf.commonName)}, not ${JSON.stringify(commonName)}`;
     findings.push(errorFinding(path, 'wrong-name', message, again));
   }
-  if (isDialled(leaf, expected) && has.length + leaf.otherNames.length === 0) {
+  if (needsHostNames(leaf, expected) && has.length + leaf.otherNames.length === 0) {
     const hint = 'issue it again with the host names and addresses that clients connect to';
     findings.push(errorFinding(path, 'no-names', 'it has no subject alternative names', hint));
     return findings;

@@ -16,12 +16,12 @@ export interface Subtree {
 
 /** The constraints of a CA. Kinds of names without a permitted subtree are not restricted. */
 interface Constraints {
-  readonly permitted: readonly Known[];
-  readonly excluded: readonly Known[];
+  readonly permitted: readonly ParsedSubtree[];
+  readonly excluded: readonly ParsedSubtree[];
 }
 
 /** A parsed subtree of a kind that we recognise. For a network, `octets` holds the address followed by the mask. */
-type Known =
+type ParsedSubtree =
   | { readonly kind: 'dns' | 'email' | 'uri'; readonly domain: string }
   | { readonly kind: 'ip'; readonly octets: Buffer }
   | { readonly kind: 'directory' };
@@ -80,14 +80,14 @@ function readConstraints(pem: string): Constraints | undefined {
   const field = findExtension(certificateFieldsOf({ pem }), 'nameConstraints');
   if (field === undefined) return undefined;
   const lists = readExtensionSequence(field, 'the name constraints');
-  const subtrees = (number: number): Known[] =>
+  const subtrees = (number: number): ParsedSubtree[] =>
     lists
       .filter(({ tag }) => tag === contextTag(number, true))
-      .flatMap(({ content }) => readValues(content).flatMap(knownOf));
+      .flatMap(({ content }) => readValues(content).flatMap(readSubtree));
   return { permitted: subtrees(0), excluded: subtrees(1) };
 }
 
-function knownOf(subtree: DerValue): Known[] {
+function readSubtree(subtree: DerValue): ParsedSubtree[] {
   const [base] = readValues(expectTag(subtree, derTags.sequence, 'a subtree').content);
   const domain = base?.content.toString('latin1').toLowerCase() ?? '';
   if (base?.tag === contextTag(1)) return [{ kind: 'email', domain }];
@@ -99,7 +99,7 @@ function knownOf(subtree: DerValue): Known[] {
   return [];
 }
 
-function isWithin({ kind, value }: SubjectName, subtree: Known): boolean {
+function isWithin({ kind, value }: SubjectName, subtree: ParsedSubtree): boolean {
   if (subtree.kind !== kind) return false;
   if (subtree.kind === 'dns') {
     // With a leading dot, only subdomains match.

@@ -28,7 +28,7 @@ export interface PasswordDifference {
 }
 
 /** Limits concurrency: each password check takes the store 0.1 s. */
-const atOnce = 4;
+const maxConcurrentChecks = 4;
 const signInTimeoutMs = 5_000;
 
 /** Whether a user can sign in with this password. Returns undefined while auth is disabled. */
@@ -76,7 +76,7 @@ export async function findPasswordDifferences(
       const same = await signsIn(auth, name, password, signal);
       if (same === !isDeclared) found.push({ user: name, password: isDeclared ? password : undefined });
     },
-    atOnce,
+    maxConcurrentChecks,
   );
   return found;
 }

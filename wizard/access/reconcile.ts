@@ -11,7 +11,7 @@ import { flattenPhases, planUserSteps } from './steps.js';
 type Auth = EtcdClient['auth'];
 
 /** For each kind of step, the error code that means it was already done, by another client or an interrupted run. */
-const done: Readonly<Record<AccessStep['does'], ClusterErrorCode | undefined>> = {
+const alreadyDoneCodes: Readonly<Record<AccessStep['does'], ClusterErrorCode | undefined>> = {
   'add-role': 'role-already-exists',
   'delete-role': 'role-not-found',
   grant: undefined,
@@ -82,7 +82,7 @@ export async function recreateUser(auth: Auth, user: string, password: string, s
     await takeOnce({ auth, signal, passwordOf: async () => password }, step);
 }
 
-const lost: readonly ClusterErrorCode[] = [
+const connectionLostCodes: readonly ClusterErrorCode[] = [
   'connection-failed',
   'no-leader',
   'leader-changed',
@@ -99,7 +99,7 @@ const lost: readonly ClusterErrorCode[] = [
  */
 export function interruptedRunError(error: unknown, when: string, signal: AbortSignal): unknown {
   if (signal.aborted) return new WizardError('cancelled', when, { hint: resumeHint });
-  if (!(error instanceof ClusterError) || !lost.includes(error.code)) return error;
+  if (!(error instanceof ClusterError) || !connectionLostCodes.includes(error.code)) return error;
   const hint = 'start the members, then run the same command again to continue';
   return new WizardError('not-running', `${when}: ${error.message}`, { hint, cause: error });
 }
@@ -108,7 +108,7 @@ async function takeOnce(options: StepOptions, step: AccessStep): Promise<void> {
   try {
     await take(options, step);
   } catch (error) {
-    if (!(error instanceof ClusterError) || error.code !== done[step.does]) throw error;
+    if (!(error instanceof ClusterError) || error.code !== alreadyDoneCodes[step.does]) throw error;
   }
 }
 
