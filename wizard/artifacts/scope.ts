@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { certificatesOf, dayMs, leafDaysMax, pathExists, readCertificate } from '#pki';
 import { byName } from '../access/desired/facts.js';
-import { readKnownChains } from '../certificates/ca-checks.js';
+import { readKnownChains } from '../dir/authority-history.js';
 import { kitFiles, kitsFolder, memberFiles, memberFolder } from '../dir/layout.js';
 import { kitUsersOf, type Plan, type Role, type User, usersOf } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';

@@ -14,7 +14,6 @@ import {
   intermediatesOf,
   isCreatedByQuorate,
   isSignedBy,
-  parseCertificate,
   pathExists,
   peerName,
   permitsName,
@@ -24,7 +23,7 @@ import { desiredArtifacts } from '../artifacts/desired.js';
 import { implicitAltNames } from '../artifacts/members.js';
 import { tlsHandshake } from '../client/handshake.js';
 import { withDirLedger } from '../dir/authority.js';
-import { knownAuthorities } from '../dir/authority-history.js';
+import { readKnownChains } from '../dir/authority-history.js';
 import { pkiFolder } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
@@ -83,14 +82,6 @@ export async function findLiveConflicts(
   });
   signal.throwIfAborted();
   return conflicts.flat();
-}
-
-/** The CAs that DIR has or had, each with its folder. */
-export async function readKnownChains(dir: string): Promise<readonly (AuthorityChain & { readonly folder: string })[]> {
-  return (await knownAuthorities(dir)).flatMap(({ folder, chain }) => {
-    const [certificate, ...issuers] = chain.map((der) => parseCertificate(Buffer.from(der, 'base64'), folder));
-    return certificate === undefined ? [] : [{ folder, certificate, issuers }];
-  });
 }
 
 /** Checks that a rotation to this CA can be completed. @throws WizardError `rotation` */

@@ -6,6 +6,7 @@ import type { Certificate, FoundCertificate, RevocationEntry } from '#pki';
 import { isSignedBy, parseRevocations, readBytes, readCertificates, recordFound, renewRevocationList } from '#pki';
 import { isAdopted, recordedClients } from '../dir/adoption.js';
 import { withDirAuthority, withDirLedger, withDirLedgers } from '../dir/authority.js';
+import { readKnownChains } from '../dir/authority-history.js';
 import { maxCrlBytes, pkiFolder } from '../dir/layout.js';
 import { listCaFolders } from '../dir/rotation-stage.js';
 import type { Session } from '../dir/session.js';
@@ -14,7 +15,6 @@ import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { usersOf } from '../plan/plan.js';
 import { pluralize, quoteIfNeeded } from '../util/format.js';
-import { readKnownChains } from './ca-checks.js';
 import { selectFromLedgers } from './find.js';
 import { kubeadmProfiles } from './kubeadm-profiles.js';
 

@@ -17,6 +17,7 @@ import type { KeyPairArtifact } from '../artifacts/kinds/certificate.js';
 import { handlerOf } from '../artifacts/kinds.js';
 import { ArtifactRunContext } from '../artifacts/run-context.js';
 import { withDirLedger, withDirLedgers } from '../dir/authority.js';
+import { readKnownChains } from '../dir/authority-history.js';
 import { requireRevocationRecords } from '../dir/compromised-keys.js';
 import { issuedFolder, membersFolder } from '../dir/layout.js';
 import { takeLock } from '../dir/lock.js';
@@ -26,7 +27,6 @@ import { command } from '../errors/hints.js';
 import { beginWork } from '../errors/work.js';
 import { requirePeerNameKept } from '../runtime/peer-domain.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { readKnownChains } from './ca-checks.js';
 import type { ManagedCertificate } from './managed.js';
 
 interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {

@@ -3,7 +3,14 @@
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { authorityFiles, pathExists, readCertificates, readRevocationList } from '#pki';
+import {
+  type AuthorityChain,
+  authorityFiles,
+  parseCertificate,
+  pathExists,
+  readCertificates,
+  readRevocationList,
+} from '#pki';
 import { withDirLedger } from './authority.js';
 import { knownCaFolders } from './rotation-stage.js';
 
@@ -76,4 +83,12 @@ export async function serialsNotRevokedInDir(
   if (unlisted.length === 0) return [];
   const revoked = await revokedSerials(dir, known);
   return unlisted.filter((serial) => !revoked.has(serial));
+}
+
+/** The CAs that DIR has or had, each with its folder. */
+export async function readKnownChains(dir: string): Promise<readonly (AuthorityChain & { readonly folder: string })[]> {
+  return (await knownAuthorities(dir)).flatMap(({ folder, chain }) => {
+    const [certificate, ...issuers] = chain.map((der) => parseCertificate(Buffer.from(der, 'base64'), folder));
+    return certificate === undefined ? [] : [{ folder, certificate, issuers }];
+  });
 }

@@ -38,7 +38,7 @@ export function settingsText({ user, connection }: SettingsArtifact, existing = 
   });
 }
 
-interface Comparison {
+export interface Comparison {
   readonly found: string | undefined;
   readonly wanted: string;
 }

@@ -22,7 +22,6 @@ import {
   prometheusConfiguration,
   renderDashboard,
 } from '#templates';
-import { readKnownChains } from '../../certificates/ca-checks.js';
 import type { ExportedFile } from '../../certificates/export/formats.js';
 import { refuseProtected, writeExport } from '../../certificates/export/write.js';
 import { issueAdHocCertificate } from '../../certificates/issue-one.js';
@@ -30,6 +29,7 @@ import { type ManagedCertificate, readManagedCertificates } from '../../certific
 import { renewManagedCertificates } from '../../certificates/renew.js';
 import { parseIssueArguments } from '../../certificates/single-request.js';
 import { openDirAuthority } from '../../dir/authority.js';
+import { readKnownChains } from '../../dir/authority-history.js';
 import { issuedFolder, kitFiles } from '../../dir/layout.js';
 import { withDirOwnership } from '../../dir/ownership.js';
 import type { Session } from '../../dir/session.js';

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { replacedCaSerial, toCertificateId } from '#cluster/settings';
 import { authorityFiles, type Certificate, haveSameKey, type Ledger, pathExists, rootOf } from '#pki';
 import { readSigningCa } from '../../certificates/ca.js';
-import { readKnownChains } from '../../certificates/ca-checks.js';
 import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { withDirLedger } from '../../dir/authority.js';
+import { readKnownChains } from '../../dir/authority-history.js';
 import { pkiFolder } from '../../dir/layout.js';
 import type { Workspace } from '../../workspace.js';
 
