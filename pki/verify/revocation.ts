@@ -5,12 +5,12 @@ import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
 import type { LedgerEntry, RevocationEntry } from '../ledger/entry.js';
 import { type Certificate, haveSameKey, isSignedBy, toX509Certificate } from '../x509/certificate.js';
-import { DerError, readValue, tryParseDer } from '../x509/der.js';
+import { DerError, derTags, readChildren, readValue, tryParseDer } from '../x509/der.js';
 import { findExtension } from '../x509/extensions.js';
 import { type RevocationListFields, readRevocationListFields } from '../x509/fields.js';
 import { decodeToDer, parsePemBlocks } from '../x509/pem.js';
 import { reasonCodes, revocationReasons } from '../x509/revocation-reasons.js';
-import { verifySignature } from '../x509/signature-algorithms.js';
+import { pssAlgorithm, verifyPssSignature, verifySignature } from '../x509/signature-algorithms.js';
 import { errorFinding, type Finding } from './finding.js';
 
 /** The size limit for a revocation list, in bytes. It is enough for about a million entries. */
@@ -142,7 +142,12 @@ function reasonOf(value: Buffer | undefined): number {
 
 function hasSigned({ pem }: Certificate, { algorithm, signed, signature }: RevocationListFields): boolean {
   try {
-    return verifySignature(algorithm.oid, toX509Certificate(pem, 'the authority').publicKey, signed, signature);
+    const { publicKey } = toX509Certificate(pem, 'the authority');
+    if (algorithm.oid !== pssAlgorithm) return verifySignature(algorithm.oid, publicKey, signed, signature);
+    const [, parameters] = readChildren(readValue(algorithm.whole), derTags.sequence, 'the signature algorithm');
+    return (
+      publicKey.asymmetricKeyType === 'rsa' && verifyPssSignature(parameters, publicKey, signed, signature) === true
+    );
   } catch {
     return false;
   }
