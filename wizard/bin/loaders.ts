@@ -15,6 +15,7 @@ const loaders: { readonly [Name in CommandName]: () => Promise<Run<Options<Name>
   apply: async () => (await import('../cli/commands/apply.js')).applyCommand,
   up: async () => (await import('../cli/commands/up.js')).upCommand,
   down: async () => (await import('../cli/commands/up.js')).downCommand,
+  restart: async () => (await import('../cli/commands/restart.js')).restartCommand,
   status: async () => (await import('../cli/commands/status.js')).statusCommand,
   doctor: async () => (await import('../cli/commands/doctor.js')).doctorCommand,
   deploy: async () => (await import('../cli/commands/deploy.js')).deployCommand,

@@ -92,7 +92,7 @@ const warningsByStep = (): Readonly<Record<string, string>> => ({
   '4 5':
     'etcd does not support a rolling upgrade from 3.4 to 3.5 with auth enabled: save a snapshot first, and change no users or passwords until it is complete',
   '5 6': `etcd 3.6 does not start with data of the v2 API: if the cluster ever served it, run etcdutl check v2store first. It also panics if it replays log entries of 3.4: if the cluster has run 3.4, first see ${manualPath('how-to/upgrading')}`,
-  '6 7': `etcd 3.7 panics if it replays log entries of 3.5: if the members have not restarted since their upgrade to 3.6, first run ${command('deploy --restart')} with 3.6`,
+  '6 7': `etcd 3.7 panics if it replays log entries of 3.5: if the members have not restarted since their upgrade to 3.6, first run ${command('restart')} with 3.6`,
 });
 
 export function upgradeWarnings({ from, to }: VersionChange): readonly string[] {

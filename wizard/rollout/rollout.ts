@@ -9,10 +9,12 @@ import type { Workspace } from '../workspace.js';
 import { deferredLines } from './describe.js';
 import { RolloutExecutor } from './executor.js';
 import { observeUntilStable, offlineObservation } from './observe.js';
-import { type DeferredStep, type DesiredState, planRollout, type Rollout } from './planner.js';
+import { type DeferredStep, type DesiredState, type ObservedState, planRollout, type Rollout } from './planner.js';
 
 export interface PlannedRollout extends Rollout {
   readonly facts: readonly MemberFacts[];
+  /** The members before the rollout. If it starts none, they are not asked, and none counts as serving. */
+  readonly observed: ObservedState;
 }
 
 export interface RolloutOptions {
@@ -38,7 +40,8 @@ export function rollOut(
   return options.dryRun === true ? run() : withLock(workspace.dir, workspace, run);
 }
 
-const startsMember = ({ kind }: { readonly kind: string }): boolean => ['start', 'restart', 'take-over'].includes(kind);
+export const startsMember = ({ kind }: { readonly kind: string }): boolean =>
+  ['start', 'restart', 'take-over'].includes(kind);
 
 async function planAndExecute(
   workspace: Workspace,
@@ -57,6 +60,7 @@ async function planAndExecute(
       joins: member.joins === true,
     })),
     restart: request.restart,
+    startsStopped: request.startsStopped,
     initialCluster: request.initialCluster,
     isNewCluster: await driver.isNewCluster(),
     verifiesAll: isDeployment,
@@ -70,7 +74,7 @@ async function planAndExecute(
   const canAsk = options.dryRun !== true || (await hasAdminFiles(workspace.dir));
   const { members, versions } =
     needsCluster && canAsk ? await observeUntilStable(workspace, addresses, facts) : offline;
-  const rollout = { ...planRollout(desired, members, scopes), facts };
+  const rollout = { ...planRollout(desired, members, scopes), facts, observed: members };
 
   const changed = rollout.phases.flat().filter((step) => startsMember(step) && step.scope !== 'certificates');
   const checked = facts.filter(

@@ -18,6 +18,8 @@ export interface RolloutRequest {
   readonly release?: ReleaseOptions;
   /** Forces a restart of unchanged members, attributed to this scope. */
   readonly restart?: ChangeScope | undefined;
+  /** Whether `restart` also starts the members that are not running. */
+  readonly startsStopped?: boolean;
   /** Leaves out the members that are not running, instead of starting them. Only for local members. */
   readonly skipsStopped?: boolean;
   /** Replaces the members' data with what `snapshot restore` has created. */

@@ -1,7 +1,7 @@
 // Commands that several messages suggest.
 
-import { command } from '../errors/hints.js';
-import { isFilesOnly, type Plan } from '../plan/plan.js';
+import { command, type NextStep } from '../errors/hints.js';
+import { isFilesOnly, type Member, type Plan } from '../plan/plan.js';
 
 export const pullHint = (): string => `${command('pull --identity KEY')} fetches the newest copy`;
 
@@ -9,6 +9,11 @@ export const newFingerprintHint = (): string =>
   `if another administrator has replaced the keys, ask for the new fingerprint and put it in your key file; then ${pullHint()}`;
 
 export const upCommandLine = (): string => command('up --detach');
+
+/** The kubelet has no command that restarts a static pod. */
+export const podRestartStep = ({ name, host }: Member, manifest: string): NextStep => ({
+  text: `restart ${name}: on ${host}, move ${manifest} to another folder, and back once the pod has stopped`,
+});
 
 export function otherAccountHint(plan: Plan): string {
   const remove = isFilesOnly(plan) ? 'run each installer with --uninstall' : `run ${command('deploy --remove')}`;

@@ -1,5 +1,6 @@
 import type { HostScript, InstallSteps, ServiceAccount, Variables } from '#templates';
 import { crlFileName } from '../dir/layout.js';
+import type { NextStep } from '../errors/hints.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
 import { splitUrls } from '../plan/listeners.js';
 import { type Member, type Plan, serviceName } from '../plan/plan.js';
@@ -69,6 +70,8 @@ export interface HostLayout extends CommonLayout {
   release(request: Omit<ReleaseRequest, 'service'>): Promise<Release | undefined>;
   /** The commands to run on the host when the member is down. */
   readonly restartLine: string;
+  /** How the user restarts a healthy member on its host. */
+  manualRestart(member: Member): NextStep;
   /** For the README of a files-only cluster. */
   installSteps(): InstallSteps;
   startedText(member: Member): string;

@@ -1,6 +1,7 @@
 import type { Variables } from '#templates';
 import type { DirCopyHeader } from '../dir/dir-copy.js';
 import type { Session } from '../dir/session.js';
+import type { NextStep } from '../errors/hints.js';
 import type { ReleaseOptions } from '../packaging/release.js';
 import type { Member, Plan } from '../plan/plan.js';
 import type { RolloutDriver, RolloutRequest } from './driver.js';
@@ -15,6 +16,8 @@ export interface MemberFault {
   readonly why: string;
   /** The next step: a command, most of the time. */
   readonly next: string;
+  /** The arguments of the command in `next`, unless `recover` repairs this fault. */
+  readonly command?: readonly string[];
   /** Whether a restart can't help, because its data is missing or unusable. */
   readonly hasLostData?: boolean;
 }
@@ -64,6 +67,8 @@ export interface RuntimeTexts {
   readonly kubectl?: string;
   /** What an alert suggests for a member that is down. */
   restartMember(): string;
+  /** How the user restarts a member that Quorate does not manage. */
+  manualRestart(member: Member): NextStep;
   /** The hint for members that do not reload new certificates. */
   readonly reloadHint: string;
   /** How a user who was added while the cluster was down gets into the store. */

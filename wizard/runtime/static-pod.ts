@@ -6,6 +6,7 @@ import { engineFor } from '../engine/engines.js';
 import { usageError } from '../errors/usage.js';
 import { effectiveSettings, type Member, metricsPort, type Plan } from '../plan/plan.js';
 import { logFilesOf } from '../plan/settings-checks.js';
+import { podRestartStep } from './hints.js';
 import { staticPodSteps } from './host-contents.js';
 import { commonLayout, type HostLayout, imageVersion, listensOnLowPort } from './host-layout.js';
 import { hostRuntime } from './hosts/runtime.js';
@@ -76,6 +77,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
     },
     installSteps: () => staticPodSteps(plan, layout, manifestFolder, { name: image, isBuilt }),
     restartLine: 'systemctl restart kubelet; journalctl -eu kubelet',
+    manualRestart: (member) => podRestartStep(member, manifestPath(member)),
     startedText: ({ name }) => `the kubelet starts ${name}`,
   };
   return hostRuntime(plan, layout, { servesKubernetes: true });

@@ -70,6 +70,18 @@ export const maintenanceOperations = {
     },
   },
 
+  'rolling-restart': {
+    weight: 2,
+    duringOutage: 'may-wait',
+    choices: (model) => when(model.version === 'current'),
+    next: unchanged,
+    async run(world) {
+      // A member that has lost its data can't be restarted, and one that is down may be needed for the quorum.
+      await world.repair();
+      await world.operator.complete(['restart']);
+    },
+  },
+
   /** As when DIR is restored from a backup that leaves it out. */
   'delete-run': {
     weight: 1,

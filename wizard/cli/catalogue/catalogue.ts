@@ -50,6 +50,7 @@ const catalogue = {
       '--set <path=value...>': 'change a field of the plan, as with init; repeatable. Implies --live',
       '--listen <address>':
         'let other machines reach the members on this machine, and a portal, at this address. Implies --live',
+      '--san <names...>': "add DNS names or IPs to the members' certificates. Implies --live",
       '--live': 'in scripts: change the running cluster too; exit code 2 if something is left to you',
       '-y, --yes':
         'do not ask, even for a CA passphrase. Without --live: write the files, deliver certificates, set passwords, and revoke and delete removed users, but leave changed roles and settings pending',
@@ -84,6 +85,16 @@ const catalogue = {
     examples: { 'quorate down': 'quorate up starts them again' },
     changesCluster: true,
     hosts: () => 'none',
+  }),
+  restart: defineCommand({
+    summary: 'restart members one at a time, the leader last, without losing the quorum or applying an edit',
+    arguments: { '[members...]': 'names of members; by default all' },
+    options: jsonOption,
+    examples: {
+      'quorate restart': 'for members that Quorate does not control, prints the commands; exit code 2',
+      'quorate restart m2': 'starts m2 if it is stopped',
+    },
+    changesCluster: true,
   }),
   status: defineCommand({
     summary: 'show health, leader, Raft and store status of the members, and when certificates expire',
@@ -133,7 +144,7 @@ const catalogue = {
       '--allow-downgrade': 'with --yes: also switch to an older version',
       '--script <folder>': 'for hosts without ssh: write one script for each, to run there as root',
       '--arch <cpu>': "with --script: the hosts' processor, x64 or arm64; by default that of this machine",
-      '--restart': 'rolling restart of all members',
+      '--restart': 'also restart the members that are unchanged, one at a time',
       '--restore': 'replace the data of all members with the output of quorate snapshot restore',
       '--remove': 'stop the members and uninstall them; their data is deleted only after a confirmation',
       '--data': 'with --remove --yes: also delete the data',
@@ -337,7 +348,17 @@ export const helpSections: Readonly<Record<string, readonly string[]>> = {
   'Set up a cluster': ['init', 'deploy', 'up', 'down', 'plan', 'apply', 'adopt', 'kubeadm'],
   'Check it': ['status', 'doctor', 'logs', 'kv', 'monitoring'],
   'Give access': ['user', 'role', 'invite', 'join', 'portal', 'device', 'access', 'bootstrap'],
-  'Maintain and recover it': ['upkeep', 'cert', 'member', 'snapshot', 'recover', 'pull', 'compact', 'defrag'],
+  'Maintain and recover it': [
+    'upkeep',
+    'cert',
+    'member',
+    'restart',
+    'snapshot',
+    'recover',
+    'pull',
+    'compact',
+    'defrag',
+  ],
   Other: ['serve', 'program', 'completion', 'version', 'help'],
 };
 

@@ -36,6 +36,7 @@ export const phrases = bySynonym({
   'kv del': 'del, kv remove',
   'kv watch': 'watch',
   'up --detach': 'start',
+  restart: 'member restart, rollout restart',
   status:
     'health, ps, info, cluster-info, cluster $, cluster show, endpoint $, endpoint health, endpoint status, ' +
     'member status $, member health $, auth status, alarm list',

@@ -11,10 +11,8 @@ import { rootTls } from '../../client/versions.js';
 import { scrapeMetrics } from '../../doctor/metrics.js';
 import { engineFor } from '../../engine/engines.js';
 import type { NextStep } from '../../errors/hints.js';
-import { command, renderHint } from '../../errors/hints.js';
+import { renderHint } from '../../errors/hints.js';
 import { clientUrl, type Plan } from '../../plan/plan.js';
-import type { Manager } from '../../runtime/runtime.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { tryAsRoot } from './observe.js';
@@ -97,22 +95,14 @@ export function describeOpenConnections(
   return new Map([...new Set(open.map(({ kind }) => kind))].map((kind) => [kind, describe(kind)]));
 }
 
-export function restartSteps(open: readonly OpenConnections[], manager: Manager): readonly NextStep[] {
-  const text = `to close them, restart ${[...new Set(open.flatMap(({ members }) => members))].join(', ')}`;
-  if (manager === 'local') return [{ text, shell: `${command('down')} && ${command('up -d')}` }];
-  return manager === 'ssh' ? [{ text, command: ['deploy', '--restart'] }] : [{ text: `${text}, one at a time` }];
+export function restartSteps(open: readonly OpenConnections[]): readonly NextStep[] {
+  const names = [...new Set(open.flatMap(({ members }) => members))];
+  return [{ text: `to close them, restart ${names.join(', ')}`, command: ['restart'] }];
 }
 
 /** A warning for each kind, with the remedy. */
-export async function openConnectionWarnings(
-  plan: Plan,
-  dir: string,
-  open: readonly OpenConnections[],
-): Promise<readonly string[]> {
-  if (open.length === 0) return [];
-  const remedy = renderHint(restartSteps(open, await runtimeFor(plan).driver.manager(dir)));
-  return [...describeOpenConnections(open).values()].map((what) => `${what}; ${remedy}`);
-}
+export const openConnectionWarnings = (open: readonly OpenConnections[]): readonly string[] =>
+  [...describeOpenConnections(open).values()].map((what) => `${what}; ${renderHint(restartSteps(open))}`);
 
 /** Restarts the members that Quorate manages, one at a time. @returns whether all of the cluster's were restarted */
 export async function closeConnections(workspace: Workspace): Promise<boolean> {
@@ -142,7 +132,6 @@ export async function observeOpenConnections(
 }
 
 export async function warnOfOpenConnections(workspace: Workspace): Promise<void> {
-  const { plan } = workspace;
   const open = (await observeOpenConnections(workspace)) ?? [];
-  for (const warning of await openConnectionWarnings(plan, workspace.dir, open)) workspace.report.warnOnce(warning);
+  for (const warning of openConnectionWarnings(open)) workspace.report.warnOnce(warning);
 }

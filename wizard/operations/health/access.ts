@@ -21,14 +21,14 @@ const missingUsersProblem = (names: readonly string[]): DoctorFinding =>
     [{ text: 'restore their entries, or revoke their certificates', command: ['apply', '--live'] }],
   );
 
-function storeProblems({ plan, cluster, manager, examination }: Health): DoctorFinding[] {
+function storeProblems({ plan, cluster, examination }: Health): DoctorFinding[] {
   if ('error' in cluster || cluster.access === undefined) return [];
   const { report, access, openConnections } = cluster;
   const authIsOn = report.members.every(({ authEnabled }) => authEnabled !== false);
   const found = authFindings(authIsOn, plan, cluster.servesKubernetesWithoutAuth);
 
   for (const [kind, what] of describeOpenConnections(openConnections))
-    found.push(doctorAdvisoryFinding(`${kind}-open`, 'the cluster', what, restartSteps(openConnections, manager)));
+    found.push(doctorAdvisoryFinding(`${kind}-open`, 'the cluster', what, restartSteps(openConnections)));
   if ('facts' in access) return [...found, ...accessDriftFindings(access.facts)];
   // The full examination waits longer for users and roles, and reports its own failure.
   if (examination !== undefined) return found;

@@ -20,7 +20,7 @@ export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) 
     if (expired.length === 0) return;
     const users = expired.map(({ user }) => user);
     const open = (await observeOpenConnections(workspace, users)) ?? [];
-    for (const warning of await openConnectionWarnings(plan, dir, open)) warn(warning);
+    for (const warning of openConnectionWarnings(open)) warn(warning);
   } catch (error) {
     // Other tasks report a cluster that is down.
     if (

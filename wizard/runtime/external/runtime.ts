@@ -4,25 +4,30 @@ import { pkiFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { Plan } from '../../plan/plan.js';
+import { podRestartStep } from '../hints.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
 import { unmanagedRuntime } from '../unmanaged.js';
 
 const otherTool = 'the tool that runs the members';
 
-const textsOf = (isKubeadm: boolean): RuntimeTexts => ({
+const textsOf = (kubeadm: Plan['cluster']['kubeadm']): RuntimeTexts => ({
   start: `use ${otherTool}`,
   afterMove: undefined,
-  startRestored: isKubeadm
+  startRestored: kubeadm
     ? command('deploy --restore')
     : `stop all members, replace member/ in each data folder with the restored folder listed above, start them, and run ${command('access apply')}`,
   restartMember: () => `check it with ${otherTool}`,
+  manualRestart: (member) =>
+    kubeadm
+      ? podRestartStep(member, join(kubeadm.manifests, 'etcd.yaml'))
+      : { text: `restart ${member.name}, on ${member.host}, with ${otherTool}` },
   reloadHint: `check them with ${otherTool}`,
   addToStore: (reason) => `start the cluster, then run ${command('access apply')} (${reason})`,
   deliver: () => undefined,
   whenUploaded: '',
   reachability: [],
   firstStart: () => ({ intro: 'next:', lines: [command('status')] }),
-  adoption: () => [`${isKubeadm ? 'kubeadm' : 'another tool'} keeps running the members (run: external)`],
+  adoption: () => [`${kubeadm ? 'kubeadm' : 'another tool'} keeps running the members (run: external)`],
   installLine: () => '',
 });
 
@@ -58,6 +63,6 @@ export function externalRuntime(plan: Plan): Runtime {
       describeCrlCopies: async () => [],
       foreignMembers: async () => plan.members.map(({ name }) => name),
     },
-    texts: textsOf(kubeadm !== undefined),
+    texts: textsOf(kubeadm),
   };
 }

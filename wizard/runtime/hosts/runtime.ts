@@ -26,6 +26,7 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
   afterMove: undefined,
   startRestored: command('deploy --restore'),
   restartMember: () => `on its host: ${layout.restartLine}`,
+  manualRestart: layout.manualRestart,
   reloadHint: `${command('deploy')}, or run the installers of ${command('deploy --script FOLDER')}, one host at a time; then run the same command again`,
   addToStore: (reason) => `start the cluster, then run ${command('bootstrap')} (${reason})`,
   deliver: (dir, unmanaged) =>

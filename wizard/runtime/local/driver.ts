@@ -27,11 +27,11 @@ import { checkNewPorts, hasDifferentAddress } from './addresses.js';
 import { DataFolder } from './data-folder.js';
 import { refuseIgnoredSettings } from './ignored-settings.js';
 import { knownAddress, rememberMembers } from './known-members.js';
-import { buildLaunchCommand } from './launch.js';
+import { buildLaunchCommand, localSettings } from './launch.js';
 import { dataFault, inspectLocalData } from './member-faults.js';
 import { endLog } from './member-log.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
-import { readStartedSettings, unloadedChangeScopes } from './start-record.js';
+import { readStartedSettings, unloadedChangeScopes, wasStartedWith } from './start-record.js';
 
 /** Names the member that is being restarted, so that a command that is killed meanwhile does not leave it stopped. */
 const restartRecord = (dir: string): string => join(dir, runFolder, 'restarting');
@@ -44,6 +44,7 @@ export class LocalDriver implements RolloutDriver {
   readonly #dir: string;
   readonly #members: readonly Member[];
   readonly #skipsStopped: boolean;
+  readonly #startsStopped: boolean;
   readonly #keepsSettings: boolean;
   #facts: readonly MemberFacts[] = [];
 
@@ -54,12 +55,14 @@ export class LocalDriver implements RolloutDriver {
     copy: (name, folder) => new DataFolder(this.#plan, this.#member(name), this.#dir).copyTo(folder),
   };
 
-  constructor(session: Session, plan: Plan, { members, scopes, skipsStopped = false }: RolloutRequest) {
+  constructor(session: Session, plan: Plan, request: RolloutRequest) {
+    const { members, scopes, skipsStopped = false, startsStopped = false } = request;
     this.#session = session;
     this.#plan = plan;
     this.#dir = session.dir;
     this.#members = members;
     this.#skipsStopped = skipsStopped;
+    this.#startsStopped = startsStopped;
     this.#keepsSettings = ignoresEdits(session) && scopes.size === 1 && scopes.has('certificates');
   }
 
@@ -76,6 +79,13 @@ export class LocalDriver implements RolloutDriver {
   /** A command that applies no edits restarts a member with the settings that it has. Undefined stands for the plan's. */
   async #keptSettings(name: string): Promise<Variables | undefined> {
     return this.#keepsSettings ? readStartedSettings(this.#dir, name) : undefined;
+  }
+
+  /** @param pid undefined if the member is not running */
+  async #changesAtNextStart(member: Member, pid: number | undefined): Promise<readonly ChangeScope[]> {
+    const settings = (await this.#keptSettings(member.name)) ?? localSettings(this.#plan, member, this.#dir);
+    if (pid !== undefined) return unloadedChangeScopes(this.#plan, member, this.#dir, pid, settings);
+    return this.#startsStopped && !(await wasStartedWith(this.#dir, member.name, settings)) ? ['settings'] : [];
   }
 
   async inspect(): Promise<readonly MemberFacts[]> {
@@ -95,8 +105,7 @@ export class LocalDriver implements RolloutDriver {
       const pid = pids.get(name);
       const present = pid === undefined ? member : { ...member, ...(await knownAddress(dir, name)) };
       const pendingRestart: ChangeScope[] = name === interrupted ? ['certificates'] : [];
-      const settings = await this.#keptSettings(name);
-      if (pid !== undefined) pendingRestart.push(...(await unloadedChangeScopes(plan, member, dir, pid, settings)));
+      pendingRestart.push(...(await this.#changesAtNextStart(member, pid)));
       if (await usesOldDirPath(dir, name)) pendingRestart.push('settings');
       const host = {
         isInstalled: true,
@@ -203,7 +212,7 @@ export class LocalDriver implements RolloutDriver {
     await stopMember(dir, name);
     const moved = await folder.archive(now());
     await endLog(dir, name);
-    if (moved !== undefined) report.say(`moved the data of ${name} to ${moved}`);
+    if (moved !== undefined) report.detail(`moved the data of ${name} to ${moved}`);
   }
 
   async watchForFailure(name: string, signal: AbortSignal): Promise<never> {

@@ -32,6 +32,7 @@ const localTexts = ({ members }: Plan): RuntimeTexts => ({
   afterMove: command('up --detach'),
   startRestored: command('up --detach'),
   restartMember: upCommandLine,
+  manualRestart: ({ name }) => ({ text: `restart ${name} with the tool that started it` }),
   reloadHint: 'check their logs in DIR/run, then run the same command again',
   addToStore: () => `${command('up --detach')} && ${command('bootstrap')}`,
   deliver: () => undefined,

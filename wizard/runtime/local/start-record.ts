@@ -27,12 +27,17 @@ async function digestsOf(variables: Variables): Promise<readonly [settings: stri
 export const recordStart = async (dir: string, name: string, pid: number, variables: Variables): Promise<void> =>
   replaceFile(recordPath(dir, name), `${[pid, ...(await digestsOf(variables))].join(' ')}\n`, privateMode);
 
+/** Whether the member was last started with exactly these settings. */
+export async function wasStartedWith(dir: string, name: string, variables: Variables): Promise<boolean> {
+  const [, recorded] = (await readTextIfPresent(recordPath(dir, name)))?.trim().split(' ') ?? [];
+  const [digest] = await digestsOf(variables);
+  return digest === recorded;
+}
+
 /** The settings in the member's file, if it was last started with exactly those. */
 export async function readStartedSettings(dir: string, name: string): Promise<Variables | undefined> {
   const written = Object.fromEntries((await readWrittenMember(dir, name))?.variables ?? []);
-  const [, recorded] = (await readTextIfPresent(recordPath(dir, name)))?.trim().split(' ') ?? [];
-  const [digest] = await digestsOf(written);
-  return digest === recorded ? written : undefined;
+  return (await wasStartedWith(dir, name, written)) ? written : undefined;
 }
 
 /** The scopes of the changes that a running member has not read. */

@@ -104,6 +104,7 @@ function textsOf(plan: Plan): RuntimeTexts {
     startRestored: `copy these folders into the volumes, as ${manualPath('how-to/statefulset')} describes, then run ${command('bootstrap')}`,
     kubectl,
     restartMember: () => `${kubectl} describe statefulset/${plan.cluster.name}`,
+    manualRestart: ({ name }) => ({ text: `restart ${name}`, shell: `${kubectl} delete pod ${name}` }),
     reloadHint: `${apply('DIR')}${restart}; run the same command again when the pods have the Secret, which can take two minutes`,
     addToStore: (reason) => `start the cluster, then run ${command('bootstrap')} (${reason})`,
     deliver: apply,

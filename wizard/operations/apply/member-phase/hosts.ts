@@ -39,7 +39,7 @@ const staleProcesses = ({ plan }: Workspace, { serving }: LiveMembers, restarted
   serving.flatMap(({ member: { name }, status }) => {
     const difference = compareEtcdVersion(plan, status.version);
     if (difference === undefined || restarted.includes(name)) return [];
-    return manualChange('member', `member ${name}`, difference, command('deploy', name, '--restart'));
+    return manualChange('member', `member ${name}`, difference, command('restart', name));
   });
 
 /** Plans the rollout that `apply` would run, which also checks the hosts. */

@@ -1,0 +1,74 @@
+import { readFileSync } from 'node:fs';
+import type { ExecutionContext } from 'ava';
+import { bothEngines } from '../../../support/engines.js';
+import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
+import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
+import { judge } from '../../../support/required-tools.js';
+import { until } from '../../../support/wait.js';
+
+const { serial: test } = judge('etcd', 'etcdctl');
+
+const pidsOf = ({ members, pid }: TestCluster) => members.map(({ name }) => pid(name));
+
+async function findLeader(cluster: TestCluster): Promise<string | undefined> {
+  const leading = cluster.members.map(async ({ name, clientPort }) => {
+    const output = await etcdctlFor(asUser(cluster, 'root', clientPort))('endpoint', 'status', '-w', 'fields');
+    const [id, leader] = ['MemberID', 'Leader'].map((field) => new RegExp(`"${field}" : (\\d+)`).exec(output)?.[1]);
+    return id === leader ? name : [];
+  });
+  return (await Promise.all(leading)).flat()[0];
+}
+
+async function restart(t: ExecutionContext, cluster: TestCluster, ...names: readonly string[]): Promise<string[]> {
+  const { code, stdout, stderr } = await cluster.run(['restart', ...names, '--json']);
+  t.is(code, 0, stderr);
+  return JSON.parse(stdout).restarted;
+}
+
+/** @returns the fewest members that were running at any moment of the work */
+async function countRunningDuring(cluster: TestCluster, work: () => Promise<unknown>): Promise<number> {
+  let fewest = cluster.members.length;
+  const count = (): number => pidsOf(cluster).filter((pid) => pid !== undefined && isAlive(pid)).length;
+  const timer = setInterval(() => {
+    fewest = Math.min(fewest, count());
+  }, 10);
+  await work().finally(() => clearInterval(timer));
+  return fewest;
+}
+
+for (const engine of bothEngines)
+  test(`${engine}: restart keeps the quorum, and applies no edit`, async (t) => {
+    const cluster = await appliedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
+    await cluster.run(['up', '--detach']);
+    cluster.writePlan((text) => text.replace(`engine: ${engine}`, '$&, settings: { max-request-bytes: 1000 }'));
+    const [before, leader] = [pidsOf(cluster), await findLeader(cluster)];
+    const fewest = await countRunningDuring(cluster, async () => t.is((await restart(t, cluster)).at(-1), leader));
+    t.is(fewest, 2);
+    t.false(pidsOf(cluster).some((pid) => before.includes(pid)));
+
+    const stopped = Number(cluster.pid('m3'));
+    process.kill(stopped, 'SIGKILL');
+    await until('m3 has exited', () => !isAlive(stopped));
+    const survivor = cluster.pid('m1');
+    t.like(await cluster.run(['restart', 'm1']), { code: 1 });
+    t.is(cluster.pid('m1'), survivor);
+    t.deepEqual(await restart(t, cluster, 'm1', 'm3', 'm1'), ['m3', 'm1']);
+    for (const { clientPort } of cluster.members)
+      t.is(await etcdctlFor(asUser(cluster, 'app', clientPort))('put', '/app/a', 'x'.repeat(2000)), 'OK\n');
+  });
+
+test('a single member is restarted with a warning, unless it would load new settings', async (t) => {
+  const cluster = await appliedCluster(t, { keyType: 'ecdsa-p256' });
+  t.like(await cluster.run(['restart']), { code: 1 });
+  await cluster.run(['up', '--detach']);
+  const { code, stderr } = await cluster.run(['member', 'restart', 'm1']);
+  t.is(code, 0);
+  t.regex(stderr, /^warning: .* serves no clients during a restart/);
+
+  cluster.writePlan((text) => text.replace('engine: included', '$&, settings: { max-request-bytes: 100000 }'));
+  await cluster.run(['apply', '--yes']);
+  t.regex(readFileSync(cluster.at('members/m1/etc/quorate/member.env'), 'utf8'), /MAX_REQUEST_BYTES/);
+  const running = cluster.pid('m1');
+  t.regex((await cluster.run(['restart'])).stderr, /^error: .*\nhint: .*quorate apply --live/);
+  t.is(cluster.pid('m1'), running);
+});

@@ -1,0 +1,48 @@
+import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { selectMembersByName } from '../../operations/deploy/deploy.js';
+import { orderForRestart, restartInTurn } from '../../operations/members/restart.js';
+import type { Member } from '../../plan/plan.js';
+import { formatNames } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { printResult } from '../result.js';
+import { refuseOnHost } from './on-host.js';
+import { readWorkspace } from './plan-file.js';
+
+export async function restartCommand(context: Context, given: Options<'restart'>): Promise<ExitCode> {
+  const { terminal, dir } = context;
+  await refuseOnHost(context);
+  const workspace = await readWorkspace(context);
+  const members = selectMembersByName(workspace.plan, given.members ?? []);
+  const manager = await workspace.runtime.driver.manager(dir);
+  if (manager !== 'local' && manager !== 'ssh') return printManualSteps(context, given, workspace, members);
+  const restarted = await restartInTurn(workspace, members);
+  if (given.json === true) terminal.json({ restarted, left: [] });
+  const state = restarted.length === 1 ? 'it is healthy' : 'they are healthy';
+  return printResult(terminal, { headline: `restarted ${formatNames(restarted)}; ${state}` });
+}
+
+async function printManualSteps(
+  { terminal }: Context,
+  given: Options<'restart'>,
+  workspace: Workspace,
+  members: readonly Member[],
+): Promise<ExitCode> {
+  const { plan, runtime } = workspace;
+  terminal.holdMessages();
+  const ordered = await orderForRestart(workspace, members);
+  const left = ordered.map((member) => ({ member: member.name, ...runtime.texts.manualRestart(member) }));
+  if (given.json === true) terminal.json({ restarted: [], left });
+  const headline = `Quorate does not control the members of ${plan.cluster.name}, so nothing was restarted`;
+  printResult(terminal, { headline, isDone: false });
+  terminal.checklist(
+    'Restart them in this order',
+    left.flatMap(({ member, text, shell }) => [
+      ...(shell === undefined ? [`${text}`] : [`${text}:`, `  ${shell}`]),
+      `wait until ${command('status')} shows that ${member} is healthy`,
+    ]),
+  );
+  return exitCodes.pending;
+}

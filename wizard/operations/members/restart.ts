@@ -1,0 +1,90 @@
+// `quorate restart`: a rolling restart that applies no edit of the plan.
+
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { type Member, quorumSize } from '../../plan/plan.js';
+import { observeCluster } from '../../rollout/observe.js';
+import { canRestart, hasQuorum, type ObservedState } from '../../rollout/planner.js';
+import { type PlannedRollout, rollOut, startsMember } from '../../rollout/rollout.js';
+import type { ChangeScope } from '../../runtime/driver.js';
+import { votersForRestart } from '../../runtime/restart-quorum.js';
+import { formatNames, pluralize } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+
+/** Renewed certificates and revocations still go to the members, as with any other command. */
+const scope: ChangeScope = 'certificates';
+
+const votersIn = (observed: ObservedState): ObservedState => observed.filter(({ role }) => role === 'voter');
+
+function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
+  const down = votersIn(observed).flatMap((each) => (each.isServing ? [] : each.name));
+  return new WizardError('unhealthy', `without ${formatNames(down)}, the cluster needs ${name} for its quorum`, {
+    hint: [{ text: 'for the cause, and how to repair it', command: ['status'] }],
+  });
+}
+
+/** Why the rollout does not restart this member. */
+function obstacleOf(name: string, { facts, deferred, observed }: PlannedRollout): WizardError {
+  const failure = facts.find(({ member }) => member.name === name)?.failure;
+  if (failure !== undefined) return failure;
+  if (deferred.some(({ step, reason }) => step.member === name && reason === 'quorum'))
+    return quorumAtRiskError(name, observed);
+  return new WizardError('plan-differs', `${name} would load a change that is not in effect yet`, {
+    hint: [{ text: 'to review that change, and restart with it', command: ['apply', '--live'] }],
+  });
+}
+
+function announcePause({ plan, report }: Workspace, observed: ObservedState): void {
+  const { length } = votersIn(observed);
+  if (hasQuorum(observed) && votersForRestart(length) === 0)
+    report.warn(`with ${pluralize(length, 'member')}, ${plan.cluster.name} serves no clients during a restart`);
+}
+
+/** Members that can't form a quorum would wait for the stopped ones until their time limit. */
+async function requireRunningMajority({ plan, dir, runtime }: Workspace, members: readonly Member[]): Promise<void> {
+  const stopped = await runtime.driver.stoppedMembers(dir);
+  const leftStopped = stopped.filter((name) => !members.some((member) => member.name === name));
+  const { length: size } = plan.members;
+  if (stopped.length < size && size - leftStopped.length >= quorumSize(size)) return;
+  const what = stopped.length === size ? 'is stopped' : `has no quorum without ${formatNames(leftStopped)}`;
+  throw new WizardError('not-running', `${plan.cluster.name} ${what}`, {
+    hint: `to start it: ${command('up --detach')}`,
+  });
+}
+
+/**
+ * Starts those of the members that are stopped, and then restarts the others one at a time, the leader last.
+ * Nothing is changed unless all of them can be restarted.
+ * @returns their names, in that order
+ */
+export async function restartInTurn(workspace: Workspace, members: readonly Member[]): Promise<readonly string[]> {
+  await requireRunningMajority(workspace, members);
+  const startedBy = ({ phases }: PlannedRollout): readonly string[] =>
+    phases.flat().flatMap((step) => (startsMember(step) ? step.member : []));
+  const review = async (rollout: PlannedRollout): Promise<void> => {
+    const omitted = members.find(({ name }) => !startedBy(rollout).includes(name));
+    if (omitted !== undefined) throw obstacleOf(omitted.name, rollout);
+    announcePause(workspace, rollout.observed);
+  };
+  const request = { members, scopes: new Set([scope]), restart: scope, startsStopped: true };
+  return startedBy(await rollOut(workspace, request, { review }));
+}
+
+/**
+ * The same order, for members that the user has to restart.
+ * @throws {@link WizardError} `unhealthy` if that would cost the quorum
+ */
+export async function orderForRestart(workspace: Workspace, members: readonly Member[]): Promise<readonly Member[]> {
+  const { members: observed } = await observeCluster(workspace, workspace.plan.members, []);
+  const isNamed = (name: string): boolean => members.some((member) => member.name === name);
+  const afterStarts = observed.map((each) => ({ ...each, isServing: each.isServing || isNamed(each.name) }));
+  const needed = hasQuorum(observed) ? members.find(({ name }) => !canRestart(afterStarts, name)) : undefined;
+  if (needed !== undefined) throw quorumAtRiskError(needed.name, afterStarts);
+  if (!hasQuorum(observed)) workspace.report.warn('no majority of the members responds, so the leader is unknown');
+  announcePause(workspace, observed);
+  const rankOf = ({ name }: Member): number => {
+    const { isServing = false, isLeader = false } = observed.find((each) => each.name === name) ?? {};
+    return Number(isServing) + Number(isLeader);
+  };
+  return members.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
