@@ -11,6 +11,8 @@ const flagsByPath: Readonly<Record<string, readonly string[]>> = {
   'cluster.name': ['--initial-cluster-token'],
   'cluster.cipherSuites': ['--cipher-suites'],
   'cluster.image': ['--image'],
+  'cluster.dataDir': ['--data-dir'],
+  'pki.keyType': ['--key-type'],
   'cluster.instance': ['--instance'],
   'cluster.ssh.user': ['--ssh-user'],
   'cluster.ssh.port': ['--ssh-port'],
@@ -69,9 +71,10 @@ function moveHosts(line: Line, flags: ReadonlyMap<string, boolean>): Line {
   return hasArgument ? line : { words: ['init', ...hosts], rest: others };
 }
 
-export function expandInitAliases(init: CliCommand, { words, rest }: Line): Line {
-  const flags = flagsOf(init);
-  const following = [...rest];
+/** Rewrites the options that the command lacks as `--set=PATH=VALUE`, where that means the same. */
+export function expandAliases(command: CliCommand, args: readonly string[]): readonly string[] {
+  const flags = flagsOf(command);
+  const following = [...args];
   const done: string[] = [];
   for (let arg = following.shift(); arg !== undefined; arg = following.shift()) {
     if (arg === '--') done.push(arg, ...following.splice(0));
@@ -79,5 +82,8 @@ export function expandInitAliases(init: CliCommand, { words, rest }: Line): Line
     else if (flags.has(flagOf(arg))) done.push(arg, ...following.splice(0, flags.get(arg) ? 1 : 0));
     else done.push(expandAlias(arg, following));
   }
-  return moveHosts({ words, rest: done }, flags);
+  return done;
 }
+
+export const expandInitAliases = (init: CliCommand, { words, rest }: Line): Line =>
+  moveHosts({ words, rest: expandAliases(init, rest) }, flagsOf(init));

@@ -12,7 +12,7 @@ import { editedValue, parseAssignment, splitAssignments } from '../plan/field-ed
 import { type ParsedPlan, parsePlan } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
 import { parseServerList } from '../plan/server-list.js';
-import { firstMistake } from '../plan/typed-edits.js';
+import { describeReplacedEdits, firstMistake } from '../plan/typed-edits.js';
 import { runModes } from '../plan/values.js';
 import { applyAnswerEdits } from './questions/answer-edits.js';
 
@@ -24,6 +24,9 @@ const definedAnswers = (answers: Readonly<Record<string, unknown>>): Answers =>
   );
 
 const assignmentsOf = ({ set = [] }: Given): readonly string[] => set.flatMap(splitAssignments);
+
+export const describeReplacedAssignments = (given: Given): readonly string[] =>
+  describeReplacedEdits(assignmentsOf(given).map(parseAssignment));
 
 /** What `--set` gives a field of `cluster`. Some of these fields decide which questions follow. */
 const clusterField = (given: Given, ...path: readonly string[]): unknown =>

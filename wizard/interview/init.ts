@@ -6,7 +6,7 @@ import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
 import { warnOfOrphans } from '../operations/apply/scoped/up.js';
 import type { Plan } from '../plan/plan.js';
-import { answersFromOptions, refuseMixtures } from './given-answers.js';
+import { answersFromOptions, describeReplacedAssignments, refuseMixtures } from './given-answers.js';
 
 /** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */
 function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: boolean): WizardError {
@@ -25,6 +25,7 @@ export async function initCommand(context: Context, given: Options<'init'>): Pro
   const hasAnswers = file === undefined && Object.keys(answersFromOptions(given)).length > 0;
   const asks = interactive && !yes;
   refuseMixtures(given, asks);
+  for (const warning of describeReplacedAssignments(given)) context.report.warn(warning);
   const existing = await findPlan(context);
   const writesNewFiles = given.filesOnly === true && existing === undefined;
   if (!interactive && !yes && !dryRun && !writesNewFiles && file === undefined)

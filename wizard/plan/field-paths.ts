@@ -79,6 +79,50 @@ function pathsBelow(schema: FieldSchema, path: readonly string[]): (readonly str
   ]);
 }
 
+/** The flags or directives that a field accepts as keys. The schema does not list them. */
+function knownKeysOf(path: readonly string[]): readonly string[] {
+  const section = unitSections.find((each) => path.slice(-2).join('.') === `systemd.${each}`);
+  if (section !== undefined) return directiveNames[section];
+  return path.at(-1) === 'settings' ? flagNames : [];
+}
+
+/** Like `pathsBelow`, with flags and directives. */
+function namedPathsBelow({ schema, path }: Pick<Field, 'path' | 'schema'>): (readonly string[])[] {
+  const withKeys = (each: readonly string[]) =>
+    knownKeysOf([...path.map(String), ...each]).map((key) => [...each, key]);
+  const paths = pathsBelow(schema, []);
+  return [...paths, ...[[], ...paths].flatMap(withKeys)];
+}
+
+/** A member's field that overrides the cluster's is the same setting, and does not make a short name ambiguous. */
+function withoutOverrides<Found extends Pick<Field, 'path'>>(found: readonly Found[]): Found[] {
+  const paths = found.map(({ path }) => path.join('.'));
+  const isOverride = ([list, entry, ...field]: PlanPath): boolean =>
+    list === 'members' && entry === everyEntry && paths.includes(['cluster', ...field].join('.'));
+  return found.filter(({ path }) => !isOverride(path));
+}
+
+/** A field that a path can mean if parts of it were left out. */
+interface Completion extends Field {
+  /** Whether a left-out part is the entry of a list. Nothing is ever set for all entries unless the path says so. */
+  readonly lacksEntry: boolean;
+}
+
+function complete(field: Field, endsInBrackets: boolean, lacksEntry = false): Completion[] {
+  const { path, schema, unknown } = field;
+  const [step, ...rest] = unknown;
+  if (step === undefined) return [{ ...field, lacksEntry }];
+  const entry = entrySchema(schema);
+  // Without brackets, a last step that is unknown is more likely a mistyped field than the name of an entry.
+  if (entry !== undefined && rest.length === 0 && endsInBrackets)
+    return [{ path: [...path, step], schema: entry, unknown: [], lacksEntry }];
+  return namedPathsBelow(field)
+    .filter((each) => each.at(-1) === step)
+    .flatMap((each) =>
+      complete(follow([...each, ...rest], schema, path), endsInBrackets, lacksEntry || each.includes(everyEntry)),
+    );
+}
+
 /** `data-dir` is the field dataDir, and not etcd's flag. */
 const camelCase = (name: string): string => name.replace(/[-_](.)/g, (_, letter: string) => letter.toUpperCase());
 
@@ -113,35 +157,67 @@ function findNearestPath({ path, schema, unknown }: Field, corrections = maxCorr
 
 export const formatFieldPath = (path: PlanPath): string => formatPlanPath(path).replaceAll(`.${everyEntry}`, '[*]');
 
+const maxCandidates = 6;
+
+/** The fields whose name contains this word, such as quota-backend-bytes for `quota`. Those that begin with it come first. */
+function findByWord(field: Field): readonly PlanPath[] {
+  const word = field.unknown.at(-1)?.toLowerCase() ?? '';
+  const wordsOf = (name = ''): readonly string[] => name.split(/-|(?=[A-Z][a-z])/).map((each) => each.toLowerCase());
+  const positionIn = (path: PlanPath): number => wordsOf(String(path.at(-1))).indexOf(word);
+  const found = namedPathsBelow(field).map((each) => ({ path: [...field.path, ...each] }));
+  return withoutOverrides(found.filter(({ path }) => positionIn(path) >= 0))
+    .map(({ path }) => path)
+    .toSorted((a, b) => positionIn(a) - positionIn(b))
+    .slice(0, maxCandidates);
+}
+
+const didYouMeanAny = (paths: readonly PlanPath[]): string =>
+  `did you mean ${paths.map(formatFieldPath).join(' or ')}?`;
+
 function unknownPathHint(field: Field): string {
   const { path, schema, unknown } = field;
   const group = path.filter((step) => typeof step === 'string' && step !== everyEntry).join('.');
   const reason = absentFieldHint(group, unknown[0] ?? '');
   if (reason !== undefined) return reason;
+  const longer = unknown.length === 1 ? findByWord(field) : [];
+  if (longer.length > 0) return didYouMeanAny(longer);
   const nearest = findNearestPath(field);
-  if (nearest !== undefined) return `did you mean ${formatFieldPath(nearest)}?`;
+  if (nearest !== undefined) return didYouMeanAny([nearest]);
   const parent = formatFieldPath(path) || 'the plan';
   if (entrySchema(schema) !== undefined) return `${parent} is a list: ${parent}[0] is its first entry`;
   const names = Object.keys(schema.properties ?? {});
   return `${parent} has ${names.length === 0 ? 'no fields' : `the fields ${names.join(', ')}`}`;
 }
 
-/**
- * An entry of a list is selected by its position, by its name, or with `*`. A flag or directive needs only its name.
- * @throws WizardError `usage`, with the nearest path
- */
-export function findField(typed: string): Pick<Field, 'path' | 'schema'> {
+/** `ETCD_SNAPSHOT_COUNT` is the flag snapshot-count. Any other step stays as it is. */
+function flagOfVariable(step: string): string {
+  const flag = step.replace(/^ETCD_(\w+)$/, (_, name: string) => name.toLowerCase().replaceAll('_', '-'));
+  return describeSetting(flag) === undefined ? step : flag;
+}
+
+function splitPath(typed: string): readonly string[] {
   const steps = typed
     .replace(/\[([\w*-]+)\]/g, '.$1')
     .split(/(?<!\\)\./)
     .map((step) => step.replaceAll('\\.', '.'));
   if (typed.length > maxPathLength || steps.some((step) => step === '' || prototypeNames.includes(step)))
     throw usageError(`${quoteValue(typed)} is not a valid path`, 'examples: pki.certDays, members[0].clientPort');
-  const field = follow(expandName(typed) ?? steps);
-  const entry = entrySchema(field.schema);
-  // Without brackets, a last step that is unknown is more likely a mistyped field than the name of an entry.
-  if (entry !== undefined && field.unknown.length === 1 && typed.endsWith(']'))
-    return { path: [...field.path, ...field.unknown], schema: entry };
-  if (field.unknown.length > 0) throw usageError(`the plan has no field ${quoteValue(typed)}`, unknownPathHint(field));
-  return field;
+  // A pod's label or annotation may have any name.
+  return steps.includes('labels') || steps.includes('annotations') ? steps : steps.map(flagOfVariable);
+}
+
+/**
+ * An entry of a list is selected by its position, by its name, or with `*`. Other parts of a path can be left out if
+ * exactly one field fits, as in `systemd.Nice`.
+ * @throws {@link WizardError} `usage`, with the paths that may be meant
+ */
+export function findField(typed: string): Pick<Field, 'path' | 'schema'> {
+  const steps = splitPath(typed);
+  const field = follow(expandName(steps.join('.')) ?? steps);
+  const candidates = withoutOverrides(complete(field, typed.endsWith(']')));
+  const [first] = candidates;
+  if (first === undefined) throw usageError(`the plan has no field ${quoteValue(typed)}`, unknownPathHint(field));
+  if (candidates.length === 1 && !first.lacksEntry) return first;
+  const what = candidates.length === 1 ? 'needs an entry of a list' : 'is ambiguous';
+  throw usageError(`${quoteValue(typed)} ${what}`, didYouMeanAny(candidates.map(({ path }) => path)));
 }

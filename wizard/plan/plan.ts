@@ -58,6 +58,12 @@ export function localPorts(index: number): { readonly clientPort: number; readon
   return { clientPort: base, peerPort: base + 1 };
 }
 
+export function nextMemberName({ members }: Plan): string {
+  let number = members.length + 1;
+  while (members.some(({ name }) => name === `m${number}`)) number += 1;
+  return `m${number}`;
+}
+
 /** The plan that the wizard creates from its defaults. */
 export const defaultPlan: Plan = {
   version: planVersion,

@@ -4,13 +4,31 @@ import type { WizardError } from '../errors/errors.js';
 import { type Finding, formatPlanPath } from '../errors/finding.js';
 import { valueAt } from '../util/input.js';
 import { applyFieldEdits, editedValue, type FieldEdit } from './field-edits.js';
-import { everyEntry } from './field-paths.js';
+import { everyEntry, formatFieldPath } from './field-paths.js';
 import { typedPath } from './server-list.js';
 
 /** The first login finds ssh's files from the current folder, and later ones from DIR. */
 export function resolveSshFile({ path, value }: FieldEdit): FieldEdit {
   const isFile = /^cluster\.ssh\.(key|config)$/.test(path.join('.')) && typeof value === 'string' && value !== '';
   return { path, value: isFile ? typedPath(value) : value };
+}
+
+/** Adds names, separated by commas or spaces, to the certificates of all members. */
+export const sanEdit = (names: string): FieldEdit => ({
+  path: ['members', everyEntry, 'addresses'],
+  value: names.match(/[^\s,]+/g) ?? [],
+  appends: true,
+});
+
+/** A warning for each field that several of the edits give different values. */
+export function describeReplacedEdits(edits: readonly FieldEdit[]): readonly string[] {
+  const valuesByPath = new Map<string, Set<string>>();
+  for (const { path, value } of edits) {
+    const name = formatFieldPath(path);
+    valuesByPath.set(name, (valuesByPath.get(name) ?? new Set()).add(JSON.stringify(value)));
+  }
+  const repeated = [...valuesByPath].filter(([, values]) => values.size > 1);
+  return repeated.map(([name]) => `${name} is set more than once; only the last value is used`);
 }
 
 /** A number of days is meant for all certificates, unless the edits also ask for long-lived ones. */

@@ -1,4 +1,4 @@
-// The edits of `apply --set` and `apply --listen`.
+// The edits of `apply --set`, `--listen` and `--san`.
 
 import { byName } from '../../access/desired/facts.js';
 import { draftPlan, noEdit, type PlanEdit, parseDirPlan } from '../../dir/plan-store.js';
@@ -7,7 +7,13 @@ import { usageError } from '../../errors/usage.js';
 import { withValue } from '../../plan/edit-text.js';
 import { type FieldEdit, parseAssignment, splitAssignments } from '../../plan/field-edits.js';
 import type { Plan } from '../../plan/plan.js';
-import { applyTypedEdits, firstMistake, resolveSshFile } from '../../plan/typed-edits.js';
+import {
+  applyTypedEdits,
+  describeReplacedEdits,
+  firstMistake,
+  resolveSshFile,
+  sanEdit,
+} from '../../plan/typed-edits.js';
 import { readYamlValue } from '../../plan/yaml-text.js';
 import { allowTunnels } from '../../runtime/runtimes.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
@@ -23,9 +29,10 @@ export interface ApplyTarget {
   readonly edit?: PlanEdit;
 }
 
-export const editWords = ({ set = [], listen }: Options<'apply'>): readonly string[] => [
+export const editWords = ({ set = [], listen, san = [] }: Options<'apply'>): readonly string[] => [
   ...(listen === undefined ? [] : ['--listen', listen]),
   ...set.flatMap((assignment) => ['--set', assignment]),
+  ...san.flatMap((name) => ['--san', name]),
 ];
 
 /** The mistake is on the command line, and not at a line of the file. */
@@ -50,6 +57,15 @@ function refuseReplacedUsers(before: Plan, after: Plan, edits: readonly FieldEdi
   ]);
 }
 
+async function readEdits({ report }: Context, given: Options<'apply'>, plan: Plan): Promise<readonly FieldEdit[]> {
+  const { set = [], listen, san = [] } = given;
+  // An unset variable in a script must not count as success.
+  if (san.some((names) => !/[^\s,]/.test(names))) throw usageError('--san is empty', 'give it a value, or omit it');
+  const assignments = set.flatMap(splitAssignments).map(parseAssignment).map(resolveSshFile);
+  for (const warning of describeReplacedEdits(assignments)) report.warn(warning);
+  return [...(listen === undefined ? [] : await listenEdits(plan, listen)), ...assignments, ...san.map(sanEdit)];
+}
+
 /** Reads the plan as the options would change it, and writes nothing. @throws WizardError `usage`, and like `readPlan` */
 export async function readApplyTarget(context: Context, given: Options<'apply'>): Promise<ApplyTarget> {
   const unedited = async (): Promise<ApplyTarget> => ({
@@ -57,12 +73,8 @@ export async function readApplyTarget(context: Context, given: Options<'apply'>)
   });
   if (editWords(given).length === 0) return unedited();
   await requirePlanFile(context);
-  const { set = [], listen } = given;
   const { before } = await draftPlan(context, noEdit);
-  const edits = [
-    ...(listen === undefined ? [] : await listenEdits(before, listen)),
-    ...set.flatMap(splitAssignments).map(parseAssignment).map(resolveSshFile),
-  ];
+  const edits = await readEdits(context, given, before);
   const edit: PlanEdit = (source) => withValue(source, applyTypedEdits(readYamlValue(source), edits));
   const { text } = await draftPlan(context, edit, asUsageError);
   if (text === undefined) return unedited();

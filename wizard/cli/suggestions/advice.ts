@@ -1,9 +1,10 @@
 // What to do instead of a command or option that Quorate does not have. A row belongs here only if the user's next guess
 // could do damage, or if --help can't have the answer. Advice is destructive only if what was typed is.
 
+import { manualPath } from '../../version.js';
 import { passwordVariable } from '../given-secrets.js';
-import { addMember, destroy, restart, start, stop, upgrade } from './member-advice.js';
-import { type Advice, editPlanStep, step } from './situation.js';
+import { addMember, destroy, movePorts, resize, start, stop, upgrade } from './member-advice.js';
+import { type Advice, editPlanStep, step, withFlag } from './situation.js';
 
 const run =
   (text: string, words: string): Advice =>
@@ -16,6 +17,25 @@ const edit =
 const say =
   (text: string): Advice =>
   () => [{ text }];
+
+/** The command ends with the value that the option had. */
+const withValue =
+  (text: string, words: string, flag: string): Advice =>
+  ({ value }) => [step(text, words, value(flag) ?? 'NAME')];
+
+const replaceCa: Advice = ({ value }) => [
+  step(
+    "to replace the CA and all certificates, which can't be undone",
+    'cert rotate-ca --cert',
+    value('--ca-cert') ?? 'FILE',
+    ...withFlag('--key', value('--ca-key')),
+  ),
+];
+
+const moveData: Advice = () => [
+  step('a cluster keeps its name, engine and run mode. To move its data to a new one, begin with', 'snapshot save'),
+  { text: `the steps are in ${manualPath('how-to/restore')}` },
+];
 
 /** A renewal alone keeps the key, and leaves the old certificate valid. */
 const replaceKey: Advice = ({ operands: [name = 'NAME'] }) => [
@@ -33,19 +53,26 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   // The answer depends on who runs the members.
   ['member start, up …', start],
   ['stop, shutdown, member stop, down …', stop],
-  ['restart, reboot, member restart, rollout restart', restart],
   ['destroy, teardown, uninstall, undeploy, purge, apply --destroy, down --volumes, down --purge', destroy],
   ['upgrade, member upgrade', upgrade],
-  ['member add …, member add --peer-urls', addMember],
+  ['member add --peer-urls', addMember],
 
   // Without the option, the command would do more than was meant, or something else.
   ['apply --dry-run, apply --check', run('to see what apply would do', 'plan')],
-  ['apply …, apply -f, apply --file, config, set', edit('make the change')],
+  ['apply …, apply -f, apply --file, apply --answers, config, set', edit('make the change')],
   ['init --from-snapshot, init --restore', run('once the new cluster runs', 'snapshot restore FILE')],
   ['user add --ttl, user add --days, user grant --ttl, user approve --days', say("--until 30d ends the user's access")],
   ['invite --ttl, invite --expires, invite --expires-in', say('--for 2h limits the link, and --until 30d the access')],
   ['cert renew --revoke, cert renew --revoke-old', replaceKey],
-  ['cert renew --san', edit('give the member "addresses: [NAME]"')],
+  ['cert renew --san', withValue("to add a name to the members' certificates", 'apply --san', '--san')],
+
+  // Options of init that are no simple field of a running cluster.
+  ['apply --port', movePorts],
+  ['apply --members', resize],
+  ['apply --for', withValue("to add the application's user and kit", 'user add NAME --for', '--for')],
+  ['apply --ca-cert, apply --ca-key', replaceCa],
+  ['apply --files-only', run('to stop using SSH for these hosts', 'apply --set cluster.filesOnly=true')],
+  ['apply --name, apply --engine, apply --static-pods', moveData],
 
   // A similar command can't be undone.
   ['member update, member edit, member move', edit("change the member's host, ports or addresses")],
@@ -57,6 +84,8 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
     run('to put only deleted keys back from a backup', 'snapshot restore FILE --prefix PREFIX'),
   ],
   ['alarm disarm, repair', run('to see the cause, and the steps that would repair it', 'recover --dry-run')],
+
+  ['reboot', run('to restart the members, but not their hosts', 'restart')],
 
   // etcdctl does these differently.
   ['auth enable', run("to enable auth with the plan's users and roles", 'bootstrap')],

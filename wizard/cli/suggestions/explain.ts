@@ -8,6 +8,7 @@ import { adviceTable } from './advice.js';
 import {
   findCommand,
   firstWords,
+  flagOf,
   flagsOf,
   isOption,
   type Line,
@@ -131,6 +132,16 @@ export async function explainCommand(attempt: Attempt): Promise<readonly NextSte
   return [all, ...findMentioning(isGroup ? second : first)];
 }
 
+/** `apply --days 90` is `apply --set pki.certDays=90`. Undefined unless `init` reads this option as a field. */
+async function asAssignments(apply: CliCommand, { rest }: Line, flag: string): Promise<NextStep | undefined> {
+  const args = (await import('../init-aliases.js')).expandAliases(apply, rest);
+  if (args.some((arg) => flagOf(arg) === flag)) return undefined;
+  // The hint gets its own --dir.
+  const others = args.filter((arg, at) => flagOf(arg) !== '--dir' && args[at - 1] !== '--dir');
+  const words = others.flatMap((arg) => (arg.startsWith('--set=') ? ['--set', arg.slice('--set='.length)] : arg));
+  return { text: 'apply takes it as a field of the plan', command: ['apply', ...words] };
+}
+
 export async function explainOption(
   attempt: Attempt,
   command: CliCommand,
@@ -142,6 +153,8 @@ export async function explainOption(
   if (advice.length > 0) return advice;
   const flags = flagsOf(command);
   if (flags.has(flag)) return [{ text: `${flag} takes no value` }];
+  const assignments = name === 'apply' ? await asAssignments(command, attempt.line, typed) : undefined;
+  if (assignments !== undefined) return [assignments];
   // Without the dashes, which would make all short names similar.
   const names = [...flags.keys()].filter((each) => each.startsWith('--')).map((each) => each.slice(2));
   const meant = findMistyped(flag.replace(/^-+/, ''), names);
@@ -155,7 +168,7 @@ export const explainArguments = (attempt: Attempt, { name }: CliCommand): Promis
 
 /** For a command that exists, but does not apply to these members. */
 export const adviseInstead = (
-  wish: 'stop' | 'restart' | 'destroy',
+  wish: 'stop' | 'destroy',
   members: readonly string[],
   dir: string,
 ): Promise<readonly NextStep[]> =>

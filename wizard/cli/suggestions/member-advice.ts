@@ -5,7 +5,7 @@ import { quoteShellIfNeeded } from '#templates/shell';
 import { manifestFolder, planFile } from '../../dir/layout.js';
 import type { NextStep } from '../../errors/hints.js';
 import { urlHost } from '../../plan/address.js';
-import type { Plan } from '../../plan/plan.js';
+import { nextMemberName, type Plan } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/host-layout.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { type Advice, editPlanStep, type Situation, step } from './situation.js';
@@ -30,7 +30,6 @@ const kubectlCommand = (plan: Plan): string => runtimeFor(plan).texts.kubectl ??
 const manifestMoves = {
   start: "put the member's manifest into /etc/kubernetes/manifests",
   stop: "move the member's manifest out of /etc/kubernetes/manifests",
-  restart: "move the member's manifest out of /etc/kubernetes/manifests, and back once its pod has stopped",
 };
 
 /** How to do it with systemd, the kubelet or kubectl. */
@@ -38,14 +37,12 @@ function manually(action: keyof typeof manifestMoves, situation: Situation, plan
   const { name, run } = plan.cluster;
   if (run === 'statefulset') {
     const scale = `scale statefulset/${name} --replicas=${action === 'stop' ? 0 : plan.members.length}`;
-    const words = action === 'restart' ? `rollout restart statefulset/${name}` : scale;
-    return { text: `to ${action} all members: ${kubectlCommand(plan)} ${words}` };
+    return { text: `to ${action} all members: ${kubectlCommand(plan)} ${scale}` };
   }
   const named = namedMembers(situation, plan);
   const where = named.length === 0 ? 'on each host' : `on the host of ${named.join(', ')}`;
-  const pace = action === 'restart' && named.length !== 1 ? ', one at a time' : '';
   const how = run === 'systemd' ? `sudo systemctl ${action} ${commonLayout(plan).service}` : manifestMoves[action];
-  return { text: `${where}${pace}: ${how}` };
+  return { text: `${where}: ${how}` };
 }
 
 export const start = forOwnMembers((situation, plan) =>
@@ -63,13 +60,6 @@ export const stop = forOwnMembers((situation, plan) => {
     const pid = cluster.pids.get(name);
     return { text: pid === undefined ? `${name} is not running` : `to stop only ${name}: kill ${pid}` };
   });
-});
-
-export const restart = forOwnMembers((situation, plan) => {
-  const { mode } = situation.cluster;
-  if (mode === 'local') return [...stop(situation), step('then start what has stopped', 'up --detach')];
-  if (mode === 'deployed') return [step('for a rolling restart', 'deploy --restart', ...namedMembers(situation, plan))];
-  return [manually('restart', situation, plan)];
 });
 
 export const destroy = forOwnMembers((situation, plan) => {
@@ -100,17 +90,29 @@ export const upgrade = forOwnMembers((situation, plan) => {
     return [editPlanStep(situation, 'set cluster.image to the next minor version')];
   if (mode === 'statefulset') return [editPlanStep(situation, 'set cluster.image to the new image')];
   if (mode !== 'deployed')
-    return [{ text: `install the new ${isEtcd ? 'etcd' : 'Quorate'} where the members run` }, ...restart(situation)];
+    return [{ text: `install the new ${isEtcd ? 'etcd' : 'Quorate'} where the members run` }, step('then', 'restart')];
   return isEtcd
     ? [step('for a rolling upgrade, one minor version at a time', 'deploy --etcd VERSION')]
     : [step('install the new Quorate on this machine, then run', situation.apply)];
 });
 
-export const addMember = forOwnMembers(({ cluster, operands, value }, { members }) => {
-  const name = operands[0] ?? 'NAME';
+export const addMember = forOwnMembers(({ operands, value }) => {
   const peer = URL.parse(value('--peer-urls') ?? '');
-  const freePort = Math.max(...members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort])) + 1;
-  const proposed = cluster.mode === 'local' ? `${urlHost(members[0]?.host ?? '')}:${freePort}` : 'HOST';
-  const address = peer?.port ? `${peer.hostname}:${Number(peer.port) - 1},${peer.port}` : proposed;
-  return [step('a new member needs a name and an address', 'member add', name, address)];
+  const address = peer?.port ? `${peer.hostname}:${Number(peer.port) - 1},${peer.port}` : 'HOST';
+  return [step('the address follows the name', 'member add', operands[0] ?? 'NAME', address)];
+});
+
+export const resize = forOwnMembers(({ cluster, value }, plan) => {
+  const { members } = plan;
+  if (Number(value('--members')) < members.length)
+    return [step('remove one member at a time', 'member remove', members.at(-1)?.name ?? 'NAME')];
+  const address = cluster.mode === 'local' ? [] : ['HOST'];
+  return [step('add one member at a time', 'member add', nextMemberName(plan), ...address)];
+});
+
+export const movePorts = forOwnMembers(({ cluster, value }, { members }) => {
+  const port = Number(value('--port') ?? members[0]?.clientPort);
+  const text = 'to move the members to that port';
+  if (cluster.mode === 'local') return [step(text, 'apply --listen', `${urlHost(members[0]?.host ?? '')}:${port}`)];
+  return [step(text, 'apply --set', `members[*].clientPort=${port}`, '--set', `members[*].peerPort=${port + 1}`)];
 });

@@ -1,8 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
 import { adviceTable } from '../../../../wizard/cli/suggestions/advice.js';
-import { splitLine } from '../../../../wizard/cli/suggestions/line.js';
+import { ownFlagsOf, splitLine } from '../../../../wizard/cli/suggestions/line.js';
 import { readCluster } from '../../../../wizard/cli/suggestions/situation.js';
 import { translate } from '../../../../wizard/cli/suggestions/translate.js';
 import { withLock } from '../../../../wizard/dir/lock.js';
@@ -32,7 +33,7 @@ async function folderIn(t: ExecutionContext, mode: Mode, engine = 'etcd'): Promi
 
 const destructiveCommand = /remove|revoke|replace|restore|rotate-ca|kv del|compact|--prune|--data|recover$/;
 const destructiveWish =
-  /destroy|teardown|uninstall|undeploy|purge|--volumes|delete|\brm\b|remove|revoke|user (disable|lock)|init --(from-snapshot|snapshot|restore)|ca rotate|rotate-ca/;
+  /apply --(ca-cert|ca-key|members)|destroy|teardown|uninstall|undeploy|purge|--volumes|delete|\brm\b|remove|revoke|user (disable|lock)|init --(from-snapshot|snapshot|restore)|ca rotate|rotate-ca/;
 
 function checkSuggestedCommand(t: ExecutionContext, mode: Mode, typed: string, words: readonly string[]): void {
   const line = words.join(' ');
@@ -77,17 +78,21 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['deployed', 'delete cluster demo', /: quorate deploy --remove --dir DIR$/],
   ['deployed', 'destroy -target=m1', /: quorate member remove m1 --dir DIR$/],
   ['external', 'destroy', /^Quorate does not run the members of demo/],
-  ['local', 'restart', /quorate down --dir DIR\n.*quorate up --detach --dir DIR$/],
-  ['deployed', 'restart member m1', /: quorate deploy --restart m1 --dir DIR$/],
-  ['systemd', 'restart', /^on each host, one at a time: sudo systemctl restart etcd$/],
-  ['statefulset', 'rollout restart', /kubectl .*default rollout restart statefulset\/demo$/],
+  ['local', 'deploy --restart m1', /: quorate restart m1 --dir DIR$/],
+  [
+    'local',
+    'apply --days 90 --quota-backend-bytes=8G --yes',
+    /: quorate apply --set pki.certDays=90 --set \S*cluster.settings.quota-backend-bytes=8G\S* --yes --dir DIR$/,
+  ],
+  ['local', 'apply --port 3379', /: quorate apply --listen 127.0.0.7:3379 --dir DIR$/],
+  ['deployed', 'apply --members 3', /: quorate member add m2 HOST --dir DIR$/],
   ['deployed', 'stop', /^on each host: sudo systemctl stop etcd$/],
   ['static-pod', 'down m1', /^on the host of m1: move the member's manifest out/],
   ['local', 'auth disable', /^Quorate keeps auth enabled(?!.*bootstrap)/s],
   ['local', 'member update m1', /^change the member's host.* DIR\/quorate.yaml, then run: quorate apply --live/],
   ['local', 'member add m2 --peer-urls=https://127.0.0.1:4380', /member add m2 '127.0.0.1:4379,4380' --dir DIR$/],
-  ['local', 'member add m2', /member add m2 127.0.0.7:2381 /],
-  ['local', 'cert renew m1 --san lb.test', /"addresses: \[NAME\]"/],
+  ['systemd', 'member add m2', /member add m2 HOST /],
+  ['local', 'cert renew m1 --san lb.test', /: quorate apply --san lb.test /],
   ['local', 'get users', /quorate user list --dir DIR\n.*quorate kv get users --dir DIR$/],
   ['local', 'get alarms --endpoints=https://a:1', /quorate status --endpoints https:\/\/a:1 /],
   ['local', 'cert renew bea --revoke-old', /cert revoke bea .*\n.*cert renew --new-key bea /],
@@ -113,6 +118,17 @@ for (const [mode, typed, expected] of answers)
     const hints = stderr.slice(stderr.indexOf('error:')).match(/(?<=^hint: ).*/gm) ?? [];
     t.regex(hints.join('\n').replaceAll(dir, 'DIR'), expected);
   });
+
+test('apply takes each option of init, or says what works instead', async (t) => {
+  const dir = await folderIn(t, 'local');
+  const [ofInit = [], ofApply = []] = ['init', 'apply'].map((name) =>
+    commands.filter((command) => command.name === name).flatMap((command) => [...ownFlagsOf(command)]),
+  );
+  for (const [flag, takesValue] of ofInit.filter(([each]) => !ofApply.some(([own]) => own === each))) {
+    const { stderr } = await runHere(['apply', flag, ...(takesValue ? ['3'] : []), '--dir', dir]);
+    t.regex(stderr, /^hint: .*: quorate \w/m, flag);
+  }
+});
 
 test('a value after --password does not become a user', async (t) => {
   const dir = await folderIn(t, 'local', 'included');
