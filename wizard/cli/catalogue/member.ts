@@ -12,13 +12,13 @@ export const memberCommands = {
     summary: 'add a member to a running cluster: as a learner, then as a voter once it is up to date',
     arguments: {
       '<name>': 'name of the member',
-      '<address>':
-        'HOST, HOST:CLIENTPORT, HOST:CLIENTPORT,PEERPORT, or the SSH login USER@HOST; for a peer network, append ,PEERHOST',
+      '[address]':
+        'HOST, HOST:CLIENTPORT, HOST:CLIENTPORT,PEERPORT, or the SSH login USER@HOST; for a peer network, append ,PEERHOST. A member on this machine needs none',
     },
     options: { '-y, --yes': 'do not ask', ...releaseOptions, ...jsonOption },
     planView: 'edited',
     examples: {
-      'quorate member add m4 127.0.0.1:42379': 'also starts it, if the members run on this machine',
+      'quorate member add m4': 'for members on this machine: chooses free ports, and starts it',
       'quorate member add m4 10.0.0.4': 'also installs it on its host, if the cluster was deployed by quorate deploy',
     },
     changesDir: true,

@@ -1,11 +1,13 @@
 // A member's address, as it is typed on the command line.
 
 import { WizardError } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { isLoopback, isUnspecified, urlHost } from '../../../plan/address.js';
 import { hasPeerNetwork, type Member, type NewMember, type Plan, peerHostOf } from '../../../plan/plan.js';
 import { addressFields, publicAddress } from '../../../plan/server-addresses.js';
 import { isLogin, parseServer } from '../../../plan/server-list.js';
+import { findFreePorts, probePort } from '../../../runtime/ports.js';
 import { quoteValue } from '../../../util/format.js';
 import type { Context } from '../../command.js';
 import { parseMemberLine } from '../../prompts/member-line.js';
@@ -33,6 +35,14 @@ function splitPeerHost(typed: string): { readonly address: string; readonly peer
   return { address: address ?? typed, peerHost };
 }
 
+/** A member on this machine needs no second address if its peers use loopback. */
+function loopbackPeerHost({ cluster, members }: Plan, { host }: NewMember): string | undefined {
+  const peerHost = members[0]?.peerHost;
+  return cluster.run === 'local' && peerHost !== undefined && isLoopback(peerHost) && peerHost !== host
+    ? peerHost
+    : undefined;
+}
+
 /** Keeps the `peerHost` of a member of the plan that stays on its host. @throws WizardError `usage`, `host-failed` */
 export async function readNewMember(context: Context, plan: Plan, name: string, typed: string): Promise<NewMember> {
   const { address, peerHost: given } = splitPeerHost(typed);
@@ -40,7 +50,7 @@ export async function readNewMember(context: Context, plan: Plan, name: string, 
     ? await memberOnServer(context, plan, name, address)
     : parseMemberLine(`${name} ${address}`);
   const existing = plan.members.find((each) => each.name === name && each.host === member.host);
-  const peerHost = given ?? existing?.peerHost;
+  const peerHost = given ?? existing?.peerHost ?? loopbackPeerHost(plan, member);
   if (peerHost === undefined && existing === undefined && plan.members.every(hasPeerNetwork))
     throw usageError(
       `the members have a separate peer network, so ${name} needs an address in it`,
@@ -49,6 +59,20 @@ export async function readNewMember(context: Context, plan: Plan, name: string, 
   const added = { ...member, ...(peerHost && { peerHost }) };
   refuseOtherNetwork(plan, added);
   return added;
+}
+
+/** A new member on this machine listens like the first one, on free ports. A repeated command keeps its choice. */
+export async function chooseAddress({ cluster, members }: Plan, name: string): Promise<NewMember> {
+  const existing = members.find((member) => member.name === name);
+  if (existing !== undefined) return existing;
+  const [first] = members;
+  if (cluster.run !== 'local' || first === undefined)
+    throw usageError(`${name} needs an address`, command('member add', name, 'HOST'));
+  const { host, peerHost, listen } = first;
+  const taken = new Set(members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]));
+  const { clientPort, peerPort } = await findFreePorts(members.length, listen ?? host, taken, probePort);
+  const member = parseMemberLine(`${name} ${urlHost(host)}:${clientPort},${peerPort}`);
+  return { ...member, ...(peerHost && { peerHost }), ...(listen && { listen }) };
 }
 
 /** The plan's rules would report this as a mistake in the file. @throws WizardError `plan-refused` */
