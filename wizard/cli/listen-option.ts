@@ -7,6 +7,7 @@ import type { FieldEdit } from '../plan/field-edits.js';
 import { type Member, type Plan, peerHostOf } from '../plan/plan.js';
 import { hostRule } from '../plan/rules.js';
 import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
+import { isForeignAddress } from '../runtime/local/lost-address.js';
 import { findFreePort, type PortProbe, probePort } from '../runtime/ports.js';
 import { resolveHost } from '../runtime/ssh/survey.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
@@ -44,12 +45,18 @@ export async function checkListenAddress(listen: string, probe: PortProbe): Prom
 const editsBelow = (path: FieldEdit['path'], fields: object): FieldEdit[] =>
   Object.entries(fields).map(([field, value]) => ({ path: [...path, field], value: value ?? null }));
 
-/** Peers stay on the loopback address, where such a member also keeps serving the existing kits. */
-function memberFields(member: Member, { host, listen }: LocalAddress): object {
+/** Peers that use the address which the member leaves move to loopback, where no later change of address affects them. */
+function peerHostAfterMove(member: Member, host: string): string {
   const peerHost = peerHostOf(member);
-  const keepsPeerHost = peerHost !== host && (member.peerHost !== undefined || isLoopback(peerHost));
-  const fields = { host, listen, peerHost: keepsPeerHost ? peerHost : undefined };
-  if (member.host === host || isLoopback(member.host)) return fields;
+  const isLeft = member.peerHost === undefined && member.host !== host && !isLoopback(peerHost);
+  return isLeft ? defaultListenAddress : peerHost;
+}
+
+/** A member whose peers are on the loopback address also serves the existing kits there. */
+function memberFields(member: Member, { host, listen }: LocalAddress): object {
+  const peerHost = peerHostAfterMove(member, host);
+  const fields = { host, listen, peerHost: peerHost === host ? undefined : peerHost };
+  if (member.host === host || isLoopback(member.host) || isForeignAddress(member.host)) return fields;
   // Until it restarts, the member serves its new certificate at the old address.
   return { ...fields, addresses: [...new Set([...member.addresses, member.host])] };
 }

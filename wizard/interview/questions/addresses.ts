@@ -14,6 +14,10 @@ export const localAddress = (answers: Answers): LocalAddress =>
 
 export const isReachable = (answers: Answers): boolean => !isLoopback(localAddress(answers).host);
 
+/** Members on one machine reach each other over loopback, so that they keep their quorum if its address changes. */
+export const localPeerFields = (answers: Answers): Pick<Member, 'peerHost'> =>
+  isReachable(answers) ? { peerHost: defaultListenAddress } : {};
+
 /** A local cluster that other machines can reach has a portal, so that an invitation works at once. */
 export function portalFields(answers: Answers): object {
   if (!isReachable(answers)) return {};

@@ -16,7 +16,7 @@ import { parseServerList, type ServerList } from '../../plan/server-list.js';
 import { endDatesOf, noEndDate, resolveEndDate } from '../../plan/until.js';
 import { accessTypes, defaultPki, planVersion } from '../../plan/values.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
-import { chosenPorts, localAddress, portalFields } from './addresses.js';
+import { chosenPorts, localAddress, localPeerFields, portalFields } from './addresses.js';
 import { applyAnswerEdits, editsFromAnswers, expandHome } from './answer-edits.js';
 
 // Converts answers to a plan, using the plan's own parser.
@@ -137,9 +137,8 @@ function membersOf(answers: Answers, facts: readonly ServerFacts[]): readonly Ne
     const ssh = servers[at]?.destination ?? line.host;
     const server = facts[at];
     const login = answers.run === 'service' || server?.isThisMachine ? { local: true } : ssh !== line.host && { ssh };
-    return [
-      { ...localAddress(answers), ...line, ...login, ...(server && addressFields(line.host, server, server.address)) },
-    ];
+    const ofServer = server && addressFields(line.host, server, server.address);
+    return [{ ...localAddress(answers), ...localPeerFields(answers), ...line, ...login, ...ofServer }];
   });
 }
 

@@ -77,7 +77,8 @@ export async function withFaults(workspace: Workspace, members: readonly MemberR
   const faults = new Map([...(await runtime.driver.diagnose(dir, ill)), ...lost].map((fault) => [fault.name, fault]));
   const explained = members.map(async (member): Promise<MemberReport> => {
     const fault = faults.get(member.name);
-    if (fault !== undefined) return { ...member, reason: fault.why, next: fault.next };
+    if (fault !== undefined)
+      return { ...member, reason: fault.why, next: fault.next, ...(fault.command && { command: fault.command }) };
     if (member.state !== 'unreachable' || !stopped.includes(member.name)) return member;
     return { ...member, ...(await runtime.driver.stopReason?.(dir, member.name)), next: upCommandLine() };
   });

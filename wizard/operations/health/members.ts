@@ -23,11 +23,11 @@ const start: readonly NextStep[] = [{ command: ['up', '--detach'] }];
 const placeOf = ({ name, endpoint }: MemberReport): string => (name === '-' ? endpoint : name);
 
 function memberProblem(member: MemberReport, repair: Hint): DoctorFinding | undefined {
-  const { state, reason = state, next } = member;
+  const { state, reason = state, next, command = ['recover'] } = member;
   const where = placeOf(member);
   if (member.ended !== undefined) return doctorErrorFinding('unreachable', where, 'not running', start);
   // `recover` diagnoses the same faults, and asks before it acts.
-  if (next !== undefined) return { ...doctorErrorFinding('member-broken', where, reason, next), command: ['recover'] };
+  if (next !== undefined) return { ...doctorErrorFinding('member-broken', where, reason, next), command };
   if (state === 'unreachable') return doctorErrorFinding('unreachable', where, 'does not respond', repair);
 
   return member.isDiverged ? doctorErrorFinding('members-diverged', where, reason, repair) : undefined;

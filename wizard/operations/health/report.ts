@@ -20,6 +20,8 @@ export interface MemberReport {
   readonly ended?: StopReason;
   /** The command that fixes it, if known. */
   readonly next?: string;
+  /** The arguments of the command in `next`, unless `recover` repairs the member. */
+  readonly command?: readonly string[];
   readonly id?: string;
   readonly clusterId?: string;
   /** Absent if unknown. */

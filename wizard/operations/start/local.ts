@@ -10,13 +10,15 @@ import { beginWork } from '../../errors/work.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import { deferredLines } from '../../rollout/describe.js';
 import type { RolloutRequest } from '../../runtime/driver.js';
-import { planWithCurrentAddresses } from '../../runtime/local/addresses.js';
+import { movesFromLostAddress, planWithCurrentAddresses } from '../../runtime/local/addresses.js';
 import { findStartupFaults, type UpOptions } from '../../runtime/local/checks.js';
 import { LocalDriver } from '../../runtime/local/driver.js';
 import { rememberMembers, wasMember } from '../../runtime/local/known-members.js';
+import { lostAddressFault } from '../../runtime/local/lost-address.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import type { MemberFault } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 import { openWorkspace } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
@@ -56,6 +58,8 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
         hint: [{ command: ['recover'] }],
       });
     await updatePathsAfterDirMove(plan, dir);
+    await refuseLostAddress(plan, dir);
+    await stopAtLostAddresses(plan, dir);
     const workspace = openWorkspace(options, plan);
     const added = options.newCluster === true ? [] : await findAddedMembers(workspace);
     const existing = withoutMembers(workspace, added).plan;
@@ -70,6 +74,23 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
     const joined = drivers.flatMap((driver) => (driver instanceof LocalDriver ? [...driver.started.values()] : []));
     return { ...result, started: [...result.started, ...joined], alarms: alarmKinds(live.serving) };
   });
+}
+
+async function refuseLostAddress(plan: Plan, dir: string): Promise<void> {
+  const { members } = plan;
+  const faults = (await mapConcurrent(members, async (each) => (await lostAddressFault(plan, dir, each)) ?? [])).flat();
+  const [first] = faults;
+  if (first !== undefined && members.length - faults.length < quorumSize(members.length))
+    throw new WizardError('port-in-use', first.why, { hint: first.next });
+}
+
+/** Nothing can reach these members, so they can't be moved by a rolling restart. */
+async function stopAtLostAddresses(plan: Plan, dir: string): Promise<void> {
+  for (const member of plan.members) {
+    if (!(await movesFromLostAddress(plan, dir, member))) continue;
+    beginWork();
+    await stopMembers(dir, [member.name]);
+  }
 }
 
 const notJoined = ({ name }: Member): MemberFault => ({

@@ -5,19 +5,20 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { clientUrl, listenAddress, peerHostOf, peerListenAddress, peerUrl, quorumSize } from '../../plan/plan.js';
 import { probePort } from '../ports.js';
 import { knownAddress } from './known-members.js';
+import { hasLostAddress, hasLostPeers } from './lost-address.js';
 
 // Moves members whose address or ports were changed in the plan. A majority that is still reachable has to accept the
 // change.
 
 /**
  * The plan with the addresses at which members run until they are moved: running ones keep theirs, and so do stopped ones if the
- * rest would be no majority. All others are started at their new address.
+ * rest would be no majority. All others are started at their new address, as is one whose address this machine has lost.
  */
 export async function planWithCurrentAddresses(plan: Plan, dir: string): Promise<Plan> {
   const { members } = plan;
   const looked = members.map(async (member) => {
     const known = await knownAddress(dir, member.name);
-    const before = known === undefined ? member : { ...member, ...known };
+    const before = (await movesFromLostAddress(plan, dir, member)) ? member : { ...member, ...known };
     return {
       member,
       before,
@@ -29,6 +30,12 @@ export async function planWithCurrentAddresses(plan: Plan, dir: string): Promise
   const away = found.filter(({ isMoved, runs }) => isMoved && !runs).length;
   const needed = members.length > 1 && members.length - away < quorumSize(members.length);
   return { ...plan, members: found.map(({ member, before, runs }) => (runs || needed ? before : member)) };
+}
+
+/** Whether the member can simply start at the plan's address, because this machine no longer has its previous one. */
+export async function movesFromLostAddress(plan: Plan, dir: string, member: Member): Promise<boolean> {
+  const before = { ...member, ...(await knownAddress(dir, member.name)) };
+  return before.host !== member.host && !hasLostPeers(plan, before) && hasLostAddress(before);
 }
 
 export const hasDifferentAddress = (one: Member, other: Member): boolean =>

@@ -11,6 +11,7 @@ import { type ExitReason, hostRemedy, meansDiskFailure, meansLostData } from '..
 import type { MemberFault, StopReason } from '../runtime.js';
 import { wasMember } from './known-members.js';
 import { localDataFolder } from './launch.js';
+import { lostAddressFault } from './lost-address.js';
 import { dataState, isWritingData, readClusterId } from './member-data.js';
 import { logPath, readIsolationReason, readLastLoggedError } from './member-log.js';
 
@@ -55,6 +56,8 @@ export async function diagnoseMembers(
     const { name } = member;
     const cluster = clusters.get(name);
     if (usual !== undefined && cluster !== undefined && cluster !== usual) return foreign(name, cluster, usual);
+    const ofAddress = await lostAddressFault(plan, dir, member);
+    if (ofAddress !== undefined) return ofAddress;
     const pid = await readMemberPid(dir, name);
     if (pid !== undefined) return loggedFault(plan, dir, name);
     return (await dataFault(plan, dir, member)) ?? (await errorFault(plan, dir, name));

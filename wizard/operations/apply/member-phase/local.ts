@@ -3,9 +3,12 @@
 import { listFolder } from '#pki';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
+import { peerHostOf } from '../../../plan/plan.js';
 import type { HostState, MemberFacts } from '../../../runtime/driver.js';
 import { checkNewPorts } from '../../../runtime/local/addresses.js';
+import { knownAddress } from '../../../runtime/local/known-members.js';
 import { localDataFolder } from '../../../runtime/local/launch.js';
+import { borrowAddressSteps, hasLostAddress, hasLostPeers } from '../../../runtime/local/lost-address.js';
 import { dataFault } from '../../../runtime/local/member-faults.js';
 import { readWrittenMember } from '../../../runtime/written.js';
 import { mapConcurrent } from '../../../util/concurrent.js';
@@ -17,6 +20,16 @@ import { prepareAddedMembers } from '../../start/join.js';
 import { startCluster } from '../../start/local.js';
 import type { MemberPhase } from './phase.js';
 import { changeOfMembers, joinChange, restartChanges } from './phase.js';
+
+async function refuseLostPeers({ plan, dir }: Workspace): Promise<void> {
+  for (const member of plan.members) {
+    const before = { ...member, ...(await knownAddress(dir, member.name)) };
+    if (before.host === member.host || !hasLostPeers(plan, before) || !(await hasLostAddress(before))) continue;
+    throw new WizardError('plan-refused', `this machine no longer has the address ${peerHostOf(before)}`, {
+      hint: borrowAddressSteps(before, ['apply', '--listen', member.listen ?? member.host]),
+    });
+  }
+}
 
 /** The changes that keep a member from starting with the plan's settings. */
 async function findObstacles({ plan, dir }: Workspace, { member, present, host }: MemberFacts): Promise<Change[]> {
@@ -34,7 +47,10 @@ async function findObstacles({ plan, dir }: Workspace, { member, present, host }
 
 export const localMembers: MemberPhase = {
   async list(workspace, { live, added, depth }) {
-    if (depth === 'full') await prepareAddedMembers(workspace, added);
+    if (depth === 'full') {
+      await refuseLostPeers(workspace);
+      await prepareAddedMembers(workspace, added);
+    }
     const { members } = withoutMembers(workspace, added).plan;
     const driver = await workspace.runtime.driver.openRollout(workspace, { members, scopes: new Set() });
     const facts = await driver.inspect();

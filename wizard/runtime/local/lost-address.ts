@@ -1,0 +1,49 @@
+// Members at an address that this machine no longer has, as on a laptop that has joined another network.
+
+import { acceptsConnections } from '../../client/health.js';
+import { readMemberPid } from '../../dir/pid-files.js';
+import { type NextStep, renderCommand, renderHint } from '../../errors/hints.js';
+import { isIpAddress, isUnspecified } from '../../plan/address.js';
+import { listenAddress, type Member, type Plan, peerHostOf } from '../../plan/plan.js';
+import { detectHostAddress } from '../../util/host-address.js';
+import type { MemberFault } from '../runtime.js';
+import { isOwnHost } from '../ssh/this-machine.js';
+import { wasMember } from './known-members.js';
+
+export const isForeignAddress = (host: string): boolean =>
+  isIpAddress(host) && !isUnspecified(host) && !isOwnHost(host);
+
+/** Behind NAT, a member responds at a `host` that this machine does not have. */
+export const hasLostAddress = async (member: Member): Promise<boolean> =>
+  isForeignAddress(member.host) && !(await acceptsConnections(member));
+
+/** Members agree on new peer addresses through their old ones, so several members can't move once those are gone. */
+export const hasLostPeers = ({ members }: Plan, member: Member): boolean =>
+  members.length > 1 && isForeignAddress(peerHostOf(member));
+
+/** @param move the arguments of the command that moves the cluster */
+export function borrowAddressSteps(member: Member, move: readonly string[]): readonly NextStep[] {
+  const address = peerHostOf(member);
+  const family = address.includes(':') ? 'inet6 ' : '';
+  const [add, remove] =
+    process.platform === 'darwin'
+      ? [`sudo ifconfig lo0 ${family}${address} alias`, `sudo ifconfig lo0 ${family}${address} -alias`]
+      : [`sudo ip address add ${address} dev lo`, `sudo ip address flush dev lo to ${address}`];
+  const text = 'the members reach each other at that address, so they need it once more for the move';
+  return [{ text, shell: `${add} && ${renderCommand(move)}; ${remove}` }];
+}
+
+/** A stopped member that listens on all addresses may be behind NAT, so only a running one can show that it is lost. */
+export async function lostAddressFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
+  const { name, host } = member;
+  const listen = listenAddress(member);
+  const isEvident = isForeignAddress(listen) || (await readMemberPid(dir, name)) !== undefined;
+  if (!isEvident || !(await hasLostAddress(member)) || !(await wasMember(dir, name))) return undefined;
+  const own = detectHostAddress(host);
+  const address = own !== undefined && isUnspecified(listen) ? listen : (own ?? '127.0.0.1');
+  const command = ['apply', '--listen', address];
+  const steps = hasLostPeers(plan, member)
+    ? borrowAddressSteps(member, command)
+    : [{ text: 'to move the cluster', command }];
+  return { name, why: `this machine no longer has the address ${host}`, next: renderHint(steps), command };
+}
