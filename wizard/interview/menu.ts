@@ -15,8 +15,15 @@ import { openWorkspace } from '../workspace.js';
 import { printConnectionSettings } from './connection-settings.js';
 import { concludeInstallation, setUpRenewal } from './install.js';
 import type { MenuTask } from './questions/task.js';
-import { statusTask, type TaskGroup, taskGroups } from './questions/tasks.js';
-import { installTask, problemLines, scheduleTask, stateLine, suggestTasks } from './questions/unfinished.js';
+import { installersTask, statusTask, type TaskGroup, taskGroups } from './questions/tasks.js';
+import {
+  awaitsInstallers,
+  installTask,
+  problemLines,
+  scheduleTask,
+  stateLine,
+  suggestTasks,
+} from './questions/unfinished.js';
 import { attempt } from './run-task.js';
 
 /** An entry of the menu. `run` resolves to `back` if the user went back before anything happened. */
@@ -80,6 +87,7 @@ export async function runMenu(context: Context): Promise<ExitCode> {
       run: () => runEntry('Which task?', tasks.map(entryOf), true),
     });
     const entries: readonly Entry[] = [
+      ...(awaitsInstallers(plan, problems) ? [entryOf(installersTask(plan, context.dir))] : []),
       ...suggestTasks(problems, stage).map(entryOf),
       entryOf(statusTask),
       {

@@ -47,8 +47,8 @@ async function engineQuestion(answers: Answers, { checks, isUnattended }: Interv
   const obstacle = await imageObstacle(answers, checks);
   const needs = obstacle === undefined ? 'nothing else to install' : 'needs an image from another machine';
   const question = createChoiceQuestion('engine', 'Engine', [
-    ['included', engineLabels.included, `${needs}; serves the etcd v3 API`],
-    ['etcd', engineLabels.etcd, 'the original; downloaded where it is missing'],
+    ['included', engineLabels.included, `${needs}; it is new, and a member uses about one core`],
+    ['etcd', engineLabels.etcd, 'for heavy load, or if you need software that is proven in production'],
   ]);
   if (obstacle === undefined || isUnattended) return question;
   return { ...question, default: 'etcd', explanation: `note: ${obstacle}` };

@@ -1,10 +1,12 @@
+import { join } from 'node:path';
 import { parseMemberLine } from '../../cli/prompts/member-line.js';
 import { canDeployOverSsh, runsLocally } from '../../cli/prompts/offers.js';
 import { createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
+import { membersFolder } from '../../dir/layout.js';
 import type { RotationStage } from '../../dir/rotation-stage.js';
 import type { Finding } from '../../errors/finding.js';
 import { withMember } from '../../plan/edit-text.js';
-import type { Plan } from '../../plan/plan.js';
+import { nextMemberName, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { roleTasks, userTasks } from './access-tasks.js';
 import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer, validatePlanEdit } from './task.js';
@@ -16,12 +18,6 @@ export interface ExistingCluster {
   readonly plan: Plan;
   /** The stage of the CA rotation. */
   readonly stage: RotationStage;
-}
-
-function nextMemberName({ members }: Plan): string {
-  let number = members.length + 1;
-  while (members.some(({ name }) => name === `m${number}`)) number += 1;
-  return `m${number}`;
 }
 
 /** Empty for servers, whose addresses can't be guessed. */
@@ -145,10 +141,26 @@ const doctorTask = commandTask('find problems', 'checks files, members and acces
 ]);
 export const deployTask = commandTask('deploy the plan', 'shows the steps for the servers, then asks', ['deploy']);
 
+const restartTask: MenuTask = {
+  ...commandTask('restart the members', 'one at a time, with the settings that they have', ['restart']),
+  confirmation: 'here',
+};
+
+/** For hosts whose files the user copies. */
+export function installersTask(plan: Plan, dir: string): MenuTask {
+  const { firstOptions } = runtimeFor(plan).layout.hostLayout().installSteps();
+  const words = ['deploy', '--script', join(dir, membersFolder), ...firstOptions];
+  return commandTask('write the installers', 'one script for each host, to run there as root', words);
+}
+
 function runTasks(plan: Plan): readonly MenuTask[] {
-  if (canDeployOverSsh(plan)) return [deployTask];
+  if (canDeployOverSsh(plan)) return [deployTask, restartTask];
   if (!runsLocally(plan)) return [];
-  return [startTask, { ...commandTask('stop the members', 'their data is kept', ['down']), confirmation: 'here' }];
+  return [
+    startTask,
+    restartTask,
+    { ...commandTask('stop the members', 'their data is kept', ['down']), confirmation: 'here' },
+  ];
 }
 
 export const startTask = commandTask('start the members', 'with the settings in the plan; they run in the background', [

@@ -4,6 +4,7 @@ import { sep } from 'node:path';
 import type { RotationStage } from '../../dir/rotation-stage.js';
 import { type DoctorFinding, explainFinding, groupFindings } from '../../doctor/finding.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
+import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
 import { commandTask, type MenuTask } from './task.js';
 import { deployTask, recovery, renewal, rotation, startTask } from './tasks.js';
@@ -32,6 +33,10 @@ const knownTasks: readonly MenuTask[] = [
   scheduleTask,
   startTask,
 ];
+
+/** Whether the hosts' files are written, and no member has run yet. */
+export const awaitsInstallers = (plan: Plan, problems: readonly DoctorFinding[]): boolean =>
+  isFilesOnly(plan) && problems.some(({ code }) => code === 'not-deployed');
 
 export function stateLine({ plan, cluster }: Health): string {
   const { members = [], healthy = false } = ifReadable(cluster)?.report ?? {};
