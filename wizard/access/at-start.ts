@@ -37,6 +37,7 @@ export async function applyAccessAtStart(client: EtcdClient, options: AccessOpti
   await bootstrapUsersAndRoles(client, applicable, dir, signal, {
     enablesAuth,
     announce: isQuiet ? () => {} : report.say,
+    ...(isRestored && { announceStep: (line: string) => report.detail(line) }),
   });
 }
 

@@ -22,6 +22,8 @@ interface BootstrapOptions {
    * Receives each output line. User and role changes are announced before they are made, so an interruption hides none.
    */
   readonly announce?: (line: string) => void;
+  /** Receives the lines for the changes of users and roles instead, if the caller summarizes them. */
+  readonly announceStep?: (line: string) => void;
 }
 
 /**
@@ -34,7 +36,7 @@ export async function bootstrapUsersAndRoles(
   plan: Plan,
   dir: string,
   signal: AbortSignal,
-  { enablesAuth = true, announce = () => {} }: BootstrapOptions = {},
+  { enablesAuth = true, announce = () => {}, announceStep = announce }: BootstrapOptions = {},
 ): Promise<readonly string[]> {
   const { auth } = client;
   await settleAuth(client, { plan, dir, signal });
@@ -43,11 +45,10 @@ export async function bootstrapUsersAndRoles(
   const site = await openDirSite(client, { plan, dir, signal, copies: isRestored ? 'all' : 'store', override });
   const change = await planAccessChange(site, { level: isRestored && !(await isAdopted(dir)) ? 'restored' : 'update' });
   const passwords = await passwordsOfNewUsers(plan, dir, change);
-  const done = [
-    ...(isRestored ? describeRestoredAccess(change) : []),
-    ...formatAccessSteps(flattenPhases(change.phases), change.facts.store),
-  ];
-  for (const line of done) announce(line);
+  const summary = isRestored ? describeRestoredAccess(change) : [];
+  const steps = formatAccessSteps(flattenPhases(change.phases), change.facts.store);
+  for (const line of summary) announce(line);
+  for (const line of steps) announceStep(line);
   const startsAuth = enablesAuth && !(await auth.status({ signal })).enabled;
   if (startsAuth) await recordAdditions(dir, flattenPhases(change.phases));
   await applyAccessChange(site, change, passwords);
@@ -62,7 +63,7 @@ export async function bootstrapUsersAndRoles(
   );
   for (const line of last) announce(line);
   if (isRestored) await recordAccessReconciled(dir);
-  return [...done, ...last];
+  return [...summary, ...steps, ...last];
 }
 
 /**

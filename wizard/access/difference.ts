@@ -102,31 +102,49 @@ export function compareUserAccess(before: AccessFacts, after: AccessFacts): read
 export const formatTerm = (until: string | undefined): string =>
   until === undefined ? 'without an end date' : `until ${formatEndDate(until)}`;
 
-function describeEntry({ change, access, until, previousUntil }: AccessDifference): string {
-  if (change === 'keeps') return `${change} ${access} ${formatTerm(until)}, instead of ${formatTerm(previousUntil)}`;
-  return until === undefined ? `${change} ${access}` : `${change} ${access} ${formatTerm(until)}`;
+function describeEnd({ change, until, previousUntil }: AccessDifference): string {
+  if (change === 'keeps') return ` ${formatTerm(until)}, instead of ${formatTerm(previousUntil)}`;
+  return until === undefined ? '' : ` ${formatTerm(until)}`;
+}
+
+const limitsPermanentAccess = ({ change, previousUntil }: AccessDifference): boolean =>
+  change === 'keeps' && previousUntil === undefined;
+
+function groupBy<Item>(
+  items: readonly Item[],
+  keyOf: (item: Item) => readonly unknown[],
+): (readonly [Item, ...Item[]])[] {
+  const groups = new Map<string, [Item, ...Item[]]>();
+  for (const item of items) {
+    const key = JSON.stringify(keyOf(item));
+    if (groups.get(key)?.push(item) === undefined) groups.set(key, [item]);
+  }
+  return [...groups.values()];
 }
 
 const maxLines = 20;
 
-/**
- * Prints the changes, with one line for all users who have the same change. It warns if permanent access has been given
- * an end date.
- */
+/** The changes as sentences, such as `ann gains read prefix /a/, write prefix /b/`. Users with the same change share one. */
+export function describeDifference(difference: readonly AccessDifference[]): readonly string[] {
+  const entries = difference.filter((entry) => !limitsPermanentAccess(entry));
+  const changes = groupBy(entries, (entry) => [entry.change, entry.access, describeEnd(entry)]).map((same) => ({
+    subject: `${same.length > 1 ? 'each of ' : ''}${formatNames(same.map(({ user }) => user))} ${same[0].change}`,
+    access: same[0].access,
+    end: describeEnd(same[0]),
+  }));
+  const lines = groupBy(changes, ({ subject, end }) => [subject, end]).map(
+    (same) => `${same[0].subject} ${same.map(({ access }) => access).join(', ')}${same[0].end}`,
+  );
+  return lines.length > maxLines ? [...lines.slice(0, maxLines), `and ${lines.length - maxLines} more changes`] : lines;
+}
+
+/** Warns if permanent access has been given an end date. `describeDifference` leaves that out. */
+export function warnOfNewEndDates(report: Reporter, difference: readonly AccessDifference[]): void {
+  for (const { user, access, until = '' } of difference.filter(limitsPermanentAccess))
+    report.warn(`${quoteIfNeeded(user)}'s ${access} had no end date, and now ends on ${formatEndDate(until)}`);
+}
+
 export function reportDifference(report: Reporter, difference: readonly AccessDifference[]): void {
-  const usersByLine = new Map<string, string[]>();
-  for (const entry of difference) {
-    const { user, change, access, until = '', previousUntil } = entry;
-    if (change === 'keeps' && previousUntil === undefined) {
-      report.warn(`${quoteIfNeeded(user)}'s ${access} had no end date, and now ends on ${formatEndDate(until)}`);
-      continue;
-    }
-    const line = describeEntry(entry);
-    const users = usersByLine.get(line) ?? [];
-    users.push(user);
-    usersByLine.set(line, users);
-  }
-  for (const [line, users] of [...usersByLine].slice(0, maxLines))
-    report.say(`  ${users.length > 1 ? 'each of ' : ''}${formatNames(users)} ${line}`);
-  if (usersByLine.size > maxLines) report.say(`  and ${usersByLine.size - maxLines} more changes`);
+  warnOfNewEndDates(report, difference);
+  for (const line of describeDifference(difference)) report.say(line);
 }

@@ -25,6 +25,8 @@ export function formatKeyInterval({ from, to }: Interval): string {
   return `${formatKey(from)} up to ${formatKey(to)}`;
 }
 
+const hasName = (interval: Interval): boolean => /^(prefix|key|every key)/.test(formatKeyInterval(interval));
+
 /** A line such as `readwrite prefix /app/` for each interval; readwrite ones come first. */
 export function formatPermissions({ read, write }: EffectivePermissions): string[] {
   const both = subtractIntervals(read, subtractIntervals(read, write));
@@ -34,14 +36,17 @@ export function formatPermissions({ read, write }: EffectivePermissions): string
   // permission would be listed as ranges.
   const isEveryKey = (intervals: IntervalSet): boolean => coversIntervals(intervals, everyKey);
   if (isEveryKey(read) !== isEveryKey(write)) return [...lines('read', read), ...lines('write', write)];
+  // A prefix stays whole for the same reason, if a narrower one within it has both kinds of access.
+  const beyondBoth = (interval: Interval): IntervalSet => {
+    const rest = subtractIntervals([interval], both);
+    return hasName(interval) && !rest.every(hasName) ? [interval] : rest;
+  };
   return [
     ...lines('readwrite', both),
-    ...lines('read', subtractIntervals(read, both)),
-    ...lines('write', subtractIntervals(write, both)),
+    ...lines('read', read.flatMap(beyondBoth)),
+    ...lines('write', write.flatMap(beyondBoth)),
   ];
 }
-
-const hasName = (interval: Interval): boolean => /^(prefix|key|every key)/.test(formatKeyInterval(interval));
 
 /** Describes intervals, and writes a prefix with gaps as one line, such as `prefix /a/ except prefix /a/b/`. */
 function formatRemainders(intervals: IntervalSet): string[] {

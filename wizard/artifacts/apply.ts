@@ -42,6 +42,8 @@ export interface ApplyOptions extends ArtifactRunOptions {
   readonly beforeWriting?: () => Promise<void>;
   /** Stops the run between two steps. */
   readonly signal: AbortSignal;
+  /** Prints where an unneeded file was moved; by default, `say` does. */
+  readonly detail?: (text: string) => void;
   /** Prints a note for the user. */
   readonly say: (text: string) => void;
   /** Called before and after each step. */
@@ -132,7 +134,7 @@ export async function applyArtifacts(options: ApplyOptions): Promise<readonly Ap
 }
 
 async function work(options: ApplyOptions, interruptedPid: number | undefined): Promise<readonly ApplyStep[]> {
-  const { plan, dir, now, signal, say } = options;
+  const { plan, dir, now, signal, say, detail = say } = options;
   await finishCaSwap(dir);
   await checkMemberSettings(options);
   const artifacts = await artifactsOf(plan, dir, options);
@@ -146,7 +148,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
     const notes = await handlerOf(step.artifact).take(run, step.action);
     done += 1;
     options.progress(done, steps.length, step);
-    for (const note of notes) say(note);
+    for (const note of notes) (step.artifact.kind === 'surplus' ? detail : say)(note);
   };
   try {
     await prepare(options, run, steps);

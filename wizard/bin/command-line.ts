@@ -181,6 +181,7 @@ function addCommand(
         const { addMemberStateToError } = await import('../cli/commands/not-running.js');
         throw addStoreHint(await addMemberStateToError(error, context, all));
       } finally {
+        context.terminal.releaseMessages();
         context.terminal.showNextSteps();
       }
     });

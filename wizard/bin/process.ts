@@ -44,6 +44,7 @@ const controller = new AbortController();
 setMaxListeners(0, controller.signal);
 process.on('SIGINT', () => {
   // The first Ctrl-C cancels gracefully; the second exits immediately.
+  terminal.releaseMessages();
   if (controller.signal.aborted) process.exit(exitCodes.cancelled);
   controller.abort();
 });

@@ -85,7 +85,8 @@ export const expiryOptions = {
 };
 
 export const newRoleOptions = {
-  '--read <prefixes...>': 'create a role for the user that reads the keys with these prefixes',
+  '--read <prefixes...>':
+    'create a role for the user that reads the keys with these prefixes. For a single key, give a role a permission with key: in the plan',
   '--write <prefixes...>': 'the same, for write access',
   '--readwrite <prefixes...>': 'the same, for read and write access',
 };
@@ -96,7 +97,7 @@ export const defaultDir = './quorate';
 export const globalOptions = {
   '--dir <dir>': `folder of the cluster (default: QUORATE_DIR, else ${defaultDir})`,
   '--ca-passphrase-fd <n>': `read the passphrase of the CA key, or the PIN of its token, from this file descriptor; ${passphraseVariable} does the same`,
-  '--verbose': 'at a terminal, also print the details that a summary omits',
+  '--verbose': 'also print internal steps, serial numbers and other details',
   '--debug': 'print every remote command and request, without secrets',
   '--no-color': 'no colours; NO_COLOR does the same',
   '--plain': `redraw nothing, for screen readers; ${plainModeVariable} does the same`,

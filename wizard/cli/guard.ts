@@ -18,7 +18,7 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Glob
     ...(terminal.interactive && { withTerminal: pLimit(1) }),
     whilePrompting,
     warn: (text) => terminal.warn(text),
-    debug: debug === true ? (text) => terminal.say(terminal.paint('dim', `debug: ${text}`)) : undefined,
+    debug: debug === true ? (text) => terminal.sayNow(terminal.paint('dim', `debug: ${text}`)) : undefined,
     sudoPassword: {
       known: () => password ?? readSecretFromEnv(environment, sudoPasswordVariable),
       async ask(destination, wasRejected) {

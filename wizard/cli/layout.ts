@@ -1,6 +1,6 @@
-// How messages look at a terminal. Pure.
+// How messages look. Pure.
 
-import type { styleText } from 'node:util';
+import { stripVTControlCharacters, type styleText } from 'node:util';
 import { wrapText } from './wrap.js';
 
 export type Style = Parameters<typeof styleText>[0];
@@ -12,12 +12,25 @@ export interface Page {
 
 export interface NextStep {
   readonly why: string;
-  /** Complete, so that it can be copied. */
-  readonly command?: string | undefined;
+  /** Complete, so that they can be copied. */
+  readonly commands: readonly string[];
 }
 
 /** A label with its lines. */
 export type Fact = readonly [label: string, ...lines: string[]];
+
+/** What a command prints when it has done its work. */
+export interface Outcome {
+  readonly headline: string;
+  /** False if nothing has changed, or the work is incomplete. The headline then has no check mark. */
+  readonly isDone?: boolean;
+  readonly facts?: readonly Fact[];
+  /** What else the user needs to know. Warnings, errors and hints among them are printed last. */
+  readonly notes?: readonly string[];
+}
+
+/** The width of a pipe or a file. */
+export const unlimitedColumns = Number.POSITIVE_INFINITY;
 
 const indent = '  ';
 const maxNextSteps = 3;
@@ -51,10 +64,13 @@ export const layOutMessage = (text: string, page: Page): string =>
   text
     .split('\n')
     .map((line) => {
-      const command = commandAtEnd(line);
+      const command = page.columns === unlimitedColumns ? '' : commandAtEnd(line);
       const prose = wrapText(shortenTimes(line.slice(0, line.length - command.length)).trimEnd(), page.columns);
       if (command === '') return prose;
-      return /\S\s/.test(prose) ? `${prose}\n${commandLine(command, page)}` : `${prose} ${page.paint('cyan', command)}`;
+      if (!/\S\s/.test(prose)) return `${prose} ${page.paint('cyan', command)}`;
+      // Below the text of a numbered step, and not below its number.
+      const margin = ' '.repeat(/^ +\d+\. /.exec(line)?.[0].length ?? 0);
+      return `${prose}\n${margin}${commandLine(command, page)}`;
     })
     .join('\n');
 
@@ -68,6 +84,29 @@ export function layOutFacts(facts: readonly Fact[], { columns, paint }: Page): s
         .map((line, at) => indent + (at === 0 ? paint('bold', label.padEnd(width)) : ' '.repeat(width)) + line),
     )
     .join('\n');
+}
+
+const isWarning = (text: string): boolean => /^(warning|error|hint):/.test(stripVTControlCharacters(text));
+
+/** An indented message continues the one before it. */
+function joinContinuations(messages: readonly string[]): readonly string[] {
+  const joined: string[] = [];
+  for (const text of messages)
+    joined.push(text.startsWith(indent) && joined.length > 0 ? `${joined.pop()}\n${text}` : text);
+  return joined;
+}
+
+/** The headline, then the facts and notes below it, then the warnings. */
+export function layOutOutcome({ headline, facts = [], notes = [] }: Outcome, page: Page): string {
+  const messages = joinContinuations(notes);
+  const narrower = { ...page, columns: page.columns - indent.length };
+  const layOutNote = (text: string): string => layOutMessage(text, narrower).replace(/^/gm, indent);
+  return [
+    layOutMessage(headline, page),
+    ...(facts.length === 0 ? [] : [layOutFacts(facts, page)]),
+    ...messages.filter((text) => !isWarning(text)).map(layOutNote),
+    ...messages.filter(isWarning).map((text) => layOutMessage(text, page)),
+  ].join('\n');
 }
 
 export const layOutHeading = (title: string, { paint, columns }: Page): string =>
@@ -91,9 +130,9 @@ export const layOutChecklist = (title: string, items: readonly string[], page: P
 /** @param steps the most important first */
 export function layOutNextSteps(steps: readonly NextStep[], page: Page, showsAll: boolean): string {
   const shown = steps.slice(0, showsAll ? undefined : maxNextSteps);
-  return layOutChecklist(
-    'Next',
-    shown.flatMap(({ why, command }) => (command === undefined ? [why] : [`${why}:`, indent + command])),
-    page,
-  );
+  const itemsOf = ({ why, commands }: NextStep): readonly string[] => {
+    const isOneLine = commands.length <= (page.columns === unlimitedColumns ? 1 : 0);
+    return isOneLine ? [[why, ...commands].join(': ')] : [`${why}:`, ...commands.map((command) => indent + command)];
+  };
+  return layOutChecklist('Next', shown.flatMap(itemsOf), page);
 }

@@ -23,5 +23,5 @@ export async function writeOutput(terminal: Terminal, file: string, content: str
     return;
   }
   await replaceFile(path, content, mode);
-  terminal.result(terminal.path(path));
+  terminal.result(terminal.resultPath(path));
 }

@@ -9,16 +9,19 @@ import {
   layOutHeading,
   layOutMessage,
   layOutNextSteps,
+  layOutOutcome,
   layOutSnippet,
   type NextStep,
+  type Outcome,
   type Page,
   type Style,
   shortenTimes,
+  unlimitedColumns,
 } from './layout.js';
 import { isPrompting, watchPrompts } from './prompting.js';
 import { wrapText } from './wrap.js';
 
-// Results go to stdout, messages to stderr. A terminal gets a summary; scripts and logs get every line as it is.
+// Results go to stdout, messages to stderr. A pipe gets the same messages as a terminal, without colour or wrapping.
 
 /** A table cell with its colour. */
 export interface TableCell {
@@ -73,6 +76,8 @@ export class Terminal {
   #working: string | undefined;
   #spinner: Ora | undefined;
   readonly #nextSteps: NextStep[] = [];
+  /** The messages that wait for the command's result. Undefined while messages are printed at once. */
+  #held: string[] | undefined;
   readonly #saidOnce = new Set<string>();
   /** When progress was last printed, or the operation began. */
   #saidAt: number | undefined;
@@ -101,14 +106,14 @@ export class Terminal {
     return this.stdoutIsTerminal && this.#options.stderr.isTTY === true;
   }
 
-  /** Whether details are omitted. */
+  /** Whether reports on stdout omit details. Scripts get those in full. */
   get isBrief(): boolean {
     return this.isOnScreen && !this.verbose;
   }
 
   get #page(): Page {
     const { stderr } = this.#options;
-    const columns = stderr.isTTY === true ? columnsOf(stderr) : Number.POSITIVE_INFINITY;
+    const columns = stderr.isTTY === true ? columnsOf(stderr) : unlimitedColumns;
     return { columns, paint: (style, text) => this.paint(style, text) };
   }
 
@@ -164,24 +169,65 @@ export class Terminal {
 
   /** Prints a message to stderr, wrapped between words. Like `progress`, it can be passed as a callback. */
   readonly say = (text: string): void => {
-    const typed = this.typed(text);
-    this.#write(this.#options.stderr.isTTY === true ? layOutMessage(typed, this.#page) : typed);
+    if (this.#held === undefined || isPrompting()) this.sayNow(text);
+    else this.#held.push(text);
   };
 
-  /** Says what a command has achieved. */
+  /** Like `say`, even while messages are held. */
+  sayNow(text: string): void {
+    this.#write(layOutMessage(this.typed(text), this.#page));
+  }
+
+  /**
+   * Keeps further messages for `conclude`, which prints them below the headline. A question, an error and the end of
+   * the command release them earlier, so that none is lost.
+   */
+  holdMessages(): void {
+    this.#held ??= [];
+    watchPrompts(this.#onPrompt);
+  }
+
+  releaseMessages(): void {
+    this.#printHeld();
+    this.#held = undefined;
+  }
+
+  #printHeld(): void {
+    for (const text of this.#held?.splice(0) ?? []) this.sayNow(text);
+  }
+
+  readonly #onPrompt = (): void => {
+    if (!isPrompting()) return void this.#spin();
+    this.#spinner?.stop();
+    this.#printHeld();
+  };
+
+  /** Prints a command's result, with the messages that were held. */
+  conclude({ headline, isDone = true, facts = [], notes = [] }: Outcome): void {
+    const messages = [...notes, ...(this.#held ?? [])].map((text) => this.typed(text));
+    this.#held = undefined;
+    const outcome = { headline: this.typed(isDone ? this.#checked(headline) : headline), facts, notes: messages };
+    this.#write(layOutOutcome(outcome, this.#page));
+  }
+
+  #checked(text: string): string {
+    return this.isOnScreen && !this.plain ? `${this.paint('green', '✔')} ${text}` : text;
+  }
+
+  /** Says what has been achieved. Below a headline, it gets no check mark of its own. */
   done(text: string): void {
-    this.say(this.isOnScreen && !this.plain ? `${this.paint('green', '✔')} ${text}` : text);
+    this.say(this.#held === undefined ? this.#checked(text) : text);
   }
 
-  /** Like `done`, for a command whose output for scripts has no such line. */
-  summarize(text: string): void {
-    if (this.isOnScreen) this.done(text);
-  }
-
-  /** A message that a terminal shows only with `--verbose`. */
+  /** A message that is only shown with `--verbose`. */
   readonly detail = (text: string): void => {
-    if (!this.isBrief) this.say(text);
+    if (this.verbose) this.say(text);
   };
+
+  /** A result for scripts, which a terminal does not need because the messages have it too. */
+  resultForScripts(text: string): void {
+    if (!this.isOnScreen) this.result(text);
+  }
 
   facts(facts: readonly Fact[]): void {
     this.#write(`\n${layOutFacts(facts, this.#page)}\n`);
@@ -203,21 +249,13 @@ export class Terminal {
 
   /** Instructions, of which none may be omitted. An indented one is a command. */
   checklist(title: string, items: readonly string[]): void {
-    if (this.isOnScreen)
-      this.#write(
-        layOutChecklist(
-          title,
-          items.map((item) => this.typed(item)),
-          this.#page,
-        ),
-      );
-    else for (const item of items) this.say(item);
+    const typed = items.map((item) => this.typed(item));
+    this.#write(layOutChecklist(title, typed, this.#page));
   }
 
-  /** Suggests a step. A terminal shows these together when the command ends, after any warnings. */
-  next(why: string, command?: string): void {
-    if (this.isOnScreen) this.#nextSteps.push({ why, command: command && this.typed(command) });
-    else this.say(command === undefined ? why : `${why}: ${command}`);
+  /** Suggests a step. These are shown together when the command ends, after any warnings. */
+  next(why: string, ...commands: readonly string[]): void {
+    this.#nextSteps.push({ why: this.typed(why), commands: commands.map((command) => this.typed(command)) });
   }
 
   showNextSteps(): void {
@@ -251,9 +289,14 @@ export class Terminal {
     return this.#options.typed?.(text) ?? text;
   }
 
-  /** A path on this machine, for display. Scripts and logs get it in full. */
+  /** A path on this machine, for a message. */
   path(absolute: string): string {
-    return this.isOnScreen ? relativeToCwd(absolute) : absolute;
+    return relativeToCwd(absolute);
+  }
+
+  /** A path for stdout. Scripts get it in full. */
+  resultPath(absolute: string): string {
+    return this.isOnScreen ? this.path(absolute) : absolute;
   }
 
   /** Prints a message only the first time that it occurs. */
@@ -281,7 +324,7 @@ export class Terminal {
       return;
     }
     this.#working = escapeInvisible(text);
-    watchPrompts(() => (isPrompting() ? this.#spinner?.stop() : void this.#spin()));
+    watchPrompts(this.#onPrompt);
     void this.#spin();
   };
 

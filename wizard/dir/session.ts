@@ -9,7 +9,7 @@ export interface Reporter {
   endProgress(): void;
   /** Something that was achieved. */
   done(text: string): void;
-  /** A message that a summary omits. */
+  /** An internal step, a serial number or the like, which the command line prints only with `--verbose`. */
   detail(text: string): void;
   warn(text: string): void;
   /** Something that the command has not achieved, although it continues. */

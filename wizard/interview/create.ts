@@ -26,7 +26,7 @@ import { openWorkspace } from '../workspace.js';
 /** @param answers what it differs from */
 export function planDiffers(dir: string, answers: string): WizardError {
   const path = join(dir, planFile);
-  const hint = `choose another --dir; to change this cluster, edit ${path} and run ${command('apply')}, which also takes --set and --listen`;
+  const hint = `choose another --dir; to change this cluster, edit ${path} and run ${command('apply')}, which also takes --set, --san and --listen`;
   return new WizardError('plan-differs', `${path} already exists and differs from ${answers}`, { hint });
 }
 
@@ -54,13 +54,17 @@ interface FolderOptions {
   readonly passwords?: ReadonlyMap<string, string>;
 }
 
-/** An existing plan is never overwritten. @returns the plan in DIR */
+/**
+ * An existing plan is never overwritten. The messages are held for the result that the caller prints.
+ * @returns the plan in DIR
+ */
 export async function writeFolder(
   context: Context,
   chosen: Plan,
   { isNew, asks, passwords = new Map() }: FolderOptions,
 ): Promise<Plan> {
   const { terminal, dir, signal, now } = context;
+  terminal.holdMessages();
   if (isNew) warnIfNodeOutdated(terminal, now());
   if (isNew) await openWorkspace(context, chosen).runtime.driver.requireNoOtherInstallation?.(dir);
   const plan = await withLock(dir, { command: 'init', signal }, async () => {
@@ -75,6 +79,6 @@ export async function writeFolder(
     await runPhases(openWorkspace(context, found ?? fitted), wholePlanPhases({ passwords, reviewRevocations }));
     return found ?? fitted;
   });
-  terminal.done(isNew ? `created ${dir}` : `${dir} is up to date`);
+  terminal.say(isNew ? `created the folder ${terminal.path(dir)}` : `${terminal.path(dir)} is up to date`);
   return plan;
 }

@@ -7,14 +7,13 @@ import { computePendingSteps, stepSummary } from '../artifacts/apply.js';
 import { fitPlanToCa } from '../certificates/ca.js';
 import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
-import { exampleCommandLines, suggestUpkeep } from '../cli/commands/next-lines.js';
+import { exampleCommandLines } from '../cli/commands/next-lines.js';
 import { confirm } from '../cli/prompts/ask.js';
 import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../cli/prompts/offers.js';
 import { printPlanFinding } from '../cli/report.js';
 import { readDirKeyType } from '../dir/key-type.js';
 import { planFile } from '../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
-import { startLocalCluster } from '../operations/apply/scoped/up.js';
 import { printPendingAccess } from '../operations/credentials/pending-access.js';
 import { createsAuthority } from '../operations/plan-files.js';
 import { type ParsedPlan, parsePlanText } from '../plan/parse.js';
@@ -77,11 +76,9 @@ async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promis
 }
 
 /** Scripts get the example commands on stdout, whatever the plan's application is. */
-async function startForScript(context: Context, plan: Plan): Promise<void> {
-  const started = await startLocalCluster(openWorkspace(context, plan));
-  context.terminal.say('try it:');
+async function printExampleCommands(context: Context, plan: Plan): Promise<void> {
+  context.terminal.heading('Connect');
   context.terminal.snippet(await exampleCommandLines(plan, context));
-  await suggestUpkeep(context, plan, started);
 }
 
 export async function initFromPlan(
@@ -100,7 +97,7 @@ export async function initFromPlan(
   if (asks) await confirmPlan(context, chosen, isNew);
   const plan = await writeFolder(context, chosen, { isNew, asks });
   if (runsLocally(plan)) {
-    await (terminal.isOnScreen ? startOnThisMachine : startForScript)(context, plan);
+    await startOnThisMachine(context, plan, terminal.isOnScreen ? {} : { printConnection: printExampleCommands });
     return exitCodes.done;
   }
   if (!isNew) await printPendingAccess(openWorkspace(context, plan));

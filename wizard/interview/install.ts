@@ -1,11 +1,13 @@
 // The wizard's last steps: starts the cluster, schedules renewal if it needs any, and says how to go on.
 
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
 import { releaseWords } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { suggestUpkeep } from '../cli/commands/next-lines.js';
+import type { Fact } from '../cli/layout.js';
 import { confirm } from '../cli/prompts/ask.js';
+import { printResult } from '../cli/result.js';
 import { withRootClient } from '../client/client.js';
 import { asCancelled, type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
@@ -18,15 +20,35 @@ import type { ReleaseOptions } from '../packaging/release.js';
 import { hasHostUpkeep, type Plan, type PortalSettings, serviceName } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
+import { formatNames } from '../util/format.js';
 import { openWorkspace } from '../workspace.js';
 import { pointToApplicationKits, printConnectionSettings } from './connection-settings.js';
 import { attempt } from './run-task.js';
 
+const labelsByExtension: Readonly<Record<string, string>> = {
+  '.service': 'Unit',
+  '.env': 'Settings',
+  '.yaml': 'Manifest',
+};
+
+/** The first member's files that say how it runs. The other members have the same files. */
+function mainFilesOf({ terminal, dir }: Context, plan: Plan): readonly Fact[] {
+  const files = plan.members.slice(0, 1).flatMap((member) => runtimeFor(plan).layout.files(member, dir));
+  return Object.entries(labelsByExtension).flatMap(([extension, label]): Fact[] => {
+    const file = files.find(({ path }) => path.endsWith(extension));
+    return file === undefined ? [] : [[label, terminal.path(join(dir, file.path))]];
+  });
+}
+
 export function printInstallInstructions(context: Context, plan: Plan, release: ReleaseOptions = {}): void {
   const { terminal, dir } = context;
   pointToApplicationKits(context, plan);
-  const { intro, lines } = runtimeFor(plan).texts.firstStart(dir, releaseWords(release));
-  terminal.say(intro);
+  printResult(terminal, {
+    headline: `wrote the files of ${formatNames(plan.members.map(({ name }) => name))}`,
+    facts: mainFilesOf(context, plan),
+  });
+  const { intro, lines } = runtimeFor(plan).texts.firstStart(terminal.resultPath(dir), releaseWords(release));
+  terminal.say(`\n${intro}`);
   terminal.snippet(lines.map((line) => terminal.typed(line)));
 }
 
@@ -34,13 +56,24 @@ function suggestInvitation({ terminal }: Context): void {
   terminal.next('invite a colleague', command('invite NAME'));
 }
 
-/** @param portal to start with the members */
-export async function startOnThisMachine(context: Context, plan: Plan, portal?: PortalSettings): Promise<void> {
+interface StartOptions {
+  /** To start with the members. */
+  readonly portal?: PortalSettings | undefined;
+  /** Prints how to connect; by default, for the plan's application. */
+  readonly printConnection?: typeof printConnectionSettings;
+}
+
+export async function startOnThisMachine(
+  context: Context,
+  plan: Plan,
+  { portal, printConnection = printConnectionSettings }: StartOptions = {},
+): Promise<void> {
   const { startLocalCluster } = await import('../operations/apply/scoped/up.js');
   const workspace = openWorkspace(context, plan);
-  const started = await startLocalCluster(workspace);
+  const { started, summary, isHealthy } = await startLocalCluster(workspace);
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
-  await printConnectionSettings(context, plan);
+  printResult(context.terminal, { headline: summary, isDone: isHealthy });
+  await printConnection(context, plan);
   suggestInvitation(context);
   await suggestUpkeep(context, plan, started);
   context.terminal.next('stop it', command('down'));
@@ -77,7 +110,7 @@ export async function concludeInstallation(context: Context, plan: Plan): Promis
   const as = runtimeFor(plan).layout.hostLayout().script === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
   // An adopted cluster keeps auth disabled.
   const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal: context.signal }));
-  terminal.done(`${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
+  terminal.say(`  ${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
   if (!isLongLived(plan)) await setUpRenewal(context, plan);
   else if (!hasHostUpkeep(plan)) terminal.next('for daily backups', command('upkeep --install'));
   await printConnectionSettings(context, plan);
@@ -100,6 +133,7 @@ export async function installOnServers(
   options: readonly string[],
   asks: boolean,
 ): Promise<ExitCode> {
+  context.terminal.releaseMessages();
   const deploy = (): Promise<ExitCode> => context.run(['deploy', ...options]);
   // The plan does not record the release.
   const release = options.filter((word) => word !== '--yes').map(quoteShellIfNeeded);

@@ -51,7 +51,8 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
   if (setup.ca !== undefined) await importChosenCa(context, setup.ca);
   const plan = await writeFolder(context, chosen, { isNew: true, asks, passwords });
   if (!starts) printInstallInstructions(context, plan, release);
-  else if (runsLocally(plan)) await startOnThisMachine(context, plan, setup.startsPortal ? plan.portal : undefined);
+  else if (runsLocally(plan))
+    await startOnThisMachine(context, plan, { portal: setup.startsPortal ? plan.portal : undefined });
   else return installOnServers(context, plan, ['--yes', ...releaseWords(release)], asks);
   return exitCodes.done;
 }
@@ -69,7 +70,7 @@ export async function resumeSetup(
   await writeFolder(context, plan, { isNew: false, asks });
   if (isFilesOnly(plan) || plan.cluster.run === 'statefulset') printInstallInstructions(context, plan);
   else if (runsLocally(plan))
-    await startOnThisMachine(context, plan, given.listen === undefined ? undefined : plan.portal);
+    await startOnThisMachine(context, plan, { portal: given.listen === undefined ? undefined : plan.portal });
   else
     return installOnServers(
       context,

@@ -1,7 +1,6 @@
 import type { RevocationResult } from '../certificates/revoking.js';
 import type { Session } from '../dir/session.js';
 import { command } from '../errors/hints.js';
-import type { Plan } from '../plan/plan.js';
 import type { PendingChange } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { pluralize } from '../util/format.js';
@@ -60,19 +59,13 @@ export async function printPendingHostChanges(workspace: Workspace): Promise<voi
   if (settings.length > 0) report.sayOnce(`${settings.join(', ')}: changed settings wait for ${command('deploy')}`);
 }
 
-/** Says what was done with the revocation list, and what to copy to other hosts. */
-export async function describeCrlDistribution(
-  plan: Plan,
-  dir: string,
+/** Says what to copy to other hosts. The size of the list is a detail. */
+export async function reportCrlDistribution(
+  { plan, dir, report }: Pick<Workspace, 'plan' | 'dir' | 'report'>,
   { listed, delivered }: Pick<RevocationResult, 'listed' | 'delivered'>,
-): Promise<readonly string[]> {
-  const made = listed === undefined ? [] : [`the revocation list has ${pluralize(listed, 'entry', 'entries')}`];
-  if (delivered.length === 0) return made;
-  return [
-    ...made,
-    ...(await runtimeFor(plan).driver.describeCrlCopies(
-      dir,
-      delivered.map(({ member }) => member),
-    )),
-  ];
+): Promise<void> {
+  if (listed !== undefined) report.detail(`the revocation list has ${pluralize(listed, 'entry', 'entries')}`);
+  if (delivered.length === 0) return;
+  const members = delivered.map(({ member }) => member);
+  for (const line of await runtimeFor(plan).driver.describeCrlCopies(dir, members)) report.say(line);
 }

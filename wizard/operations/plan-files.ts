@@ -87,6 +87,7 @@ export async function applyPlanFiles(
         passphrases,
         signal,
         say: report.say,
+        detail: (text) => report.detail(text),
         async beforeWriting() {
           await recordPlannedUsers(workspace, plannedUsers(written), now());
           if (scope === undefined) await recordSettingsChanges(workspace);

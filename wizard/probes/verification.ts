@@ -67,7 +67,7 @@ function reasonOf(outcome: Outcome): string {
 }
 
 /** Results that differ only in their subject or member, as one sentence. */
-export type Summary = Outcome & { readonly text: string };
+export type Summary = Outcome & { readonly claim: Claim; readonly text: string };
 
 function summarize(group: readonly [Verification, ...Verification[]]): Summary {
   const [first] = group;
@@ -106,11 +106,22 @@ function mergeHints(summaries: readonly Summary[]): string {
   return [...new Set(steps)].join('; ');
 }
 
-/** Prints the last lines of a command. @returns its exit code, which only a refuted claim changes */
-export function reportVerifications(report: Reporter, verifications: readonly Verification[]): ExitCode {
+/** Even if they are confirmed, these claims tell of a limit that the user has to know. */
+const caveats: readonly Claim[] = ['certificate-unusable', 'certificate-ignored'];
+
+/**
+ * Prints the last lines of a command.
+ * @param sayConfirmed prints what is confirmed without a caveat
+ * @returns the command's exit code, which only a refuted claim changes
+ */
+export function reportVerifications(
+  report: Reporter,
+  verifications: readonly Verification[],
+  sayConfirmed = report.say,
+): ExitCode {
   const summaries = summarizeVerifications(verifications);
-  for (const { outcome, text } of summaries) {
-    if (outcome === 'confirmed') report.say(text);
+  for (const { outcome, claim, text } of summaries) {
+    if (outcome === 'confirmed') (caveats.includes(claim) ? report.say : sayConfirmed)(text);
     else if (outcome === 'unverified') report.warn(text);
     else report.fail(text);
   }

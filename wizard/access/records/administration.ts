@@ -75,3 +75,18 @@ export function pendingInvitations({ store }: PortalView, now: Date): readonly I
     throw new WizardError('not-running', 'the cluster does not answer', { hint: `${command('status')} shows why` });
   return store.invitations.filter((each) => isPending(each, now));
 }
+
+/** The events after which a user no longer waits for an invitation. */
+const invitationEnds: readonly string[] = ['withdrawn', 'rejected', 'device-added', 'removed'];
+
+/** The users who have not used their last invitation, which the store no longer has. Empty if it does not respond. */
+export function findLostInvitations({ history, store }: PortalView, now: Date): readonly string[] {
+  if (store === undefined) return [];
+  const waiting = new Set<string>();
+  for (const { kind, user } of history) {
+    if (kind === 'invited') waiting.add(user);
+    if (invitationEnds.includes(kind)) waiting.delete(user);
+  }
+  for (const invitation of store.invitations) if (isPending(invitation, now)) waiting.delete(invitation.name);
+  return [...waiting];
+}

@@ -4,7 +4,8 @@ import { defineCommand, jsonOption } from '../command.js';
 // The commands of the group `role`, in the order of its --help.
 
 const permissionOptions = {
-  '--read <prefixes...>': "read access to keys with these prefixes; '' matches every key",
+  '--read <prefixes...>':
+    "read access to keys with these prefixes; '' matches every key. For a single key, give the role a permission with key: in the plan",
   '--write <prefixes...>': 'write access to keys with these prefixes',
   '--readwrite <prefixes...>': 'read and write access to keys with these prefixes',
   '--preset <app>': `predefined permissions for an application: ${Object.keys(rolePresets).join(', ')}`,

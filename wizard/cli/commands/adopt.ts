@@ -172,7 +172,7 @@ function printResult(
   const { found, skipped } = toDoctorReport(unsafe);
   if (json === true) terminal.json({ plan: path, leftOut, found: found.map(findingJson), skipped });
   else {
-    terminal.result(terminal.path(path));
+    terminal.result(terminal.resultPath(path));
     printDoctorFindings(terminal, unsafe);
   }
 }
@@ -222,7 +222,7 @@ async function refresh(context: Context, given: Options<'adopt'>, plan: Plan): P
   const { added, removed } = await refreshAdoptedMembers(plan, dir, members, ca);
   const path = join(dir, planFile);
   if (given.json === true) terminal.json({ plan: path, added, removed });
-  else terminal.result(terminal.path(path));
+  else terminal.result(terminal.resultPath(path));
   if (removed.length > 0) terminal.say(`removed from the plan: ${removed.join(', ')}`);
   if (added.length > 0) terminal.say(`added to the plan: ${added.join(', ')}`);
   terminal.say(

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { reportDifference } from '../../access/difference.js';
-import type { ApplyStep } from '../../artifacts/apply.js';
+import { type ApplyStep, formatChangeCount } from '../../artifacts/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
 import { alarmKinds } from '../../client/maintenance.js';
 import { kitFiles, kitsFolder, planFile } from '../../dir/layout.js';
@@ -18,7 +18,7 @@ import { uploadCertificates } from '../../operations/deliver-certificates.js';
 import { isAutomatic } from '../../operations/edits/change.js';
 import { warnOfAlarms } from '../../operations/start/alarms.js';
 import type { Plan } from '../../plan/plan.js';
-import { reportVerifications, verificationsJson } from '../../probes/verification.js';
+import { verificationsJson } from '../../probes/verification.js';
 import { formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
@@ -26,8 +26,9 @@ import { parseReleaseOptions, releaseWords } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { chooseOne, confirmChange } from '../prompts/ask.js';
 import { reportError } from '../report.js';
+import { printResult } from '../result.js';
 import { type ApplyTarget, editWords, readApplyTarget } from './apply-edits.js';
-import { printChanges, printChangeWarnings, reportMatch } from './changes.js';
+import { describeMatch, printChanges, printChangeWarnings } from './changes.js';
 import { revocationPrompt } from './confirm.js';
 import { offerToCloseConnections } from './open-connections.js';
 
@@ -64,6 +65,7 @@ async function applyEverything(
   planned: PlannedApply,
 ): Promise<ExitCode> {
   const { terminal, dir } = context;
+  terminal.holdMessages();
   const compare = await watchAccess(workspace);
   const left = await applyChanges(workspace, planned, parseReleaseOptions(given), edit);
   if (edit !== undefined) terminal.done(`updated ${terminal.path(join(dir, planFile))}`);
@@ -75,22 +77,24 @@ async function applyEverything(
   const json = { dir, steps: planned.steps.map(stepJson), changes: planned.changes, left, difference };
   if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
   if (left.length > 0 && planned.steps.length > 0) terminal.done(`wrote the files in ${terminal.path(dir)}`);
-  reportManualSteps(terminal, left);
-  sayNewKits(workspace, planned.steps);
-  const code = reportVerifications(terminal, verifications);
-  if (left.length > 0) return exitCodes.pending;
-  if (code !== exitCodes.done) return code;
-  reportMatch(terminal, workspace.plan, verifications);
+  sayNewKits(context, workspace.plan, planned.steps);
+  if (left.length > 0) {
+    const { name } = workspace.plan.cluster;
+    printResult(terminal, { headline: `${name} does not match its plan yet`, isDone: false, verifications });
+    reportManualSteps(terminal, left);
+    return exitCodes.pending;
+  }
   // An alarm stays raised after the quota was increased.
   warnOfAlarms(workspace, alarmKinds(planned.live?.serving ?? []));
-  return exitCodes.done;
+  return printResult(terminal, { ...describeMatch(workspace.plan, verifications), verifications });
 }
 
-function sayNewKits({ plan, dir, report }: Workspace, steps: readonly ApplyStep[]): void {
+function sayNewKits({ terminal, dir }: Context, plan: Plan, steps: readonly ApplyStep[]): void {
   const written = steps.filter(({ action }) => action === 'create' || action === 'replace');
   const paths = new Set(written.map(({ artifact }) => artifact.path));
   const names = plan.access.users.map(({ name }) => name).filter((name) => paths.has(kitFiles(name).certificate));
-  if (names.length > 0) report.say(`new client kits to hand out, in ${join(dir, kitsFolder)}: ${formatNames(names)}`);
+  if (names.length > 0)
+    terminal.say(`new client kits to hand out, in ${terminal.path(join(dir, kitsFolder))}: ${formatNames(names)}`);
 }
 
 const isAboutCluster = (error: unknown): boolean =>
@@ -128,6 +132,8 @@ async function review(
 }
 
 async function writeFiles(context: Context, given: Options<'apply'>, workspace: Workspace): Promise<ExitCode> {
+  const { terminal } = context;
+  terminal.holdMessages();
   const { steps, isPortalOutdated } = await applyFilesOnly(workspace, {
     reviewRevocations: revocationPrompt(context, given),
   });
@@ -137,10 +143,11 @@ async function writeFiles(context: Context, given: Options<'apply'>, workspace: 
     await releaseHeldNames(workspace);
   }
   await warnOfOpenConnections(workspace);
-  await reportChangesNotInEffect(
-    workspace,
-    context.terminal.interactive ? command('apply --live') : command('apply --live --yes'),
-  );
+  const folder = terminal.path(context.dir);
+  const headline =
+    steps.length === 0 ? `no file in ${folder} needs a change` : `made ${formatChangeCount(steps)} in ${folder}`;
+  printResult(terminal, { headline });
+  await reportChangesNotInEffect(workspace, command(terminal.interactive ? 'apply --live' : 'apply --live --yes'));
   // Other pending changes are only reported, so that `apply && deploy` continues.
   return isPortalOutdated ? exitCodes.pending : exitCodes.done;
 }

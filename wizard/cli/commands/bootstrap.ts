@@ -2,10 +2,11 @@ import type { ExitCode } from '../../errors/errors.js';
 import type { AuthOptions } from '../../operations/apply/scoped/bootstrap.js';
 import { bootstrapAuth } from '../../operations/apply/scoped/bootstrap.js';
 import type { Plan } from '../../plan/plan.js';
-import { reportVerifications, verificationsJson } from '../../probes/verification.js';
+import { verificationsJson } from '../../probes/verification.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
+import { printResult } from '../result.js';
 import { reviewLockout } from './access/lockout.js';
 import { readPlan } from './plan-file.js';
 
@@ -16,7 +17,11 @@ export const authOptions = (context: Context, plan: Plan, given: Options<'bootst
 
 export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<ExitCode> {
   const plan = await readPlan(context);
+  context.terminal.holdMessages();
   const result = await bootstrapAuth(openWorkspace(context, plan), authOptions(context, plan, given));
   if (given.json === true) context.terminal.json({ ...result, verifications: verificationsJson(result.verifications) });
-  return reportVerifications(context.report, result.verifications);
+  return printResult(context.terminal, {
+    headline: 'users, roles and auth are up to date',
+    verifications: result.verifications,
+  });
 }

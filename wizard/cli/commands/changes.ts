@@ -6,6 +6,7 @@ import { isAutomatic } from '../../operations/edits/change.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Verification } from '../../probes/verification.js';
 import { pluralize } from '../../util/format.js';
+import type { Outcome } from '../layout.js';
 import type { Terminal } from '../terminal.js';
 
 const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-'] } as const;
@@ -47,9 +48,8 @@ export function printChangeHints(terminal: Terminal, changes: readonly Change[])
   for (const hint of new Set(changes.flatMap((change) => change.hint ?? []))) terminal.hint(hint);
 }
 
-/** The last lines for a cluster without changes. It matches its plan only if nothing is unverified. */
-export function reportMatch(terminal: Terminal, plan: Plan, verifications: readonly Verification[]): void {
-  const { name } = plan.cluster;
-  if (verifications.every(({ outcome }) => outcome === 'confirmed')) terminal.done(`${name} matches its plan`);
-  else terminal.say(`no difference between ${name} and its plan was found in the rest`);
+/** The headline for a cluster without changes. It matches its plan only if nothing is unverified or refuted. */
+export function describeMatch({ cluster: { name } }: Plan, verifications: readonly Verification[]): Outcome {
+  if (verifications.every(({ outcome }) => outcome === 'confirmed')) return { headline: `${name} matches its plan` };
+  return { headline: `no difference between ${name} and its plan was found in what could be verified`, isDone: false };
 }

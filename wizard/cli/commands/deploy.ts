@@ -15,11 +15,12 @@ import { parseArchitecture } from '../../packaging/platform.js';
 import type { Member } from '../../plan/plan.js';
 import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
-import { pluralize } from '../../util/format.js';
+import { formatNames, pluralize } from '../../util/format.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
 import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { confirmChange } from '../prompts/ask.js';
+import { printResult } from '../result.js';
 import { adviseInstead } from '../suggestions/explain.js';
 import { authOptions } from './bootstrap.js';
 import { requireConfirmation, revocationPrompt } from './confirm.js';
@@ -31,6 +32,7 @@ import { rolloutJson } from './rollout-json.js';
 async function deployRecoverCommand(context: Context, given: Options<'deploy'>, plan: Plan): Promise<void> {
   const { terminal, dir } = context;
   await requireConfirmation(context, given, `Continue from ${dir}? Other copies of it will be refused from now on.`);
+  terminal.holdMessages();
   const options = openWorkspace(context, plan);
   const list = resolveOptionalPath(given.crl);
   const { imported, failures } = await (list === undefined
@@ -38,15 +40,15 @@ async function deployRecoverCommand(context: Context, given: Options<'deploy'>, 
     : recoverRevocationsFromCrl(list, options));
   const { users, members } = await findRevokedUsersAndMembers({ plan, dir });
   if (given.json === true) terminal.json({ imported, revokedUsers: users, revokedMembers: members });
-  terminal.say(`imported ${pluralize(imported.length, 'revocation')}; no member was changed`);
   for (const { message } of failures) terminal.warn(`${message}; repeat this command when that host is back`);
   const renewed = [...members, ...users.filter((name) => name === rootUserAndRole)];
   if (renewed.length > 0)
     terminal.say(`first replace these revoked certificates: ${command('cert renew', ...renewed)}`);
   for (const name of users.filter((each) => each !== rootUserAndRole))
     terminal.say(`the certificate of ${name} is revoked; if the user was removed: ${command('user remove', name)}`);
-  terminal.say(`update the plan where ${command('member list')} and ${command('access plan')} show differences`);
-  terminal.say(`then: ${command(list === undefined ? 'deploy' : 'deploy --script FOLDER')}`);
+  printResult(terminal, { headline: `imported ${pluralize(imported.length, 'revocation')}; no member was changed` });
+  terminal.next(`update the plan where ${command('member list')} and ${command('access plan')} show differences`);
+  terminal.next('then', command(list === undefined ? 'deploy' : 'deploy --script FOLDER'));
 }
 
 export async function deployCommand(context: Context, given: Options<'deploy'>): Promise<void> {
@@ -57,7 +59,10 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   const isKubeadmRestore =
     workspace.runtime.layout.kubeadmPki !== undefined && given.restore === true && given.restart !== true;
   if ((given.remove || given.restart) && plan.cluster.run === 'local') {
-    const steps = await adviseInstead(given.remove ? 'destroy' : 'restart', given.members ?? [], terminal.path(dir));
+    const names = given.members ?? [];
+    const steps = given.remove
+      ? await adviseInstead('destroy', names, terminal.path(dir))
+      : [{ text: 'for a rolling restart', command: ['restart', ...names] }];
     throw usageError('deploy is for servers, and these members run on this machine', steps);
   }
   if (!isKubeadmRestore) {
@@ -85,9 +90,19 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
       if (given.json === true) terminal.json(rolloutJson(deployment));
     },
   };
-  if (given.script === undefined) return deployPlan(workspace, options);
+  if (given.dryRun !== true) terminal.holdMessages();
+  if (given.script === undefined) return deployOverSsh(context, workspace, options);
   const architecture = given.arch === undefined ? undefined : parseArchitecture(given.arch);
   return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, architecture);
+}
+
+async function deployOverSsh({ terminal }: Context, workspace: Workspace, options: DeployPlanOptions): Promise<void> {
+  const names = formatNames(await deployPlan(workspace, options));
+  if (options.dryRun === true) return;
+  const headline = options.onlyCertificates
+    ? `the certificates and the revocation list are up to date on the hosts of ${names}`
+    : `${workspace.plan.cluster.name} is healthy: ${names}`;
+  printResult(terminal, { headline });
 }
 
 function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
@@ -125,6 +140,7 @@ async function remove(
 ): Promise<void> {
   const { terminal } = context;
   const names = members.map(({ name }) => name).join(', ');
+  terminal.holdMessages();
   const hasGone = await removeFromHosts(workspace, members, {
     agree: () =>
       requireConfirmation(context, given, `Stop ${names}, and remove them from their hosts? This can't be undone.`),
@@ -133,12 +149,14 @@ async function remove(
         ? given.data === true
         : confirmChange(`Delete the data of ${names} as well? This can't be undone.`),
   });
-  terminal.done(`removed ${names} from ${pluralize(members.length, 'host')}`);
-  const folders = new Set(members.map(workspace.runtime.layout.hostLayout().dataFolder));
-  terminal.say(hasGone ? 'deleted the data' : `the data is still in ${[...folders].join(', ')} on each host`);
-  if (!hasHostUpkeep(workspace.plan)) return;
-  const { folder } = hostUpkeepSettings(workspace.plan).backups;
-  terminal.say(`the hosts' backups of the whole store are still in ${folder}, and are not encrypted`);
+  const { plan, runtime } = workspace;
+  const folders = new Set(members.map(runtime.layout.hostLayout().dataFolder));
+  const notes = [hasGone ? 'deleted the data' : `the data is still in ${[...folders].join(', ')} on each host`];
+  if (hasHostUpkeep(plan))
+    notes.push(
+      `the hosts' backups of the whole store are still in ${hostUpkeepSettings(plan).backups.folder}, and are not encrypted`,
+    );
+  printResult(terminal, { headline: `removed ${names} from ${pluralize(members.length, 'host')}`, notes });
 }
 
 /** `--script` */
@@ -150,14 +168,15 @@ async function writeScripts(
   architecture: string | undefined,
 ): Promise<void> {
   const folder = resolve(String(given.script));
-  if (given.dryRun === true)
-    return terminal.say(
-      `would write the installers of ${members.map(({ name }) => name).join(', ')} to ${terminal.path(folder)}`,
-    );
+  const what = `the installers of ${members.map(({ name }) => name).join(', ')} to ${terminal.path(folder)}`;
+  if (given.dryRun === true) return terminal.say(`would write ${what}`);
   for (const path of await writeInstallers(workspace, members, folder, parseReleaseOptions(given), architecture))
-    terminal.result(terminal.path(path));
-  terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
-  terminal.say('with --dry-run, an installer only prints what it would change');
-  const next = await stepAfterInstallers(workspace, members);
-  if (next !== undefined) terminal.say(next);
+    terminal.resultForScripts(path);
+  const last = await stepAfterInstallers(workspace, members);
+  printResult(terminal, {
+    headline: `wrote ${what}`,
+    notes: ['with --dry-run, an installer only prints what it would change'],
+  });
+  terminal.next('copy each install-NAME.sh to its host, run it there as root, and delete it: it holds private keys');
+  if (last !== undefined) terminal.next(last);
 }

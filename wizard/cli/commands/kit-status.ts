@@ -40,7 +40,8 @@ export async function kitStatus(context: Context, kit: KitFolder, asJson: boolea
   const cluster = clusterOfSettings(await readText(join(folder, `${name}.env`)));
   const { notAfter } = await readCertificate(kit.certificate);
   const hasExpired = notAfter <= now();
-  if (!asJson) terminal.result(`${name} on ${cluster || 'the cluster'}, with the kit in ${terminal.path(folder)}`);
+  if (!asJson)
+    terminal.result(`${name} on ${cluster || 'the cluster'}, with the kit in ${terminal.resultPath(folder)}`);
   const client = await connectWithKit(context, kit);
   const { checks } = await testGrantedAccess(client, name, signal).finally(() => client.close());
   const works = checks.every(({ outcome }) => outcome !== 'failed');

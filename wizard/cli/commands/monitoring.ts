@@ -10,7 +10,7 @@ export async function monitoringCommand(context: Context, given: Options<'monito
   const folder = resolve(given.folder);
   const { files, notAfter } = await writeMonitoringFiles(await readPlan(context), { ...context, folder });
   if (given.json === true) return terminal.json({ files, notAfter });
-  for (const path of files) terminal.result(terminal.path(path));
+  for (const path of files) terminal.result(terminal.resultPath(path));
   const configuration = quoteShellIfNeeded(join(folder, monitoringFiles.configuration));
   terminal.say(`next: prometheus --config.file=${configuration}`);
   terminal.say(`its certificate expires ${notAfter.toISOString()}; an alert fires 30 days before`);

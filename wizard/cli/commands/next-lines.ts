@@ -26,10 +26,9 @@ function exampleKey(plan: Plan, user: Pick<User, 'name' | 'roles'>): string | un
   const named = plan.access.roles.flatMap(({ permissions }) =>
     permissions.map((each) => ('prefix' in each ? each.prefix : each.key)),
   );
-  const prefixes =
-    user.name === rootUserAndRole
-      ? ['']
-      : writePermissions(plan, user).flatMap((each) => ('prefix' in each ? each.prefix : []));
+  const prefixes = user.roles.includes(rootUserAndRole)
+    ? ['']
+    : writePermissions(plan, user).flatMap((each) => ('prefix' in each ? each.prefix : []));
   return prefixes.map((prefix) => `${prefix}hello`).find((key) => !named.includes(key));
 }
 
@@ -45,13 +44,32 @@ export async function exampleCommandLines(
   const status = command('status');
   if (isDirect && !usesMlDsa(plan) && (await findInPath('etcdctl')))
     return [
-      loadKitLine(terminal.path(join(dir, kitFolder(user.name))), `${user.name}.env`),
+      loadKitLine(terminal.resultPath(join(dir, kitFolder(user.name))), `${user.name}.env`),
       `etcdctl ${put ?? 'endpoint health'}`,
       status,
     ];
   // Otherwise `kv` would write to the cluster of the kit that the shell has loaded.
   const asUser = environment.ETCDCTL_ENDPOINTS ? ['--as', user.name] : [];
   return key === undefined ? [status] : [command('kv put', key, 'world', ...asUser), status];
+}
+
+/** The request with which a user can try their kit. Undefined if no prefix of theirs is safe to use. */
+function exampleRequest(plan: Plan, user: Pick<User, 'name' | 'roles'>): readonly string[] | undefined {
+  const key = exampleKey(plan, user);
+  if (key !== undefined) return ['put', key, 'world'];
+  const [prefix] = plan.access.roles
+    .flatMap(({ name, permissions }) => (user.roles.includes(name) ? permissions : []))
+    .flatMap((each) => (each.access !== 'write' && 'prefix' in each ? each.prefix : []));
+  return prefix === undefined ? undefined : ['get', '--prefix', '--keys-only', prefix];
+}
+
+/** Commands that use a new kit. */
+export async function kitExampleLines(plan: Plan, { dir, terminal }: Context, user: User): Promise<readonly string[]> {
+  const load = loadKitLine(terminal.path(join(dir, kitFolder(user.name))), `${user.name}.env`);
+  const request = exampleRequest(plan, user);
+  if (request === undefined) return [load];
+  if (usesMlDsa(plan) || !(await findInPath('etcdctl'))) return [command('kv', ...request, '--as', user.name)];
+  return [load, ['etcdctl', ...request].map(quoteShellIfNeeded).join(' ')];
 }
 
 /** Suggests `quorate upkeep` when all members were started, unless it has run or has a timer. */

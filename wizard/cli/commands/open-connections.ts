@@ -1,4 +1,5 @@
 import type { ExitCode } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import {
   closeConnections,
   describeOpenConnections,
@@ -9,15 +10,20 @@ import type { EndedCredentials } from '../../operations/credentials/end.js';
 import { acceptedCertificates, type Credential, isOpenConnection } from '../../operations/credentials/list.js';
 import { reportWhatStillWorks } from '../../operations/credentials/report.js';
 import { verifyEndedCredentials } from '../../operations/credentials/verify.js';
-import { deliverRevocations, uploadCertificates } from '../../operations/deliver-certificates.js';
+import {
+  deliverRevocations,
+  reportCrlDistribution,
+  uploadCertificates,
+} from '../../operations/deliver-certificates.js';
 import type { Plan } from '../../plan/plan.js';
-import { reportVerifications, type Verification } from '../../probes/verification.js';
+import type { Verification } from '../../probes/verification.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Context, GlobalOptions } from '../command.js';
 import { confirm } from '../prompts/ask.js';
+import { printResult, type Result } from '../result.js';
 
-export const unobservedConnectionsWarning =
-  'etcd keeps serving connections that are already open; to close them, restart any running members one at a time';
+export const unobservedConnectionsWarning = (): string =>
+  `etcd keeps serving connections that are already open; to close them, restart any running members: ${command('restart')}`;
 
 /**
  * Ends a command that has taken access away. At a terminal it offers the restart that closes etcd's connections. Scripts do
@@ -34,16 +40,16 @@ export async function offerToCloseConnections(
   const { terminal, dir } = context;
   const workspace = openWorkspace(context, plan);
   const open = await observeOpenConnections(workspace, users);
-  if (open === undefined && users !== undefined) terminal.warnOnce(unobservedConnectionsWarning);
+  if (open === undefined && users !== undefined) terminal.warnOnce(unobservedConnectionsWarning());
   if (open === undefined || open.length === 0) return false;
-  const warn = async (): Promise<void> => {
-    for (const warning of await openConnectionWarnings(plan, dir, open)) terminal.warnOnce(warning);
+  const warn = (): void => {
+    for (const warning of openConnectionWarnings(open)) terminal.warnOnce(warning);
   };
   if (terminal.interactive && yes !== true && (await workspace.runtime.driver.manager(dir)) !== 'user') {
     // Until the hosts have the revocation list, they also accept new connections.
     if (open.some(({ kind }) => kind === 'connections'))
-      await uploadCertificates(workspace).catch(async (error: unknown) => {
-        await warn();
+      await uploadCertificates(workspace).catch((error: unknown) => {
+        warn();
         throw error;
       });
     for (const what of describeOpenConnections(open).values()) terminal.say(what);
@@ -53,7 +59,7 @@ export async function offerToCloseConnections(
       return true;
     }
   }
-  await warn();
+  warn();
   return false;
 }
 
@@ -65,16 +71,17 @@ export interface RevocationOutcome {
 
 /**
  * Ends a command that has revoked certificates: uploads the list, offers to close connections, and tries the result.
- * @param print writes the command's own result, before the last lines
+ * @param describe prints the command's JSON, if any, and returns the rest of its result
  */
 export async function concludeRevocation(
   context: Context,
   given: GlobalOptions,
   plan: Plan,
   ended: EndedCredentials,
-  print: (outcome: RevocationOutcome) => void | Promise<void>,
+  describe: (outcome: RevocationOutcome) => Promise<Result>,
 ): Promise<ExitCode> {
   const workspace = openWorkspace(context, plan);
+  await reportCrlDistribution(workspace, ended);
   reportWhatStillWorks(context, ended);
   const uploadFailure = await deliverRevocations(workspace);
   // A restart is no use without the list, so it is not offered then.
@@ -82,8 +89,8 @@ export async function concludeRevocation(
   const isClosed = ended.names.length > 0 && (await offerToCloseConnections(context, asking, plan, ended.names));
   const verifications = await verifyEndedCredentials(workspace, ended);
   const left = ended.stillWorks.filter((each) => !(isClosed && isOpenConnection(each)));
-  await print({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
-  const code = reportVerifications(context.report, verifications);
+  const result = await describe({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
+  const code = printResult(context.terminal, { ...result, verifications });
   if (uploadFailure !== undefined) throw uploadFailure;
   return code;
 }

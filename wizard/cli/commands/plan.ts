@@ -12,17 +12,18 @@ import {
 } from '../../operations/apply/changes.js';
 import type { Change } from '../../operations/edits/change.js';
 import { isAutomatic } from '../../operations/edits/change.js';
-import { reportVerifications, verificationsJson } from '../../probes/verification.js';
+import { verificationsJson } from '../../probes/verification.js';
 import { pluralize, quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import { parseReleaseOptions } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import type { Style } from '../layout.js';
+import { printResult } from '../result.js';
 import type { Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
 import { formatApplySteps, stepJson } from './apply.js';
-import { printChangeHints, printChanges, printChangeWarnings, reportMatch } from './changes.js';
+import { describeMatch, printChangeHints, printChanges, printChangeWarnings } from './changes.js';
 import { readWorkspace } from './plan-file.js';
 
 const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };
@@ -66,8 +67,7 @@ async function compareWithCluster(terminal: Terminal, workspace: Workspace, give
   if (unknown[0] !== undefined) throw unknown[0];
   if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
   if (changes.length > 0) return exitCodes.pending;
-  reportVerifications(terminal, unverified);
-  reportMatch(terminal, plan, unverified);
+  printResult(terminal, { ...describeMatch(plan, unverified), verifications: unverified });
   return exitCodes.done;
 }
 
@@ -148,7 +148,7 @@ function summarize(terminal: Terminal, dir: string, comparison: FileComparison):
   const count = steps.length + revocations.length;
   const counts = `${pluralize(count, 'change')}, ${kept} up to date`;
   const pending = changes.filter((change) => isAutomatic(change) && change.kind !== 'files');
-  if (count === 0) terminal.say(`no file in ${dir} needs a change`);
+  if (count === 0) terminal.say(`no file in ${terminal.path(dir)} needs a change`);
   else terminal.say(pending.length > 0 ? counts : `${counts}; ${command('apply')} makes the changes`);
   if (pending.length > 0) terminal.say(describeNotInEffect(pending));
   // Only --live lists changed passwords.

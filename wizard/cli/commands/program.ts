@@ -60,7 +60,7 @@ export async function packReleaseCommand(
   const node = platform.nodeVersion;
   if (json === true) return terminal.json({ file: path, node, ...written });
   const { version, architecture, size } = written;
-  terminal.result(terminal.path(path));
+  terminal.result(terminal.resultPath(path));
   terminal.say(`Quorate ${version} with Node.js ${node} for ${architecture}, ${formatMegabytes(size)}`);
   terminal.say('to install it on a host, as root:');
   for (const line of install(quoteShellIfNeeded(basename(path)), version)) terminal.say(`  ${line}`);

@@ -22,6 +22,17 @@ export function printRecovery(terminal: Terminal, recovery: PlannedRecovery): vo
   for (const warning of [...newerDataWarnings(steps, observed), ...recoveryWarnings(steps)]) terminal.warn(warning);
 }
 
+/** Whether the user has chosen to restore a snapshot, and no failure needs an explanation. */
+export const isOnlyRestore = (recovery: PlannedRecovery): boolean =>
+  summarizeProblem(recovery, recovery.observed) === chosenRestore;
+
+/** The steps of such a restore are always the same, so they are details. */
+export function printRestore(terminal: Terminal, { steps, observed }: PlannedRecovery): void {
+  recoveryLines(steps).forEach(terminal.detail);
+  const others = steps.filter(({ kind }) => kind !== 'stage-restore');
+  for (const warning of [...newerDataWarnings(steps, observed), ...recoveryWarnings(others)]) terminal.warn(warning);
+}
+
 export function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }: RestoreResult): void {
   const reason = isKubernetes ? 'the snapshot contains Kubernetes objects: ' : '';
   if (bump > 0)

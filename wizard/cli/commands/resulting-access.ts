@@ -2,17 +2,17 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { AccessDifference } from '../../access/access-difference.js';
-import { reportDifference } from '../../access/difference.js';
-import { describeRole, missingEndDateWarning, type UserAccess } from '../../access/resulting.js';
-import { type ExitCode, WizardError } from '../../errors/errors.js';
+import { describeRole, type HeldRole, missingEndDateWarning, type UserAccess } from '../../access/resulting.js';
+import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { AccessResult } from '../../operations/users/commit.js';
 import type { GrantResult } from '../../operations/users/grant.js';
 import { formatEndDate } from '../../plan/until.js';
-import { reportVerifications } from '../../probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Context } from '../command.js';
+import type { Fact } from '../layout.js';
 import { confirm, confirmChange } from '../prompts/ask.js';
+import type { Result } from '../result.js';
 import { parseUntilOption } from './until.js';
 
 interface EndDateOptions {
@@ -47,22 +47,22 @@ export async function chooseEndDate(
 
 export const hasChanged = ({ steps, difference }: AccessResult): boolean => steps.length + difference.length > 0;
 
-/** Prints what has changed in the store. */
-export function printEffect({ terminal }: Context, result: AccessResult): void {
-  const { workspace, before, steps, difference } = result;
+/** The result of a command that has changed no user and no role in the store. */
+export function resultWithoutChange({ before, workspace, verifications }: GrantResult): Result {
   const isEdited = !isDeepStrictEqual(before.plan.access, workspace.plan.access);
-  if (!hasChanged(result))
-    terminal.say(isEdited ? "the plan is updated; no user's access has changed" : 'nothing changed');
-  for (const step of steps) terminal.done(step);
-  reportDifference(terminal, difference);
+  return {
+    headline: isEdited ? "the plan is updated; no user's access has changed" : 'nothing changed',
+    isDone: isEdited,
+    // There is nothing to call verified.
+    verifications: verifications.filter(({ outcome }) => outcome !== 'confirmed'),
+  };
 }
 
-/** A command that has changed nothing has nothing to call verified. */
-export const reportOutcome = ({ report }: Context, result: GrantResult): ExitCode =>
-  reportVerifications(
-    report,
-    result.verifications.filter(({ outcome }) => hasChanged(result) || outcome !== 'confirmed'),
-  );
+/** A line for each role, with its permissions and its end date. */
+export const accessFact = (roles: readonly HeldRole[]): Fact => [
+  'Access',
+  ...(roles.length === 0 ? ['none'] : new Set(roles.map(describeRole))),
+];
 
 /** Prints each role with its permissions and its end date; nothing if the store could not be read. */
 export function printAccess({ terminal }: Context, access: UserAccess | undefined): void {

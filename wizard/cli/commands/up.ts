@@ -13,6 +13,7 @@ import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { reportError } from '../report.js';
+import { printResult } from '../result.js';
 import { adviseInstead } from '../suggestions/explain.js';
 import { readCluster } from '../suggestions/situation.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
@@ -48,9 +49,11 @@ async function bringUp(context: Context, { detach, newCluster }: Options<'up'>):
   // The ports of a stopped cluster may belong to another program.
   const wasStarted = (await membersWithPidFiles(context.dir)).length > 0;
   const compare = wasStarted ? await watchAccess(workspace) : undefined;
-  const started = await startLocalCluster(workspace, newCluster === true);
+  terminal.holdMessages();
+  const { started, summary, isHealthy } = await startLocalCluster(workspace, newCluster === true);
   if (compare !== undefined && !signal.aborted) reportDifference(terminal, await compare());
-  if (terminal.isOnScreen) terminal.heading('Connect');
+  printResult(terminal, { headline: summary, isDone: isHealthy });
+  terminal.heading('Connect');
   terminal.snippet(await exampleCommandLines(plan, context));
   if (detach === true) {
     await suggestUpkeep(context, plan, started);
@@ -74,14 +77,15 @@ export function upCommand(context: Context, options: Options<'up'>): Promise<Exi
 /** `quorate down`: also works with an invalid plan, and without one if members run. */
 export async function downCommand(context: Context, { json }: Options<'down'>): Promise<void> {
   const { terminal, dir } = context;
+  terminal.holdMessages();
   const orphans = await stopOrphans(dir);
   if (orphans.length > 0) terminal.done(`stopped ${describeOrphans(orphans)}, whose folder was deleted`);
   else if ((await membersWithPidFiles(dir)).length === 0) await requirePlanFile(context);
   const stopped = (await pathExists(dir)) ? await stopCluster(context) : [];
   if (json === true) terminal.json({ stopped: [...orphans.flatMap(({ member }) => member ?? []), ...stopped] });
-  terminal.done(
-    stopped.length === 0 ? 'no member is running on this machine' : `stopped ${stopped.join(', ')}; their data is kept`,
-  );
+  const headline =
+    stopped.length === 0 ? 'no member is running on this machine' : `stopped ${stopped.join(', ')}; their data is kept`;
+  printResult(terminal, { headline });
   if (stopped.length > 0 || ['none', 'local'].includes((await readCluster(dir)).mode)) return;
   terminal.warn('the members of this cluster were not stopped: down only stops those with run: local');
   terminal.hint(renderHint(await adviseInstead('stop', [], dir)));

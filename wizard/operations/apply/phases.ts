@@ -7,6 +7,7 @@ import { reopenWorkspace, type Workspace } from '../../workspace.js';
 import { changePlan } from '../change-plan.js';
 import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
 import { applyPlanFiles, type FileOptions } from '../plan-files.js';
+import type { Alarms } from '../start/alarms.js';
 import type { StartupResult } from '../start/local.js';
 
 /** What the phases so far have found and done. */
@@ -18,6 +19,9 @@ export interface ApplyProgress {
   readonly steps: readonly ApplyStep[];
   /** The processes that were started on this machine. */
   readonly started: StartupResult['started'];
+  /** The members on this machine that are unavailable, and the alarms that the others report. */
+  readonly faults: StartupResult['faults'];
+  readonly alarms: Alarms;
   /** The members whose hosts were brought up to date. */
   readonly deployed: readonly string[];
   /** Why some members were left out. */
@@ -37,7 +41,7 @@ export type Phases = Partial<Record<(typeof phaseOrder)[number], Phase>>;
  * the end, also in place of a later one, which it has probably caused.
  */
 export async function runPhases(workspace: Workspace, selected: Phases): Promise<ApplyProgress> {
-  let progress: ApplyProgress = { workspace, revoke: [], steps: [], started: [], deployed: [] };
+  let progress: ApplyProgress = { workspace, revoke: [], steps: [], started: [], faults: [], alarms: [], deployed: [] };
   try {
     for (const name of phaseOrder) {
       const result = await selected[name]?.(progress.workspace, progress);

@@ -5,7 +5,7 @@ import { usersOf } from '../../plan/plan.js';
 import { expectRejection } from '../../probes/revocations.js';
 import { formatNames, pluralize, quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
-import { describeCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
+import { reportCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
 import type { GroupRolesUpload } from '../portal/group-roles.js';
 import { revokedCertificatesOf } from './certificates.js';
 import { recordAdoptedRemovals } from './end.js';
@@ -36,7 +36,7 @@ export async function reconcileUsersAndReport(
   say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
   say(result.inherited, (names) => `revoked roles inherited from removed users of the same name: ${names}`);
   say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
-  for (const line of await describeCrlDistribution(plan, workspace.dir, list)) report.say(line);
+  await reportCrlDistribution(workspace, list);
   say(
     result.missing,
     (names) => `users of the plan are missing in the store: ${names}; to add them: ${command('access apply')}`,
@@ -109,9 +109,9 @@ export async function revokePrunedUsers(
 }
 
 export async function printRevokedUsers(workspace: Workspace, revoked: RevokedUsers, reason: string): Promise<void> {
-  const { plan, report, dir } = workspace;
+  const { report } = workspace;
   report.say(`${reason}: ${formatNames(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
-  for (const line of await describeCrlDistribution(plan, dir, revoked)) report.say(line);
+  await reportCrlDistribution(workspace, revoked);
   if (!revoked.complete) report.warn(portalUnreachableWarning());
 }
 

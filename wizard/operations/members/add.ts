@@ -74,11 +74,10 @@ export async function startLearner(
   options: MembershipOptions,
 ): Promise<JoinOutcome> {
   const { plan, dir, signal, report } = workspace;
-
   await deployMembershipChange(await reopenWorkspace(workspace), options);
   // It may have been started by hand.
   if (!(await withRootClient(plan, dir, (client) => tryPromote(client, member, signal)))) return 'waits-for-start';
-  report.say(`${member.name} has joined the cluster as a voter`);
+  report.detail(`${member.name} has joined the cluster as a voter`);
   await waitUntilServing(workspace, member);
   return 'voter';
 }

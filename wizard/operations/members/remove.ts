@@ -59,12 +59,6 @@ export const removeMember = (workspace: Workspace, name: string): Promise<Member
     return { ...eviction, plan: next.plan };
   });
 
-export const describeMemberRemoval = (name: string, { wasLive, revoked, data }: Eviction): readonly string[] => [
-  wasLive ? `removed ${name} from the cluster` : `${name} is no longer in the cluster`,
-  ...(revoked.length === 0 ? [] : [`revoked ${revoked.join(', ')}`]),
-  ...(data === undefined ? [] : [`moved its data to ${data}; you can delete it`]),
-];
-
 /** Evicts a member, and removes it from its host. */
 async function decommissionMember(workspace: Workspace, name: string): Promise<Eviction> {
   const { plan, dir, runtime } = workspace;

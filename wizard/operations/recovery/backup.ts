@@ -92,7 +92,7 @@ async function listBackups(folder: string, cluster: string): Promise<readonly Ba
 }
 
 const warnOfForeignBackup = ({ plan, report }: Workspace, { path }: BackupFile): void =>
-  report.say(`warning: passed over ${basename(path)}: it is from another cluster named ${plan.cluster.name}`);
+  report.warn(`passed over ${basename(path)}: it is from another cluster named ${plan.cluster.name}`);
 
 /** Reports the backups that it leaves out. */
 async function readOlderBackups(
@@ -118,7 +118,7 @@ async function readOlderBackups(
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof Error && 'code' in error)) throw error;
-      report.say(`warning: not compared: ${error.message.replace(decryptedPath(dir), file.path)}`);
+      report.warn(`not compared: ${error.message.replace(decryptedPath(dir), file.path)}`);
     }
   }
   return found;
@@ -187,7 +187,7 @@ async function chooseMostRecent(
     });
   }
   for (const { backup, reason } of choice.passedOver)
-    report.say(`warning: passed over ${describe(backup)}: ${reasons[reason]}`);
+    report.warn(`passed over ${describe(backup)}: ${reasons[reason]}`);
   return choice.backup.path;
 }
 

@@ -128,7 +128,7 @@ export async function revokeMemberKeys(
   for (const name of names)
     for (const file of keyPairFiles) await moveToRetired(workspace.dir, join(memberFolder(name), file), now);
   const { revoked, spared } = await revokeMemberCertificates(workspace, names, notified);
-  if (revoked.length > 0) workspace.report.say(`revoked ${revoked.join(', ')}`);
+  if (revoked.length > 0) workspace.report.detail(`revoked ${revoked.join(', ')}`);
   return spared;
 }
 

@@ -68,7 +68,7 @@ export async function closeOldConnections(workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, report } = workspace;
   if (engineFor(plan).closesRevokedConnections) return;
   if ((await runtime.driver.manager(dir)) !== 'user' && (await restartMembers(workspace))) return;
-  report.say('warning: restart the members one at a time: etcd keeps connections that were opened with the old CA');
+  report.warn('restart the members one at a time: etcd keeps connections that were opened with the old CA');
 }
 
 /**
@@ -80,7 +80,7 @@ export async function requirePeerDomainRolledOut(workspace: Workspace): Promise<
   if (!engineFor(plan).needsPeerName || permitsName(certificatesOf(await readSigningCa(dir)), peerName)) return;
   const rollout = await deliverChanges(workspace, ['certificates']);
   const what = 'the new CA needs all members to run with pki.peerDomain';
-  if (rollout === undefined) return report.say(`warning: ${what}`);
+  if (rollout === undefined) return report.warn(`${what}`);
   if (!rollout.deferred.some(({ step }) => step.scope === 'settings')) return;
   const hint = `${runtime.texts.start}, then run the same command again`;
   throw new WizardError('rotation', `${what}, but some have pending settings`, { hint });

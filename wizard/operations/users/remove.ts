@@ -24,7 +24,6 @@ import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { userRemovedProbe } from '../../probes/users.js';
 import type { Verification } from '../../probes/verification.js';
-import { quoteIfNeeded } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import type { Workspace } from '../../workspace.js';
 import { certificatesIssuedTo } from '../credentials/certificates.js';
@@ -60,6 +59,8 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly leasesUnseen: number;
   /** Why the leases could not be listed. */
   readonly leasesError: string | undefined;
+  /** The roles that only this user had, and that were deleted too. */
+  readonly removedRoles: readonly string[];
   /** Where the client kit was moved. */
   readonly kit: string | undefined;
   readonly plan: Plan;
@@ -106,10 +107,8 @@ async function requireKnownUser(workspace: Workspace, state: AccessState, name: 
 export function decideUserRemoval(state: AccessState, name: string): AccessDecision {
   const decision = new AccessDecision(state);
   decision.users.set(name, undefined);
-  for (const role of state.unreachable === undefined ? ownRolesOf(state.plan, state.facts, name) : []) {
+  for (const role of state.unreachable === undefined ? ownRolesOf(state.plan, state.facts, name) : [])
     decision.deleteRole(role);
-    decision.notes.push(`removed the role ${quoteIfNeeded(role)}, which only ${name} had`);
-  }
   return decision;
 }
 
@@ -164,6 +163,7 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
     leases,
     leasesUnseen: unseen,
     leasesError,
+    removedRoles: [...change.decision.storedRoles.keys()],
     kit,
     plan: edited.plan,
     difference,

@@ -28,6 +28,7 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
+import { printResult } from '../../result.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
 import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.js';
 
@@ -51,14 +52,15 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   const keepsCrl =
     (checks.plan?.cluster.run === 'systemd' && (await isAdopted(dir))) ||
     (await withDirLedger(context, (ledger) => ledger.revocations().size > 0));
-  for (const note of notes) if (!keepsCrl || note !== emptyCrlNote) terminal.say(`note: ${note}`);
-  for (const line of history) terminal.say(line);
   const [{ commonName, notAfter }] = certificates;
   const certificate = join(folder, authorityFiles.certificate);
   if (given.json === true) terminal.json({ certificate, commonName, notAfter, encrypted: passphrase !== undefined });
   const withoutPassphrase = isTokenUri(String(given.key)) ? 'its key stays on the token' : 'its key is not encrypted';
   const storage = passphrase === undefined ? withoutPassphrase : 'its key is encrypted with the passphrase';
-  terminal.say(`imported ${commonName}, which expires ${notAfter.toISOString()}; ${storage}`);
+  printResult(terminal, {
+    headline: `imported ${commonName}, which expires ${notAfter.toISOString()}; ${storage}`,
+    notes: [...notes.filter((note) => !keepsCrl || note !== emptyCrlNote), ...history],
+  });
 }
 
 /** `quorate cert ca-request` */
@@ -69,7 +71,7 @@ export async function caRequestCommand(context: Context, { json }: Options<'cert
   if (!hasCluster(plan)) terminal.say(`note: ${dir} has no cluster yet; for an existing one, use --dir`);
   if (json === true) terminal.json({ request });
   else terminal.result(request);
-  terminal.say(`have it signed as a CA certificate; then: ${command('cert ca-install CERTIFICATE --root ROOT')}`);
+  terminal.next('have it signed as a CA certificate; then', command('cert ca-install CERTIFICATE --root ROOT'));
 }
 
 /** `quorate cert ca-install` */
@@ -77,15 +79,14 @@ export async function caInstallCommand(context: Context, given: Options<'cert ca
   const { terminal, dir } = context;
   const certificates = await readChain(given.certificate, given);
   const { folder, isSuccessor, notes } = await installCa(context, certificates, await checksOf(context, given));
-  for (const note of notes) terminal.say(`note: ${note}`);
   const [{ commonName, issuer, notAfter }] = certificates;
   if (given.json === true)
     terminal.json({ certificate: join(folder, authorityFiles.certificate), commonName, notAfter });
   const setUp = (await pathExists(join(dir, planFile))) ? 'apply' : 'init';
   const next = isSuccessor ? 'cert rotate-ca' : setUp;
-  terminal.say(
-    `installed ${commonName}, which was signed by ${issuer} and expires ${notAfter.toISOString()}; next: ${command(next)}`,
-  );
+  const headline = `installed ${commonName}, which was signed by ${issuer} and expires ${notAfter.toISOString()}`;
+  printResult(terminal, { headline, notes });
+  terminal.next('to use it', command(next));
 }
 
 async function checksOf(context: Context, given: Options<'cert ca-import' | 'cert ca-install'>) {
@@ -108,8 +109,8 @@ export async function certPassphraseCommand(context: Context, given: Options<'ce
   const key = join(folder, authorityFiles.key);
   if (given.json === true) terminal.json({ key, encrypted: next !== undefined });
   if (next === undefined)
-    terminal.say(`${key} is not encrypted any more: anyone who can read it can sign certificates`);
-  else terminal.say(`${key} is encrypted with the new passphrase; older copies are not`);
+    terminal.done(`${terminal.path(key)} is not encrypted any more: anyone who can read it can sign certificates`);
+  else terminal.done(`${terminal.path(key)} is encrypted with the new passphrase; older copies are not`);
 }
 
 async function nextOf(

@@ -51,9 +51,9 @@ export async function exportCertificate(context: Context, given: Options<'cert e
       format,
       files: paths.map((path, at) => ({ path, secret: files[at]?.secret === true })),
     });
-  for (const path of paths) terminal.result(terminal.path(path));
+  for (const path of paths) terminal.resultForScripts(path);
   const secret = files.some((file) => file.secret) ? '; it contains the private key, so keep it safe' : '';
-  terminal.say(`exported ${what} as ${format} to ${terminal.path(destination)}${secret}`);
+  terminal.done(`exported ${what} as ${format} to ${terminal.path(destination)}${secret}`);
   if (single && out === undefined && !terminal.stdoutIsTerminal)
     terminal.hint('stdout has only the path; for the content, add --out -');
 }

@@ -25,8 +25,10 @@ import { hasCluster, type Plan } from '../../../plan/plan.js';
 import { checkNamelessCertificate } from '../../../probes/gateway-user.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context, Operands } from '../../command.js';
+import type { Fact } from '../../layout.js';
 import { Passphrases } from '../../passphrases.js';
 import { confirmChange } from '../../prompts/ask.js';
+import { printResult } from '../../result.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
 const normalized = (text: string): string | undefined => {
@@ -95,6 +97,7 @@ export async function certIssueCommand(
     ? context.passphrases
     : new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });
   if (hasCluster(plan)) await checkAgainstCluster(context, plan, request);
+  terminal.holdMessages();
   const isNewCa = !hasCluster(plan) && (await ensureCa({ ...context, passphrases }, plan));
   const authority = await openDirAuthority({ dir, passphrases });
   const profile = profileName(request.profile);
@@ -104,7 +107,7 @@ export async function certIssueCommand(
   );
   const ca = await trustBundlePath(dir);
   if (isNewCa) terminal.say(`created a CA in ${dir}; keep its key, pki/ca.key, secret`);
-  for (const note of [...request.notes, ...certified.notes]) terminal.say(`note: ${note}`);
+  for (const note of [...request.notes, ...certified.notes]) terminal.say(note);
   const { serial, fingerprint, notBefore, notAfter } = certified;
   const names = parseCertificate(certified.certificatePem, certificatePath).names.map(({ value }) => value);
   const { commonName, fileName } = request;
@@ -125,12 +128,21 @@ export async function certIssueCommand(
       key: keyPath,
       ca,
     });
-  terminal.result(terminal.path(certificatePath));
-  if (keyPath !== undefined) terminal.result(terminal.path(keyPath));
-  terminal.done(
-    `issued a ${profile} certificate for ${commonName || fileName}, serial ${serial}, valid until ${notAfter.toISOString()}`,
-  );
-  if (names.length > 0) terminal.say(`its names: ${names.join(', ')}`);
+  terminal.detail(`its serial number is ${serial}`);
   if (resolveProfile(request.profile).extendedUsages.includes('serverAuth'))
     terminal.say(`clients trust it with --cacert ${quoteShellIfNeeded(terminal.path(ca))}`);
+  const headline = `issued a ${profile} certificate for ${commonName || fileName}, valid until ${notAfter.toISOString()}`;
+  printIssued(context, headline, [certificatePath, keyPath ?? []].flat(), names);
+}
+
+function printIssued(
+  { terminal }: Context,
+  headline: string,
+  paths: readonly string[],
+  names: readonly string[],
+): void {
+  for (const path of paths) terminal.resultForScripts(path);
+  const facts: Fact[] = [['Files', ...paths.map((path) => terminal.path(path))]];
+  if (names.length > 0) facts.push(['Names', names.join(', ')]);
+  printResult(terminal, { headline, facts });
 }

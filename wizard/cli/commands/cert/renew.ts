@@ -19,26 +19,38 @@ import {
 } from '../../../operations/upkeep/renew.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { certificateDaysRule } from '../../../plan/rules.js';
-import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
+import { verificationsJson } from '../../../probes/verification.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import type { Terminal } from '../../terminal.js';
+import type { Fact } from '../../layout.js';
+import { printResult } from '../../result.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 import { checkCertificates, inventoryEntryJson } from './check.js';
 
 export async function certRenewCommand(context: Context, given: Options<'cert renew'>): Promise<ExitCode> {
+  const { renewed, code } = await renewAndReport(context, given);
+  suggestNextSteps(context, renewed);
+  return code;
+}
+
+/** @returns the exit code, and the certificates whose copies are outdated now */
+export async function renewAndReport(
+  context: Context,
+  given: Options<'cert renew'>,
+): Promise<{ readonly code: ExitCode; readonly renewed: readonly ManagedCertificate[] }> {
   const { terminal } = context;
   const workspace = openWorkspace(context, await readPlanOrStandalone(context));
   const listed = await listRenewable(workspace);
   if (given.check === true) {
     const inventory = await inspectCertificates(workspace, listed, given.names ?? []);
-    return checkCertificates(context, given, workspace.plan, inventory);
+    return { code: await checkCertificates(context, given, workspace.plan, inventory), renewed: [] };
   }
 
+  terminal.holdMessages();
   const planned = await planRenewal(workspace, listed, parseRequest(given));
   const dryRun = given.dryRun === true;
   const renewal = dryRun
@@ -46,12 +58,16 @@ export async function certRenewCommand(context: Context, given: Options<'cert re
     : await renewCertificates(workspace, planned, daysOf(given));
 
   if (given.json === true) terminal.json(await renewalJson(workspace, planned, renewal));
-  else printExpiries(terminal, renewal);
-  printSummary(workspace, planned, dryRun);
-  if (!dryRun) suggestNextSteps(context, planned.files);
+  else for (const row of expiryRows(renewal)) terminal.resultForScripts(row.join('  '));
+  for (const line of formatWarnings(planned.remaining)) terminal.warn(line);
   if (!dryRun && planned.newKey) suggestRevocation(context, await findCertificatesOfOldKeys(workspace, planned));
-  const code = reportVerifications(terminal, renewal.verifications);
-  return renewal.onHosts === undefined ? exitCodes.pending : code;
+  const code = printResult(terminal, {
+    headline: summary(planned, workspace.plan, dryRun),
+    isDone: !dryRun && expiryRows(renewal).length > 0,
+    facts: expiryRows(renewal),
+    verifications: renewal.verifications,
+  });
+  return { code: renewal.onHosts === undefined ? exitCodes.pending : code, renewed: dryRun ? [] : planned.files };
 }
 
 /** @throws WizardError `usage` */
@@ -71,24 +87,10 @@ async function renewalJson(
   return { renewed, ...(newKey && { verifications: verificationsJson(verifications) }) };
 }
 
-function printExpiries(terminal: Terminal, { files, onHosts = [] }: Renewal): void {
-  const rows = [
-    ...files.map(({ name, certificate }) => [name, expiryText(certificate?.notAfter)]),
-    ...onHosts.map(({ name, notAfter }) => [name, expiryText(notAfter)]),
-  ];
-  if (terminal.isOnScreen) terminal.table(rows);
-  else for (const row of rows) terminal.result(row.join('  '));
-}
-
-function printSummary(
-  { plan, report }: Workspace,
-  { files, hosts, remaining, onlyDue }: PlannedRenewal,
-  dryRun: boolean,
-): void {
-  for (const line of formatWarnings(remaining)) report.warn(line);
-  const isNothingElseDue = hosts.length === 0 && remaining.every(({ advisory }) => advisory);
-  if (files.length > 0 || isNothingElseDue) report.say(summary(files, plan, dryRun, onlyDue));
-}
+const expiryRows = ({ files, onHosts = [] }: Renewal): readonly Fact[] => [
+  ...files.map(({ name, certificate }): Fact => [name, expiryText(certificate?.notAfter)]),
+  ...onHosts.map(({ name, notAfter }): Fact => [name, expiryText(notAfter)]),
+];
 
 const maxNamesShown = 10;
 
@@ -111,8 +113,10 @@ function suggestRevocation({ terminal }: Context, entries: readonly LedgerEntry[
 
 const expiryText = (end: Date | undefined): string => (end === undefined ? '' : `expires ${end.toISOString()}`);
 
-function summary(chosen: readonly ManagedCertificate[], plan: Plan, dryRun: boolean, onlyDue: boolean): string {
+function summary({ files: chosen, hosts, remaining, onlyDue }: PlannedRenewal, plan: Plan, dryRun: boolean): string {
   const what = pluralize(chosen.length, 'certificate');
+  const isOtherDue = hosts.length > 0 || remaining.some(({ advisory }) => !advisory);
+  if (chosen.length === 0 && isOtherDue) return 'no certificate in DIR needs a renewal';
   if (chosen.length === 0)
     return onlyDue ? 'no certificate is due for renewal; --all renews all' : 'there are no certificates';
   if (dryRun) return `${what} would be renewed`;

@@ -13,13 +13,14 @@ import {
 import type { EndedCredentials } from '../../../operations/credentials/end.js';
 import { endCredentials } from '../../../operations/credentials/end.js';
 import type { Credential } from '../../../operations/credentials/list.js';
-import { describeCrlDistribution } from '../../../operations/deliver-certificates.js';
+import { reportCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { verificationsJson } from '../../../probes/verification.js';
+import { formatNames, pluralize } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import type { Terminal } from '../../terminal.js';
+import { printResult, type Result } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { concludeRevocation, unobservedConnectionsWarning } from '../open-connections.js';
 import { readPlanOrStandalone } from '../plan-file.js';
@@ -40,21 +41,23 @@ export async function certRevokeCommand(context: Context, given: Options<'cert r
   const workspace = openWorkspace(context, await readPlanOrStandalone(context));
   const planned = await planRevocation(workspace, given.names, reason);
   await review(context, given, planned);
+  terminal.holdMessages();
   const ended = await endCredentials(workspace, planned.selection);
-  if (given.json !== true) await printRevoked(terminal, workspace, planned, ended);
+  if (given.json !== true) for (const serial of ended.result) terminal.resultForScripts(serial);
   return concludeRevocation(context, given, workspace.plan, ended, async ({ stillWorks, verifications }) => {
     // Such as the certificate of a member, of the portal's CA, or for the gateway.
     const hasOthers = planned.valid.some(({ subject }) => !ended.names.includes(subject));
-    if (hasOthers && !workspace.engine.closesRevokedConnections) terminal.warnOnce(unobservedConnectionsWarning);
-    if (given.json !== true) return printNotes(workspace, planned, stillWorks);
-    terminal.json({
-      reason,
-      revoked: ended.result,
-      listed: ended.listed,
-      delivered: ended.delivered.map(({ path }) => path),
-      stillWorks,
-      verifications: verificationsJson(verifications),
-    });
+    if (hasOthers && !workspace.engine.closesRevokedConnections) terminal.warnOnce(unobservedConnectionsWarning());
+    if (given.json === true)
+      terminal.json({
+        reason,
+        revoked: ended.result,
+        listed: ended.listed,
+        delivered: ended.delivered.map(({ path }) => path),
+        stillWorks,
+        verifications: verificationsJson(verifications),
+      });
+    return { ...headlineOf(planned, ended), notes: await notesOf(workspace, planned, stillWorks) };
   });
 }
 
@@ -77,30 +80,30 @@ async function review(
   await requireConfirmation(context, given, `Revoke ${what}${replacing}? This can't be undone.`, 'nothing was revoked');
 }
 
-async function printRevoked(
-  terminal: Terminal,
-  { plan, dir }: Workspace,
-  { leaked }: PlannedRevocation,
-  ended: EndedCredentials,
-): Promise<void> {
-  const { result, listed, delivered } = ended;
-  for (const serial of result) terminal.result(serial);
-  if (result.length + delivered.length + leaked.length === 0 && listed === undefined) terminal.say('nothing to do');
-  for (const line of await describeCrlDistribution(plan, dir, ended)) terminal.say(line);
+function headlineOf({ valid, leaked }: PlannedRevocation, { result, listed, delivered }: EndedCredentials): Result {
+  const owners = formatNames([...new Set(valid.map(ledgerEntryName))]);
+  if (result.length > 0)
+    return { headline: `revoked ${pluralize(result.length, 'certificate')}${owners && ` of ${owners}`}` };
+  const isUnchanged = delivered.length + leaked.length === 0 && listed === undefined;
+  return isUnchanged ? { headline: 'nothing to do', isDone: false } : { headline: 'completed the earlier revocation' };
 }
 
-async function printNotes(
+async function notesOf(
   workspace: Workspace,
   { selection, valid, spared }: PlannedRevocation,
   stillWorks: readonly Credential[],
-): Promise<void> {
-  const note = (text: string): void => workspace.report.say(`note: ${text}`);
-  if (selection.reason !== 'key-compromise' && selection.reason !== 'superseded')
-    for (const { user } of stillWorks.filter(({ kind }) => kind === 'password'))
-      note(`to replace the password too: ${command('cert revoke', user, '--reason', 'key-compromise')}`);
-  for (const line of await describeReplacements(workspace, valid)) note(line);
-  for (const entry of spared)
-    note(`${title(entry)}, is for the same key and stays valid: ${command('cert revoke', entry.serial)}`);
+): Promise<readonly string[]> {
+  const keepsPasswords = selection.reason !== 'key-compromise' && selection.reason !== 'superseded';
+  const passwords = keepsPasswords ? stillWorks.filter(({ kind }) => kind === 'password') : [];
+  return [
+    ...passwords.map(
+      ({ user }) => `to replace the password too: ${command('cert revoke', user, '--reason', 'key-compromise')}`,
+    ),
+    ...(await describeReplacements(workspace, valid)),
+    ...spared.map(
+      (entry) => `${title(entry)}, is for the same key and stays valid: ${command('cert revoke', entry.serial)}`,
+    ),
+  ];
 }
 
 /** @throws WizardError `usage` */
@@ -136,8 +139,9 @@ export async function certCrlCommand(context: Context, given: Options<'cert crl'
   const plan = await readPlanOrStandalone(context);
   if (given.renew === true) {
     const job = { ...context, plan, now: context.now(), days };
-    const { listed, delivered } = await updateCrl(job, async () => undefined, true);
-    for (const line of await describeCrlDistribution(plan, dir, { listed, delivered })) terminal.say(line);
+    terminal.holdMessages();
+    await reportCrlDistribution(job, await updateCrl(job, async () => undefined, true));
+    printResult(terminal, { headline: 'signed a new revocation list' });
   }
   const shown = await withDirLedgers(context, async (ledgers) => ({
     list: ledgers[0].listState(),

@@ -1,3 +1,5 @@
+import { join } from 'node:path';
+import { authorityFiles, readTextIfPresent } from '#pki';
 import { syncPortalRecords } from '../../../access/records/administration.js';
 import { droppedPkiFolder, pkiFolder } from '../../../dir/layout.js';
 import {
@@ -20,6 +22,7 @@ import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
+import { printResult } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { readPlan } from '../plan-file.js';
 import {
@@ -58,6 +61,10 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
   if (given.cancel === true) return cancel(context, given, plan);
   const hadNewKeys = await rotationReplacesKeys(dir);
   let lockedOut: Lockouts['clients'] | undefined;
+  const readProgress = async (): Promise<string> =>
+    `${await readRotationStage(dir)} ${await readTextIfPresent(join(dir, pkiFolder, authorityFiles.certificate))}`;
+  const before = await readProgress();
+  terminal.holdMessages();
   const over = await runCaRotation(workspace, {
     finish: given.finish === true,
     newKeys: given.newKeys === true,
@@ -71,14 +78,13 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
   });
   if (given.json === true) terminal.json({ ...(await stateJson(dir)), over, ...(lockedOut && { lockedOut }) });
   if (!over) {
-    const finish = command('cert rotate-ca --finish');
+    printResult(terminal, { headline: 'the rotation of the CA has begun, and is not finished yet', isDone: false });
     terminal.checklist('Before you finish the rotation', await clientRotationInstructions(plan, context));
-    if (terminal.isOnScreen) terminal.next('then reject certificates of the old CA', finish);
-    else terminal.say(`then run ${finish}, after which certificates of the old CA are rejected`);
+    terminal.next('then reject certificates of the old CA', command('cert rotate-ca --finish'));
     return exitCodes.pending;
   }
-  if (hadNewKeys) for (const line of afterLeakLines()) terminal.say(line);
-  return exitCodes.done;
+  if ((await readProgress()) === before) return printResult(terminal, { headline: 'nothing changed', isDone: false });
+  return printResult(terminal, { headline: 'replaced the CA', notes: hadNewKeys ? afterLeakLines() : [] });
 }
 
 async function confirmStart({ terminal }: Context, { yes }: Options<'cert rotate-ca'>): Promise<void> {
@@ -90,6 +96,7 @@ async function confirmStart({ terminal }: Context, { yes }: Options<'cert rotate
 
 async function cancel(context: Context, given: Options<'cert rotate-ca'>, plan: Plan): Promise<ExitCode> {
   const { terminal, dir, now } = context;
+  terminal.holdMessages();
   const cancelled = await cancelCaRotation({
     ...openWorkspace(context, plan),
     syncPortal: () => syncPortalRecords(plan, dir, now()),
@@ -101,9 +108,8 @@ async function cancel(context: Context, given: Options<'cert rotate-ca'>, plan: 
     },
   });
   if (given.json === true) terminal.json({ ...(await stateJson(dir)), over: true, cancelled });
-  if (cancelled) terminal.done('cancelled the rotation: kits from before it keep working');
-  else terminal.say(words.none);
-  return exitCodes.done;
+  const headline = cancelled ? 'cancelled the rotation: kits from before it keep working' : words.none;
+  return printResult(terminal, { headline, isDone: cancelled });
 }
 
 const stateJson = async (dir: string) => ({

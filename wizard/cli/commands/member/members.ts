@@ -7,7 +7,7 @@ import { reconcileUsersAndReport } from '../../../operations/credentials/reconci
 import { etcdVersionForNewHost } from '../../../operations/deploy/installer-steps.js';
 import type { MembershipOptions } from '../../../operations/members/add.js';
 import { addMember, deployMembershipChange, type JoinOutcome } from '../../../operations/members/add.js';
-import { describeMemberRemoval, removeMember } from '../../../operations/members/remove.js';
+import { removeMember } from '../../../operations/members/remove.js';
 import { mayRollBack } from '../../../operations/recovery/recover.js';
 import { replaceMember } from '../../../operations/recovery/replace-member.js';
 import { findTimerObstacles } from '../../../operations/timer/renewal.js';
@@ -21,12 +21,13 @@ import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
 import { canDeployOverSsh } from '../../prompts/offers.js';
+import { printResult } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
 import { printRecovery, sayRevision } from '../recovery-review.js';
 import { withClient } from '../store-connection.js';
-import { readNewMember, readReplacement, refuseUsedAddress, withClusterAddresses } from './address.js';
+import { chooseAddress, readNewMember, readReplacement, refuseUsedAddress, withClusterAddresses } from './address.js';
 
 /** `quorate member list` */
 export async function listMembersCommand(context: Context, given: Options<'member list'>): Promise<void> {
@@ -48,10 +49,14 @@ export async function listMembersCommand(context: Context, given: Options<'membe
 export async function addMemberCommand(context: Context, given: Options<'member add'>): Promise<ExitCode> {
   const { name, address } = given;
   const plan = await readPlan(context);
-  const member = withClusterAddresses(plan, await readNewMember(context, plan, name, address));
+  const wanted =
+    address === undefined ? await chooseAddress(plan, name) : await readNewMember(context, plan, name, address);
+  const member = withClusterAddresses(plan, wanted);
+  context.terminal.holdMessages();
   const added = await addMember(openWorkspace(context, plan), member, membershipOptions(given));
+  const code = await concludeAdding(context, given, member.name, added);
   await printNewEndpoints(context, plan);
-  return concludeAdding(context, given, member.name, added);
+  return code;
 }
 
 const membershipOptions = (given: Omit<Options<'member add'>, 'address'>): MembershipOptions => ({
@@ -60,8 +65,8 @@ const membershipOptions = (given: Omit<Options<'member add'>, 'address'>): Membe
 
 /** Client kits list the endpoints. A client with an old list loses access once all members on it are gone. */
 export async function printNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<void> {
-  terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
   terminal.checklist('Update the clients', [
+    'the endpoints have changed; a client keeps working while one of its old endpoints is a member',
     ...(applicationOf(plan) === 'patroni' ? ['update etcd3.hosts in every patroni.yml'] : []),
     ...(isFilesOnly(plan) && plan.portal?.member !== undefined
       ? [`give the portal on ${plan.portal.member} the new endpoints first: ${runtimeFor(plan).texts.deliver(dir)}`]
@@ -92,9 +97,13 @@ async function concludeAdding(
   if (given.json === true) terminal.json({ name, state: added });
   const plan = await readPlan(context);
   await warnOfTimerObstacles(context, plan, [name]);
-  if (added === 'voter') return exitCodes.done;
   const member = plan.members.find((each) => each.name === name);
-  terminal.say(`step 1 of 3 is done: ${name} was added as a learner. Step 2 of 3, to start it on its host:`);
+  if (added === 'voter') {
+    const headline = `${name} has joined the cluster as a voter${member === undefined ? '' : `, at ${clientUrl(member)}`}`;
+    return printResult(terminal, { headline });
+  }
+  printResult(terminal, { headline: `step 1 of 3 is done: ${name} was added as a learner`, isDone: false });
+  terminal.say('step 2 of 3, to start it on its host:');
   if (member !== undefined && given.json !== true) {
     const etcd = await etcdVersionForNewHost(openWorkspace(context, plan));
     terminal.result(runtimeFor(plan).texts.installLine(member, dir, isReplaced, etcd));
@@ -120,15 +129,20 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
   const plan = await readPlan(context);
   checkName(name);
   const options = membershipOptions(given);
+  terminal.holdMessages();
   const removal = await removeMember(openWorkspace(context, plan), name);
   const { revoked, data, wasLive } = removal;
   if (given.json === true) terminal.json({ name, wasLive, revoked, data });
-  else for (const line of describeMemberRemoval(name, removal)) terminal.say(line);
-  await printNewEndpoints(context, plan);
+  if (revoked.length > 0) terminal.detail(`revoked ${revoked.join(', ')}`);
+  if (data !== undefined) terminal.say(`moved its data to ${data}; you can delete it`);
   if (hasHostUpkeep(plan) && wasLive)
     terminal.say(
       `the backups in ${hostUpkeepSettings(plan).backups.folder} stay on its host, and are no longer listed`,
     );
+  printResult(terminal, {
+    headline: wasLive ? `removed ${name} from the cluster` : `${name} is no longer in the cluster`,
+  });
+  await printNewEndpoints(context, plan);
   // The confirmation covers the revocation, which has no effect until the other hosts have it.
   await deployMembershipChange(openWorkspace({ ...context, confirm: async () => true }, removal.plan), options);
 }
@@ -148,6 +162,7 @@ export async function replaceMemberCommand(context: Context, given: Options<'mem
   const question = `Replace ${name} by an empty member? Its data is moved aside, and its certificates are revoked.`;
   checkName(name);
   let isRolledBack = await hasRestoredAccess(context.dir);
+  context.terminal.holdMessages();
   const added = await replaceMember(openWorkspace(context, plan), member, {
     ...membershipOptions(given),
     agree: () => requireConfirmation(context, given, question),
@@ -160,8 +175,9 @@ export async function replaceMemberCommand(context: Context, given: Options<'mem
     onRestored: (result) => sayRevision(context.terminal, result),
   });
   if (isRolledBack) await reconcileUsersAndReport(await readWorkspace(context));
+  const code = await concludeAdding(context, given, name, added, true);
   if (!plan.members.map(clientUrl).includes(clientUrl(member))) await printNewEndpoints(context, plan);
-  return concludeAdding(context, given, name, added, true);
+  return code;
 }
 
 /** @throws WizardError `usage` without a terminal to confirm on, `cancelled` */

@@ -2,8 +2,7 @@
 
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { shortFingerprint } from '#pki';
-import type { AccessDifference } from '../../../access/access-difference.js';
-import { reportDifference } from '../../../access/difference.js';
+import { describeDifference, warnOfNewEndDates } from '../../../access/difference.js';
 import { pendingInvitations, withDecisionContext } from '../../../access/records/administration.js';
 import { describeProof, type InvitationWithId } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
@@ -18,15 +17,15 @@ import { formatEndDate, parseExpiry } from '../../../plan/until.js';
 import { approveInvitation, outlastWarning, withdrawInvitation } from '../../../portal/decisions.js';
 import { probeMembers } from '../../../probes/members.js';
 import { userRolesProbe } from '../../../probes/users.js';
-import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
+import { verificationsJson } from '../../../probes/verification.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
-import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import { printResult } from '../../result.js';
 import { confirmKeyFingerprint, confirmRoleRequest } from '../confirm-request.js';
 import { readPlan } from '../plan-file.js';
-import { chooseEndDate, printAccess } from '../resulting-access.js';
+import { chooseEndDate } from '../resulting-access.js';
 import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
 
 async function readPending({ dir, now }: Context, plan: Plan) {
@@ -130,6 +129,7 @@ export async function approvePendingRequest(
   const approval: Approval = { waiting, roles, until, publicKey };
   await confirmApproval(context, given, approval);
 
+  terminal.holdMessages();
   const terms = {
     offered: plan.portal?.requests?.roles ?? [],
     role,
@@ -152,8 +152,13 @@ export async function approvePendingRequest(
       difference,
       verifications: verificationsJson(verifications),
     });
-  else await printApproval(context, workspace, approval, difference);
-  return reportVerifications(terminal, verifications);
+  if (waiting.request !== undefined && until !== undefined) await explainGrantExpiry(workspace);
+  warnOfNewEndDates(terminal, difference);
+  return printResult(terminal, {
+    headline: describeApproval(approval),
+    notes: describeDifference(difference),
+    verifications,
+  });
 }
 
 interface Approval {
@@ -208,20 +213,10 @@ async function confirmApproval(context: Context, given: Options<'user approve'>,
   await confirmKeyFingerprint(context, given, { publicKey, where: `the request of ${waiting.name}` }, roles);
 }
 
-async function printApproval(
-  context: Context,
-  workspace: Workspace,
-  approval: Approval,
-  difference: readonly AccessDifference[],
-): Promise<void> {
-  const { terminal } = context;
+function describeApproval(approval: Approval): string {
   const { name, request, key } = approval.waiting;
-  if (request === undefined) return terminal.done(`approved the key of ${name}, who now gets a certificate`);
-  const certificate = key === undefined ? '' : ', and now gets a certificate';
-  terminal.say(`approved: ${name} has ${describeGrant(approval)}${certificate}`);
-  reportDifference(terminal, difference);
-  printAccess(context, (await observeUserAccess(workspace, [name]))?.of(name));
-  if (approval.until !== undefined) await explainGrantExpiry(workspace);
+  if (request === undefined) return `approved the key of ${name}, who now gets a certificate`;
+  return `approved: ${name} has ${describeGrant(approval)}${key === undefined ? '' : ', and now gets a certificate'}`;
 }
 
 /** `quorate user reject` */
@@ -256,5 +251,5 @@ export async function withdrawInvitations(context: Context, given: Options<'invi
     devices.some(({ user }) => user === name) ||
     plan.access.users.some((user) => user.name === name && user.key !== 'portal');
   const rest = hasKit ? 'keeps their other kits' : `is still a user: ${command('user remove', name)}`;
-  terminal.say(`withdrew ${pluralize(own.length, 'invitation')}; ${name} ${rest}`);
+  terminal.done(`withdrew ${pluralize(own.length, 'invitation')}; ${name} ${rest}`);
 }

@@ -8,7 +8,6 @@ import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { endCredentials } from '../../../operations/credentials/end.js';
 import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
-import { describeCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { scriptUpgradeCommand } from '../../../operations/portal/script.js';
 import { verificationsJson } from '../../../probes/verification.js';
@@ -98,14 +97,14 @@ export async function deviceRevokeCommand(context: Context, given: Options<'devi
     `Revoke the device ${title(device)}? This can't be undone.`,
     'nothing was revoked',
   );
+  terminal.holdMessages();
   const ended = await endCredentials(openWorkspace(context, plan), { kind: 'device', device, reason: given.reason });
   if (!ended.complete) terminal.warn(portalUnreachableWarning());
-  if (given.json !== true) {
-    terminal.done(`revoked the device ${title(device)}, with ${pluralize(ended.result.length, 'valid certificate')}`);
-    for (const line of await describeCrlDistribution(plan, dir, ended)) terminal.say(line);
-  }
-  return concludeRevocation(context, given, plan, ended, ({ stillWorks, verifications }) => {
+  return concludeRevocation(context, given, plan, ended, async ({ stillWorks, verifications }) => {
     const json = { user: device.user, device: device.id, revoked: ended.result, stillWorks };
     if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
+    return {
+      headline: `revoked the device ${title(device)}, with ${pluralize(ended.result.length, 'valid certificate')}`,
+    };
   });
 }

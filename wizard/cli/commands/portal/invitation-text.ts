@@ -1,10 +1,12 @@
 // What `quorate invite` prints for one user.
 
-import { describeRole, type UserAccess } from '../../../access/resulting.js';
+import type { UserAccess } from '../../../access/resulting.js';
 import { currentTransport } from '../../../client/transport.js';
 import type { PortalEndpoint } from '../../../operations/portal/contact.js';
 import { hostOfUrl, httpsPortOf, isLoopback } from '../../../plan/address.js';
+import { printResult } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
+import { accessFact } from '../resulting-access.js';
 import { formatGrantExpiry } from '../until.js';
 
 interface Invitation {
@@ -31,20 +33,20 @@ export function printInvitation(
 ): void {
   const { name, link, code, ends, until } = invitation;
   const roles = invitation.roles.join(', ') || '(none)';
-  const held = access?.roles.map((role) => `  ${describeRole(role)}`) ?? [];
+  printResult(terminal, {
+    headline: `invited ${name} as ${roles}${until === undefined ? '' : `, ${formatGrantExpiry(until)}`}`,
+    facts: access === undefined ? [] : [accessFact(access.roles)],
+  });
+  // Scripts read the link, the code and the commands from these lines.
   if (!terminal.isBrief) {
     terminal.result(link);
     terminal.say(`code: ${code}`);
     terminal.say(`send ${name} the link, and share the code over a separate channel, such as by phone`);
-    terminal.say(`valid once, until ${ends}, for the roles ${roles}`);
-    for (const line of held) terminal.say(line);
-    if (until !== undefined) terminal.say(`the access lasts ${formatGrantExpiry(until)}`);
+    terminal.say(`valid once, until ${ends}`);
     terminal.say(`in a terminal: quorate join '${link}'`);
     terminal.sayCommands(`without quorate: ${invitation.terminal}`);
     return;
   }
-  terminal.done(`invited ${name} as ${roles}${until === undefined ? '' : `, ${formatGrantExpiry(until)}`}`);
-  for (const line of held) terminal.say(line);
   terminal.heading(`Send this to ${name}`);
   terminal.say(`  Paste this line into a terminal. It verifies the portal, and works once, until ${ends}.`);
   terminal.snippet([invitation.terminal]);

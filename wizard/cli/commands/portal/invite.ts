@@ -24,6 +24,7 @@ import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import { printResult } from '../../result.js';
 import { changesOfExistingUsers, warnOfKeptRoles } from '../resulting-access.js';
 import { explainGrantExpiry } from '../until.js';
 import { withdrawInvitations } from './decisions.js';
@@ -79,6 +80,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   const guide = isGuided ? await import('./offer.js') : undefined;
   const placement = before.portal === undefined ? await guide?.placeNewPortal(before, dir) : undefined;
   const approve = given.approve === true;
+  terminal.holdMessages();
   const invitations = await inviteUsers(context, {
     invitees,
     lifeMs,
@@ -110,7 +112,6 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     );
   sayWhichWereReplaced(context, invitations);
   if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(workspace);
-  // Remarks come first, so that what has to be sent stays on a small screen.
   printLinks(context, given, links, access, contact);
   explainBrowserWarning(context, given, contact);
   await explainReach(terminal, contact, isRunning);
@@ -158,11 +159,10 @@ function printLinks(
     lastDay: each.until && formatEndDate(each.until),
   }));
   terminal.bytes(toCsv(rows, ['name', 'roles', 'link', 'code', 'ends', 'until', 'lastDay']));
-  terminal.say(
-    `invited ${pluralize(links.length, 'user')}; send each the link, and share the code over a separate channel`,
-  );
   terminal.say('in the list, "ends" is when the link expires, and "lastDay" the last day of access');
   printInvitedAccess(context, access);
+  printResult(terminal, { headline: `invited ${pluralize(links.length, 'user')}`, isDone: links.length > 0 });
+  if (links.length > 0) terminal.next('send each user their link, and share the code over a separate channel');
 }
 
 function sayWhichWereReplaced({ terminal }: Context, { invited }: Invitations): void {

@@ -1,5 +1,7 @@
 import { resolve } from 'node:path';
 import { ClusterError } from '#cluster';
+import { findLostInvitations } from '../../../access/records/administration.js';
+import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { verifyWrites } from '../../../client/verify-writes.js';
 import { waitOptions } from '../../../dir/session.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
@@ -16,10 +18,12 @@ import { readIdentity } from '../../../packaging/age.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
 import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
+import { formatNames } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import { printResult, type Result } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
@@ -49,18 +53,32 @@ export async function recoverCommand(context: Context, given: Options<'recover'>
       return { ...backup, file: backup.snapshot, skipHashCheck: false, bump: undefined };
     },
     onRestored: (result) => sayRevision(terminal, result),
+    async review(recovery) {
+      terminal.releaseMessages();
+      printRecovery(terminal, recovery);
+      if (given.dryRun !== true)
+        await requireConfirmation(context, given, 'Take these steps?', 'these steps were not taken');
+    },
+    describe: (state) => ({ headline: state }),
   }).finally(() => removeBackupCopies(dir));
   if (given.json === true)
     terminal.json({ problems: [...new Set(repairs.map(({ problem }) => problem))], isRepaired: given.dryRun !== true });
   return given.dryRun === true && repairs.length > 0 ? exitCodes.pending : exitCodes.done;
 }
 
-/** Shows each repair and asks for confirmation, then verifies the cluster. */
+interface ReviewedRecovery extends Pick<RecoveryRequest, 'replacements' | 'restores' | 'findBackup' | 'onRestored'> {
+  /** Shows a repair, and asks for confirmation. Reject to abort. */
+  review(recovery: PlannedRecovery): Promise<void>;
+  /** @param state what was observed of the cluster afterwards */
+  describe(state: string): Result;
+}
+
+/** Takes each repair after its review, then verifies the cluster. */
 export async function recoverWithReview(
   context: Context,
   given: Options<'recover'>,
   before: Plan,
-  request: Pick<RecoveryRequest, 'replacements' | 'restores' | 'findBackup' | 'onRestored'>,
+  { review, describe, ...request }: ReviewedRecovery,
 ): Promise<readonly PlannedRecovery[]> {
   const { terminal, dir } = context;
   const dryRun = given.dryRun === true;
@@ -76,8 +94,8 @@ export async function recoverWithReview(
       dryRun,
       release: parseReleaseOptions(given),
       async review(recovery) {
-        printRecovery(terminal, recovery);
-        if (!dryRun) await requireConfirmation(context, given, 'Take these steps?', 'these steps were not taken');
+        await review(recovery);
+        if (!dryRun) terminal.holdMessages();
       },
     });
   const repairs = [...(await repair(before, request))];
@@ -100,10 +118,24 @@ export async function recoverWithReview(
     await (repairs.length > 0 ? uploadCertificates(agreed) : printPendingHostChanges(workspace));
   }
   await warnOfLowDisks(workspace);
-  terminal.say(`${plan.cluster.name} ${repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes'}`);
+  if (restored !== undefined) {
+    warnOfStaleTokens(terminal, restored);
+    await suggestNewInvitations(context, plan);
+  }
+  const state = repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes';
+  printResult(terminal, describe(`${plan.cluster.name} ${state}`));
   await printAddressChanges(context, before, plan);
-  if (restored !== undefined) warnOfStaleTokens(terminal, restored);
   return repairs;
+}
+
+/** Invitations are kept in the store, so a restore ends those that are newer than its snapshot. */
+async function suggestNewInvitations({ terminal, dir, now }: Context, plan: Plan): Promise<void> {
+  if (plan.portal === undefined) return;
+  const names = findLostInvitations(await synchronizePortal(plan, dir, now()), now());
+  const [first, ...others] = names;
+  if (first === undefined) return;
+  const what = `the invitation of ${formatNames(names)} no longer works; for a new one`;
+  terminal.next(what, command('invite', others.length === 0 ? first : 'NAME'));
 }
 
 /** etcd serves again for a while after a crash on a full disk, because it frees its spare log file. */

@@ -1,4 +1,4 @@
-import { reportDifference } from '../../../access/difference.js';
+import { describeDifference, warnOfNewEndDates } from '../../../access/difference.js';
 import { readLiveAccess } from '../../../access/drift.js';
 import { formatPermissions } from '../../../access/format-keys.js';
 import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
@@ -7,7 +7,6 @@ import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
 import { type AccessResult, requireInStore } from '../../../operations/users/commit.js';
-import type { GrantResult } from '../../../operations/users/grant.js';
 import { rightsIn } from '../../../operations/users/prefixes.js';
 import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/users/roles.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
@@ -17,11 +16,13 @@ import { probeMembers } from '../../../probes/members.js';
 import { rolePermissionsProbe } from '../../../probes/users.js';
 import { verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
+import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import { printResult } from '../../result.js';
 import { offerToCloseConnections } from '../open-connections.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
-import { hasChanged, printEffect, reportOutcome } from '../resulting-access.js';
+import { hasChanged, resultWithoutChange } from '../resulting-access.js';
 import { parsePrefixOptions } from './permissions.js';
 
 /** @throws WizardError `usage` */
@@ -44,26 +45,37 @@ async function verifyAndPrint(
   { name, json }: Options<'role add' | 'role grant' | 'role revoke'>,
   result: AccessResult,
   kind?: 'granted' | 'revoked',
-): Promise<GrantResult> {
+): Promise<ExitCode> {
   const { terminal } = context;
   const { workspace, after, difference } = result;
   const allowed = effectiveRolePermissions(after.facts.store, name);
   const permissions = formatPermissions(allowed);
   const verifications = await probeMembers(workspace, kind ? [rolePermissionsProbe(name, kind, allowed)] : []);
   if (json === true) terminal.json({ name, permissions, difference, verifications: verificationsJson(verifications) });
-  else terminal.done(`role ${quoteIfNeeded(name)}: ${permissions.join(', ') || 'no permissions'}`);
-  if (hasChanged(result)) reportDifference(terminal, difference);
-  else printEffect(context, result);
-  return { ...result, verifications };
+  const role = `role ${quoteIfNeeded(name)}: ${permissions.join(', ') || 'no permissions'}`;
+  if (!hasChanged(result))
+    return printResult(terminal, { ...resultWithoutChange({ ...result, verifications }), notes: [role] });
+  warnOfNewEndDates(terminal, difference);
+  const headline = `${kind === undefined ? 'added' : 'changed'} the ${role}`;
+  return printResult(terminal, { headline, notes: describeDifference(difference), verifications });
+}
+
+/** Reads the plan, after which messages wait for the result. */
+async function beginChange(context: Context): Promise<Workspace> {
+  const workspace = await readWorkspace(context);
+  context.terminal.holdMessages();
+  return workspace;
 }
 
 export async function roleAddCommand(context: Context, given: Options<'role add'>): Promise<void> {
   const role = roleFrom(context, given);
-  const result = await addRole(await readWorkspace(context), role);
+  const result = await addRole(await beginChange(context), role);
   // Such a folder is prepared before its cluster exists.
   if (result.after.unreachable !== undefined && isFilesOnly(result.workspace.plan) && given.json !== true) {
-    context.terminal.done(`added the role ${quoteIfNeeded(given.name)} to the plan`);
-    context.terminal.say(`no member responds, so the store lacks it; once the cluster runs: ${command('bootstrap')}`);
+    printResult(context.terminal, {
+      headline: `added the role ${quoteIfNeeded(given.name)} to the plan`,
+      notes: [`no member responds, so the store lacks it; once the cluster runs: ${command('bootstrap')}`],
+    });
   } else await verifyAndPrint(context, given, requireInStore(result));
   context.terminal.next('to give it to a new user', command('user add NAME --role', given.name));
   context.terminal.next('to an existing one', command('user grant NAME', given.name));
@@ -71,28 +83,24 @@ export async function roleAddCommand(context: Context, given: Options<'role add'
 
 export async function roleGrantCommand(context: Context, given: Options<'role grant'>): Promise<ExitCode> {
   const role = roleFrom(context, given);
-  const result = await grantPermissions(await readWorkspace(context), role);
-  return reportOutcome(context, await verifyAndPrint(context, given, result, 'granted'));
+  const result = await grantPermissions(await beginChange(context), role);
+  return verifyAndPrint(context, given, result, 'granted');
 }
 
 export async function roleRevokeCommand(context: Context, given: Options<'role revoke'>): Promise<ExitCode> {
   const role = roleFrom(context, given);
-  const result = await verifyAndPrint(
-    context,
-    given,
-    await revokePermissions(await readWorkspace(context), role),
-    'revoked',
-  );
+  const result = await revokePermissions(await beginChange(context), role);
   const allowed = effectiveRolePermissions(result.after.facts.store, role.name);
   const kept = formatPermissions(intersectPermissions(rightsIn(role.permissions), allowed));
   if (kept.length > 0) context.terminal.warn(`the role keeps what was granted separately: ${kept.join(', ')}`);
+  const code = await verifyAndPrint(context, given, result, 'revoked');
   await offerToCloseConnections(context, given, result.workspace.plan);
-  return reportOutcome(context, result);
+  return code;
 }
 
 export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<void> {
-  await removeRole(await readWorkspace(context), name);
-  context.terminal.done(`removed the role ${quoteIfNeeded(name)}`);
+  await removeRole(await beginChange(context), name);
+  printResult(context.terminal, { headline: `removed the role ${quoteIfNeeded(name)}` });
 }
 
 function storeState(planned: EffectivePermissions | undefined, stored: EffectivePermissions | undefined): string {

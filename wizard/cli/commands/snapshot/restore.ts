@@ -1,7 +1,10 @@
 import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { stat } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
 import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
+import { snapshotTime } from '../../../client/snapshot-save.js';
+import { dataFolder } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -18,13 +21,16 @@ import {
 } from '../../../operations/restore.js';
 import type { EngineName } from '../../../plan/plan.js';
 import { engineNames } from '../../../plan/values.js';
-import { pluralize } from '../../../util/format.js';
+import { formatTimestamp, pluralize } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { Fact } from '../../layout.js';
+import { printResult } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
+import { requireConfirmation } from '../confirm.js';
 import { findPlan, readWorkspace } from '../plan-file.js';
-import { sayRevision, warnOfStaleTokens } from '../recovery-review.js';
+import { isOnlyRestore, printRecovery, printRestore, sayRevision, warnOfStaleTokens } from '../recovery-review.js';
 import { restorePrefix } from './restore-prefix.js';
 
 export async function snapshotRestoreCommand(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
@@ -59,11 +65,19 @@ async function restoreOneMember(
   const { terminal } = context;
   const layout = memberLayout(given);
   const engine = engineOf(given) ?? (await findPlan(context))?.cluster.engine ?? 'included';
-  sayRestored(terminal, given, await restoreMember(engine, layout, options));
-  terminal.say(formatNotes[engine]);
-  terminal.say(
+  terminal.holdMessages();
+  const result = await restoreMember(engine, layout, options);
+  sayRestored(terminal, given, result);
+  printPrepared(terminal, options.file, result, [
+    formatNotes[engine],
     `users and roles are those of the snapshot; once the cluster runs, ${command('bootstrap')} applies the plan`,
-  );
+  ]);
+}
+
+/** For restored data on which no member runs yet. */
+function printPrepared(terminal: Terminal, file: string, result: RestoreResult, notes: readonly string[] = []): void {
+  const facts = result.targets.map(({ name, dataDir }): Fact => [name, terminal.path(dataDir)]);
+  printResult(terminal, { headline: `restored ${basename(file)} into these folders`, facts, notes });
 }
 
 async function restorePlannedMembers(
@@ -77,6 +91,7 @@ async function restorePlannedMembers(
   if ((engineOf(given) ?? engine) !== engine)
     throw usageError(`the plan says engine: ${engine}`, 'omit --engine, or change the engine in the plan');
   let restored: RestoreResult | undefined;
+  terminal.holdMessages();
   const next = await restoreCluster(workspace, options, {
     mayReplace: given.yes === true || terminal.interactive,
     replaceData: () => replaceData(context, given, workspace, options),
@@ -85,12 +100,22 @@ async function restorePlannedMembers(
       sayRestored(terminal, given, result);
     },
   });
-  if (next === 'deploy') await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
-  if (next === 'start') terminal.say(`next: ${workspace.runtime.texts.startRestored}`);
-  if (restored !== undefined) warnOfStaleTokens(terminal, restored);
+  if (restored === undefined) return;
+  if (next === 'start') warnOfStaleTokens(terminal, restored);
+  printPrepared(terminal, options.file, restored);
+  if (next === 'start')
+    return terminal.next('to start the members on this data', workspace.runtime.texts.startRestored);
+  await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
+  warnOfStaleTokens(terminal, restored);
 }
 
-/** Shows the steps of the recovery that replaces the data, and asks for confirmation. */
+/** A snapshot does not record its time, so this is the one in its name, or else that of the file. */
+async function dateOf(cluster: string, file: string): Promise<string> {
+  const time = snapshotTime(cluster, basename(file)) ?? (await stat(file)).mtimeMs;
+  return `${formatTimestamp(new Date(time).toISOString())} UTC`;
+}
+
+/** Asks for confirmation, and replaces the members' data in a recovery. */
 async function replaceData(
   context: Context,
   given: Options<'snapshot restore'>,
@@ -98,14 +123,41 @@ async function replaceData(
   options: RestoreOptions,
 ): Promise<void> {
   const { terminal, signal } = context;
+  const { plan } = workspace;
   const { recoverWithReview } = await import('../recover/recover.js');
   const targets = replacementTargets(workspace);
-  await recoverWithReview(context, given, workspace.plan, {
+  const status = await snapshotStatus(options.file, { signal });
+  const snapshot = `${basename(options.file)}, dated ${await dateOf(plan.cluster.name, options.file)}`;
+  await recoverWithReview(context, given, plan, {
     replacements: new Map(),
     restores: true,
-    findBackup: async () => ({ ...(await snapshotStatus(options.file, { signal })), ...options, path: options.file }),
-    onRestored: (result) => sayRestored(terminal, given, { ...result, targets }),
+    findBackup: async () => ({ ...status, ...options, path: options.file }),
+    onRestored(result) {
+      sayRestored(terminal, given, { ...result, targets });
+      if (result.bump === 0) terminal.next('restart the clients that watch or cache keys');
+    },
+    async review(recovery) {
+      if (!isOnlyRestore(recovery)) printRecovery(terminal, recovery);
+      else printRestore(terminal, recovery);
+      const question = isOnlyRestore(recovery)
+        ? `Return ${plan.cluster.name} to ${snapshot}? Later writes are lost.`
+        : 'Take these steps?';
+      await requireConfirmation(context, given, question, 'these steps were not taken');
+    },
+    describe: (state) => ({
+      headline: `restored ${pluralize(status.keys, 'key')}; ${state}`,
+      facts: [
+        ['Snapshot', snapshot],
+        ['Previous data', describePreviousData(context, workspace)],
+      ],
+    }),
   });
+}
+
+/** Data outside DIR stays on its own disk. */
+function describePreviousData({ terminal, dir }: Context, { plan, runtime }: Workspace): string {
+  const isInDir = runtime.layout.dataFolders().length > plan.members.length;
+  return isInDir ? terminal.path(join(dir, 'retired', dataFolder)) : "moved aside, on each member's disk";
 }
 
 const formatNotes: Readonly<Record<EngineName, string>> = {
@@ -123,10 +175,10 @@ function sayRestored(terminal: Terminal, { json }: Options<'snapshot restore'>, 
   const { engine, restored, revision, bump } = result;
   const targets = result.targets.map(({ name, dataDir }) => ({ name, dataDir }));
   const common = { engine, revision, bumpedBy: bump, restored: targets };
-  if (json !== true) for (const { name, dataDir } of targets) terminal.result(`${name}  ${dataDir}`);
+  if (json !== true) for (const { name, dataDir } of targets) terminal.resultForScripts(`${name}  ${dataDir}`);
   if (typeof restored === 'string') {
     if (json === true) terminal.json({ tool: restored, ...common });
-    terminal.done(`data prepared by ${restored}`);
+    terminal.detail(`data prepared by ${restored}`);
   } else {
     const { clusterId, members, ...state } = restored;
     const ids = {
@@ -134,7 +186,7 @@ function sayRestored(terminal: Terminal, { json }: Options<'snapshot restore'>, 
       members: members.map(({ id, name }) => ({ id: formatHexId(id), name })),
     };
     if (json === true) terminal.json({ ...common, ...state, ...ids });
-    terminal.done(summary(restored));
+    terminal.detail(summary(restored));
     if (!restored.authEnabled)
       terminal.warn(`auth is disabled in this snapshot; once the cluster runs, ${command('bootstrap')} enables it`);
   }

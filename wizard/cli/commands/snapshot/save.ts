@@ -12,6 +12,7 @@ import { hostOfUrl, httpsPortOf } from '../../../plan/address.js';
 import { formatFileSize, pluralize } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import { printResult } from '../../result.js';
 import { findHostInstallation, hostConnectionOptions } from '../on-host.js';
 import { readPlan } from '../plan-file.js';
 import { openStore, withClient } from '../store-connection.js';
@@ -22,14 +23,18 @@ export async function snapshotSaveCommand(context: Context, given: Options<'snap
   const cluster =
     installation?.cluster ?? (given.endpoints === undefined ? (await readPlan(context)).cluster.name : 'etcd');
   const target = { path: resolve(given.file ?? snapshotName(cluster, now())), force: given.force === true, signal };
+  terminal.holdMessages();
   const { endpoint, status } =
     installation !== undefined && !(await serves(context, installation))
       ? await saveStopped(context, installation, target)
       : await withClient(context, given, (client) => saveRunning(context, client, given.endpoint, target));
   if (given.json === true) terminal.json({ file: target.path, endpoint, ...statusJson(status) });
-  else terminal.result(target.path);
+  else terminal.resultForScripts(target.path);
   const { revision, keys, size } = status;
-  terminal.done(`revision ${revision}, ${pluralize(keys, 'key')}, ${formatFileSize(size)}, from ${endpoint}; verified`);
+  terminal.detail(`it has revision ${revision}, and is from ${endpoint}`);
+  printResult(terminal, {
+    headline: `saved ${terminal.path(target.path)} (${pluralize(keys, 'key')}, ${formatFileSize(size)}, verified)`,
+  });
 }
 
 type Target = Parameters<typeof saveSnapshotFromDataDir>[1];

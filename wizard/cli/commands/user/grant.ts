@@ -1,3 +1,4 @@
+import { describeDifference, warnOfNewEndDates } from '../../../access/difference.js';
 import { resultingAccess } from '../../../access/resulting.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
@@ -7,11 +8,13 @@ import type { GrantRequest } from '../../../operations/users/grant-decisions.js'
 import { readAccessState } from '../../../operations/users/state.js';
 import { noEndDate } from '../../../plan/until.js';
 import { verificationsJson } from '../../../probes/verification.js';
+import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import { printResult, type Result } from '../../result.js';
 import { offerToCloseConnections } from '../open-connections.js';
 import { readWorkspace } from '../plan-file.js';
-import { chooseEndDate, printAccess, printEffect, reportOutcome } from '../resulting-access.js';
+import { accessFact, chooseEndDate, hasChanged, resultWithoutChange } from '../resulting-access.js';
 import { parsePrefixOptions } from '../role/permissions.js';
 import { explainGrantExpiry } from '../until.js';
 
@@ -26,13 +29,34 @@ function parseRequest(context: Context, given: Options<'user grant' | 'user revo
   );
 }
 
-function printResult(context: Context, { user, until }: GrantRequest, result: GrantResult, asJson = false): void {
+function printJson({ terminal }: Context, { user, until }: GrantRequest, result: GrantResult): void {
   const { after, difference, verifications } = result;
-  const access = resultingAccess(after.facts, user);
-  const json = { name: user, roles: after.facts.store.users.get(user) ?? [], until, access: access.roles, difference };
-  printEffect(context, result);
-  if (asJson) context.terminal.json({ ...json, verifications: verificationsJson(verifications) });
-  else printAccess(context, access);
+  terminal.json({
+    name: user,
+    roles: after.facts.store.users.get(user) ?? [],
+    until,
+    access: resultingAccess(after.facts, user).roles,
+    difference,
+    verifications: verificationsJson(verifications),
+  });
+}
+
+/** The headline is what the user gains or loses. If that is nothing, the user's roles show why. */
+function describeResult(user: string, result: GrantResult): Result {
+  const { after, steps, difference, verifications } = result;
+  const facts = [accessFact(resultingAccess(after.facts, user).roles)];
+  if (!hasChanged(result)) return { ...resultWithoutChange(result), facts };
+  const [headline, ...notes] = describeDifference(difference);
+  if (headline !== undefined) return { headline, notes, verifications };
+  return { headline: steps.join('; ') || `changed the end date for ${quoteIfNeeded(user)}`, facts, verifications };
+}
+
+function printChange(context: Context, request: GrantRequest, result: GrantResult, asJson = false): ExitCode {
+  const { terminal } = context;
+  if (asJson) printJson(context, request, result);
+  if (result.difference.length > 0) result.steps.forEach(terminal.detail);
+  warnOfNewEndDates(terminal, result.difference);
+  return printResult(terminal, describeResult(request.user, result));
 }
 
 export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<ExitCode> {
@@ -42,10 +66,10 @@ export async function userGrantCommand(context: Context, given: Options<'user gr
   const state = asks ? await readAccessState(workspace, [given.name]) : undefined;
   const present = state && resultingAccess(state.facts, given.name);
   const request = { ...access, until: await chooseEndDate(context, given, present) };
+  context.terminal.holdMessages();
   const result = await grantAccess(workspace, request, asks || given.until === noEndDate);
-  printResult(context, request, result, given.json);
   if (request.until !== undefined) await explainGrantExpiry(result.workspace);
-  return reportOutcome(context, result);
+  return printChange(context, request, result, given.json);
 }
 
 export async function userRevokeCommand(context: Context, given: Options<'user revoke'>): Promise<ExitCode> {
@@ -53,8 +77,10 @@ export async function userRevokeCommand(context: Context, given: Options<'user r
   // Which roles a prefix affects would depend on the order.
   if (request.permissions.length > 0 && request.roles.length > 0)
     throw usageError('roles and prefixes are revoked separately', 'run the command once for each');
-  const result = await revokeAccess(await readWorkspace(context), request);
-  printResult(context, request, result, given.json);
+  const workspace = await readWorkspace(context);
+  context.terminal.holdMessages();
+  const result = await revokeAccess(workspace, request);
+  const code = printChange(context, request, result, given.json);
   await offerToCloseConnections(context, given, result.workspace.plan, [given.name]);
-  return reportOutcome(context, result);
+  return code;
 }

@@ -72,7 +72,7 @@ async function unpacked({ terminal }: Context, file: string, given: Options<'use
   await ensureFolder(folder);
   for (const [file, text] of Object.entries(files))
     await writeNewFile(join(folder, file), text, file.endsWith('.crt') ? publicMode : privateMode);
-  terminal.result(terminal.path(folder));
+  terminal.result(terminal.resultPath(folder));
   return folder;
 }
 

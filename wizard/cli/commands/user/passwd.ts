@@ -3,11 +3,12 @@ import { applicationFiles, signsInWithPassword } from '../../../artifacts/applic
 import type { ExitCode } from '../../../errors/errors.js';
 import { changePassword } from '../../../operations/users/change-password.js';
 import { applicationUsersOf } from '../../../plan/applications.js';
-import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
+import { verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readPasswordFromStdin } from '../../given-password.js';
+import { printResult } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { readWorkspace } from '../plan-file.js';
 
@@ -20,6 +21,7 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
   if (terminal.interactive && chosen === undefined)
     await requireConfirmation(context, given, `Generate a new password for ${who}? The old one stops working.`);
 
+  terminal.holdMessages();
   const { password, file, verifications } = await changePassword(workspace, name, chosen);
   const shown = chosen === undefined && file === undefined ? password : undefined;
   if (given.json === true)
@@ -32,13 +34,13 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
     });
   else if (shown !== undefined) terminal.result(shown);
   const place = file === undefined ? 'not stored, as the user has no client kit' : `in ${terminal.path(file)}`;
-  terminal.done(`set the password of ${who}; it is ${place}`);
+  terminal.say(`it is ${place}`);
   terminal.say('clients that have the old password fail until they get the new one');
   for (const user of applicationUsersOf(workspace.plan).filter(
     (each) => each.name === name && signsInWithPassword(each),
   ))
     terminal.say(`replace the copies of ${applicationFiles(user).settings}, which has it too`);
   if (!workspace.engine.closesRevokedConnections)
-    terminal.say('note: watches that were opened with the old password continue until the members restart');
-  return reportVerifications(context.report, verifications);
+    terminal.say('watches that were opened with the old password continue until the members restart');
+  return printResult(terminal, { headline: `set the password of ${who}`, verifications });
 }

@@ -1,5 +1,5 @@
 import { keyToLatin1, type LeaseInfo } from '#cluster';
-import { reportDifference } from '../../../access/difference.js';
+import { describeDifference } from '../../../access/difference.js';
 import { formatKey } from '../../../access/format-keys.js';
 import type { PortalView } from '../../../access/records/synchronize.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
@@ -9,20 +9,20 @@ import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command, renderHint } from '../../../errors/hints.js';
 import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
 import { certificatesSharedWithMembers, validUserCertificates } from '../../../operations/credentials/certificates.js';
-import { isOpenConnection } from '../../../operations/credentials/list.js';
+import { type Credential, isOpenConnection } from '../../../operations/credentials/list.js';
 import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
-import { describeCrlDistribution } from '../../../operations/deliver-certificates.js';
+import { reportCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
 import { removeUser, requireRemovableName, type UserRemoval } from '../../../operations/users/remove.js';
 import type { Plan } from '../../../plan/plan.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
 import { enforcementSteps } from '../../../probes/revocations.js';
-import { isRefuted, membersOf, reportVerifications, verificationsJson } from '../../../probes/verification.js';
-import { runtimeFor } from '../../../runtime/runtimes.js';
-import { pluralize } from '../../../util/format.js';
+import { isRefuted, membersOf, verificationsJson } from '../../../probes/verification.js';
+import { formatNames, pluralize } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import { printResult, type Result } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { offerToCloseConnections } from '../open-connections.js';
 import { readWorkspace } from '../plan-file.js';
@@ -35,15 +35,18 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   const view = await synchronizePortal(workspace.plan, dir, context.now());
   await review(context, given, workspace, view);
 
+  terminal.holdMessages();
   const removal = await removeUser(workspace, name);
-  const { store, complete, stillWorks, verifications, uploadFailure, leasesError } = removal;
+  const { store, complete, stillWorks, uploadFailure, leasesError } = removal;
   if (given.json === true) terminal.json(removalJson(name, removal));
-  else await printRemoval(context, name, removal);
+  await reportCrlDistribution(workspace, removal);
+  detailsOf(name, removal).forEach(terminal.detail);
   if (leasesError !== undefined) {
     terminal.warn(`leases of ${name} may remain, but could not be listed: ${leasesError}`);
     terminal.hint('etcdctl lease list shows all leases');
   }
   if (!complete && !hadOnlyKit(workspace.plan, view, name)) terminal.warn(portalUnreachableWarning());
+  const code = printResult(terminal, describeRemoval(name, removal));
 
   // A restart is no use without the revocation list, so it is not offered then.
   const asking = uploadFailure === undefined ? given : { ...given, yes: true };
@@ -52,7 +55,6 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
     const hint = 'start the cluster, then run the same command again to continue';
     throw new WizardError('not-running', `${name} is still in the store: ${store.unreachable}`, { hint });
   }
-  const code = reportVerifications(context.report, verifications);
   if (uploadFailure !== undefined) throw uploadFailure;
   await sayHowToReject(workspace, removal);
   return code;
@@ -116,21 +118,51 @@ const removalJson = (name: string, removal: UserRemoval): object => ({
   verifications: verificationsJson(removal.verifications),
 });
 
-async function printRemoval({ terminal, dir }: Context, name: string, removal: UserRemoval): Promise<void> {
-  const { store, revoked } = removal;
-  if (store === 'removed' && admittedBy(removal).length === 0)
-    terminal.summarize(`removed ${name}, and revoked ${pluralize(revoked.length, 'certificate')}`);
-  reportDifference(terminal, removal.difference);
-  const serials = revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`;
-  if (store === 'removed') terminal.detail(serials);
-  else terminal.say(serials);
-  for (const line of await lines(name, dir, removal)) terminal.say(line);
+function headlineOf(name: string, { store, revoked, removedRoles }: UserRemoval): string {
+  const certificates =
+    revoked.length === 0 ? 'no valid certificate was left' : `revoked ${pluralize(revoked.length, 'certificate')}`;
+  if (store === 'not-there') return `the store had no user ${name}; ${certificates}`;
+  if (store !== 'removed') return `removed ${name} from the plan; ${certificates}`;
+  const roles =
+    removedRoles.length === 0
+      ? ''
+      : ` and the ${removedRoles.length === 1 ? 'role' : 'roles'} ${formatNames(removedRoles)}`;
+  return `removed ${name}${roles}; ${certificates}`;
 }
 
-const removedWords = (name: string, watchesEnded: boolean, hasHosts: boolean): string =>
-  watchesEnded
-    ? `removed ${name} from the store; tokens are invalid, and watches are closed`
-    : `removed ${name} from the store; tokens are invalid, but open watches continue until their connection closes: to close them, restart the members one at a time${hasHosts ? `: ${command('deploy --restart')}` : ''}`;
+function describeRemoval(name: string, removal: UserRemoval): Result {
+  const { store, revoked, difference, verifications } = removal;
+  return {
+    headline: headlineOf(name, removal),
+    isDone: store === 'removed' || (store === 'not-there' && revoked.length > 0),
+    notes: [...describeDifference(difference), ...remainsOf(name, removal), ...leaseLines(name, removal)],
+    // The error that follows says that the store did not respond.
+    verifications: typeof store === 'string' ? verifications : [],
+  };
+}
+
+function detailsOf(name: string, { revoked, store, watchesEnded, kit }: UserRemoval): readonly string[] {
+  return [
+    ...(revoked.length === 0 ? [] : [`revoked ${revoked.join(', ')}`]),
+    ...(store === 'removed' && watchesEnded ? [`the tokens of ${name} are invalid, and watches are closed`] : []),
+    ...(kit === undefined ? [] : [`moved the client kit to ${kit}; you can delete it`]),
+  ];
+}
+
+/** The ways in which the user may still have access. */
+function remainsOf(name: string, { store, watchesEnded, stillWorks }: UserRemoval): readonly string[] {
+  const works = (wanted: Credential['kind']): boolean => stillWorks.some(({ kind }) => kind === wanted);
+  const notes: string[] = [];
+  // Connections that were observed get a warning instead.
+  if (store === 'removed' && !watchesEnded && !stillWorks.some(isOpenConnection))
+    notes.push(`any open watches continue until their connection closes; to close them: ${command('restart')}`);
+  if (works('password')) notes.push(`the password of ${name} works until the store is reached`);
+  if (works('sign-in'))
+    notes.push(
+      `${name} can sign in again while they are in a group of portal.signIn.roles; portal.signIn.blocked in the plan prevents that`,
+    );
+  return notes;
+}
 
 const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
   id: formatLeaseId(id),
@@ -141,29 +173,13 @@ const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
 /** The maximum number of leases printed. */
 const leasesShown = 20;
 
-async function lines(
-  name: string,
-  dir: string,
-  { listed, delivered, store, stillWorks, watchesEnded, kit, leases, leasesUnseen, plan }: UserRemoval,
-): Promise<string[]> {
-  return [
-    ...(await describeCrlDistribution(plan, dir, { listed, delivered })),
-    store === 'removed' ? removedWords(name, watchesEnded, (await runtimeFor(plan).driver.manager(dir)) === 'ssh') : '',
-    stillWorks.some(({ kind }) => kind === 'password')
-      ? `the password of ${name} works until the store is reached`
-      : '',
-    stillWorks.some(({ kind }) => kind === 'sign-in')
-      ? `${name} can sign in again while they are in a group of portal.signIn.roles; portal.signIn.blocked in the plan prevents that`
-      : '',
-    store === 'not-there' ? `the store had no user ${name}` : '',
-    ...(leases.length === 0
-      ? []
-      : [
-          `leases on keys that ${name} could write, possibly created by other users; etcdctl lease revoke ID deletes one:`,
-          ...leases.slice(0, leasesShown).map((lease) => `  ${describeLease(lease)}`),
-          leases.length > leasesShown ? `  and ${leases.length - leasesShown} more: --json shows all` : '',
-        ]),
-    leasesUnseen === 0 ? '' : `${pluralize(leasesUnseen, 'lease')} not checked: etcdctl lease list`,
-    kit === undefined ? '' : `moved the client kit to ${kit}; you can delete it`,
-  ].filter((line) => line !== '');
+function leaseLines(name: string, { leases, leasesUnseen }: UserRemoval): readonly string[] {
+  const lines = leases.slice(0, leasesShown).map((lease) => `  ${describeLease(lease)}`);
+  if (leases.length > 0)
+    lines.unshift(
+      `leases on keys that ${name} could write, possibly created by other users; etcdctl lease revoke ID deletes one:`,
+    );
+  if (leases.length > leasesShown) lines.push(`  and ${leases.length - leasesShown} more: --json shows all`);
+  if (leasesUnseen > 0) lines.push(`${pluralize(leasesUnseen, 'lease')} not checked: etcdctl lease list`);
+  return lines;
 }

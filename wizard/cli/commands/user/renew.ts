@@ -14,7 +14,7 @@ import { readKitPortal, renewalTimeOf, renewKit } from '../../../portal/client/r
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { runGuarded } from '../../guard.js';
-import { certRenewCommand as renewCertificates } from '../cert/renew.js';
+import { renewAndReport } from '../cert/renew.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate user renew`: of a user in DIR, or of the kit in a folder that came from a portal. */
@@ -50,13 +50,15 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   const keyFile = join(dir, kitFiles(name).key);
   const oldKey = await readTextIfPresent(keyFile);
   // Only this form of the command changes DIR.
-  const code = await runGuarded({ name: 'user renew', changesDir: true }, context, given, () =>
-    renewCertificates(context, { names: [name], days: given.days }),
-  );
+  const renew = async (): Promise<ExitCode> =>
+    (await renewAndReport(context, { names: [name], days: given.days })).code;
+  const code = await runGuarded({ name: 'user renew', changesDir: true }, context, given, renew);
   if (code !== exitCodes.done) return code;
   const hasNewKey = oldKey !== (await readTextIfPresent(keyFile));
   const renewed = application === undefined && !hasNewKey ? kitFiles(name).certificate : kitFolder(name);
-  terminal.say(`send ${join(dir, renewed)} to the user; ${hasNewKey ? 'it has a new key' : 'the key stays the same'}`);
+  terminal.next(
+    `send ${terminal.path(join(dir, renewed))} to the user; ${hasNewKey ? 'it has a new key' : 'the key stays the same'}`,
+  );
   return exitCodes.done;
 }
 

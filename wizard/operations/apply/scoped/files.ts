@@ -6,7 +6,6 @@ import { readLiveAccess } from '../../../access/drift.js';
 import { updatePasswords } from '../../../access/passwords.js';
 import { usersMissingFromPlan } from '../../../access/records/roster.js';
 import { describeWithdrawnAccess } from '../../../access/withdrawn.js';
-import { formatChangeCount } from '../../../artifacts/apply.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
 import { withRootClient } from '../../../client/client.js';
 import type { Session } from '../../../dir/session.js';
@@ -63,7 +62,6 @@ export async function applyFilesOnly(workspace: Workspace, options: WholePlanOpt
 /** Removals and passwords follow from the files. Roles are left to `access apply`, which shows the changes first. */
 async function applyAccessOfFiles(workspace: Workspace, { steps }: ApplyProgress): Promise<Partial<ApplyProgress>> {
   const { plan, dir, signal, runtime, report } = workspace;
-  report.done(steps.length === 0 ? `no file in ${dir} needs a change` : `made ${formatChangeCount(steps)} in ${dir}`);
   const install = runtime.texts.deliver(dir);
   if (steps.length > 0 && install !== undefined && (await runtime.driver.manager(dir)) === 'user')
     report.sayOnce(`to install the changed files: ${install}`);

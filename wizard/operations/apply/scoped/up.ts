@@ -18,19 +18,24 @@ import { type Alarms, warnOfAlarms } from '../../start/alarms.js';
 import { startCluster } from '../../start/local.js';
 import { type ApplyProgress, type Phase, recordPhase, runPhases } from '../phases.js';
 
-/**
- * Starts the members on this machine, which keep running, and reports broken ones.
- * @returns those that it started, once a majority is healthy
- */
-export async function startLocalCluster(workspace: Workspace, newCluster = false): Promise<readonly StartedMember[]> {
-  const { started } = await runPhases(workspace, {
+export interface LocalStart {
+  readonly started: readonly StartedMember[];
+  /** The state of the cluster, in one sentence. */
+  readonly summary: string;
+  readonly isHealthy: boolean;
+}
+
+/** Starts the members on this machine, which keep running, and reports broken ones. Returns once a majority is healthy. */
+export async function startLocalCluster(workspace: Workspace, newCluster = false): Promise<LocalStart> {
+  const { started, faults, alarms } = await runPhases(workspace, {
     check: reviewEdits,
     members: () => startMembers(workspace, newCluster),
     portal: unlessCancelled(resumePortal),
     records: unlessCancelled(recordPhase),
     report: unlessCancelled(reportPendingWork),
   });
-  return started;
+  const isHealthy = faults.length === 0 && alarms.length === 0;
+  return { started, summary: summary(workspace.plan, started, faults, alarms), isHealthy };
 }
 
 /** After Ctrl-C the caller still needs the members, to stop them. */
@@ -59,9 +64,6 @@ async function startMembers(workspace: Workspace, newCluster: boolean): Promise<
     newCluster,
     appliesAccess: true,
   });
-  const outcome = summary(plan, started, faults, alarms);
-  if (faults.length === 0 && alarms.length === 0) report.done(outcome);
-  else report.say(outcome);
   warnOfAlarms(workspace, alarms);
   const exposure = (await protectFromGit(dir, plan)) ? await gitExposureWarning(dir, plan) : undefined;
   if (exposure !== undefined) report.say(exposure);
@@ -71,7 +73,7 @@ async function startMembers(workspace: Workspace, newCluster: boolean): Promise<
     report.warn(`member ${name} is unavailable: ${why}`);
     report.hint(next);
   }
-  return { started };
+  return { started, faults, alarms };
 }
 
 async function reportPendingWork(workspace: Workspace): Promise<void> {
@@ -98,7 +100,7 @@ function summary(
 
 /** Needs no plan. @returns the members that were running */
 export async function stopCluster({ dir, report }: Session): Promise<readonly string[]> {
-  if (await stopBackgroundPortal(dir)) report.done('stopped the portal');
+  if (await stopBackgroundPortal(dir)) report.say('stopped the portal');
   return stopAllMembers(dir);
 }
 

@@ -1,0 +1,102 @@
+// What `user add` and `user approve` print about the users whom they have added.
+
+import { basename, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { readCertificate } from '#pki';
+import { describeDifference, warnOfNewEndDates } from '../../../access/difference.js';
+import { resultingAccess, type UserAccess } from '../../../access/resulting.js';
+import { applicationFiles } from '../../../artifacts/application-kit.js';
+import { kitFiles, kitFolder } from '../../../dir/layout.js';
+import type { ExitCode } from '../../../errors/errors.js';
+import { command } from '../../../errors/hints.js';
+import { describeCertificatesOutsideKit } from '../../../operations/credentials/certificates.js';
+import { type AddedUser, type AddedUsers, notInStoreHint } from '../../../operations/users/add.js';
+import { hasApplication, programName } from '../../../plan/applications.js';
+import type { User } from '../../../plan/plan.js';
+import type { Verification } from '../../../probes/verification.js';
+import { formatNames } from '../../../util/format.js';
+import type { Context } from '../../command.js';
+import type { Fact } from '../../layout.js';
+import { printResult, type Result } from '../../result.js';
+import { accessFact, changesOfExistingUsers, hasChanged, warnOfKeptRoles } from '../resulting-access.js';
+import { formatGrantExpiry } from '../until.js';
+
+/** Undefined if the store does not respond. */
+const accessOf = ({ after }: AddedUsers, name: string): UserAccess | undefined =>
+  after.unreachable === undefined ? resultingAccess(after.facts, name) : undefined;
+
+export function addedJson(result: AddedUsers, { user, others }: AddedUser): object {
+  const { dir } = result.workspace;
+  const access = accessOf(result, user.name);
+  return {
+    name: user.name,
+    roles: user.roles,
+    access: access?.roles,
+    kit: join(dir, kitFolder(user.name)),
+    settings: hasApplication(user) ? join(dir, applicationFiles(user).settings) : undefined,
+    store: access === undefined ? 'not reached' : 'done',
+    authIsOn: access && result.after.authIsOn,
+    otherCertificates: others.map(({ serial }) => serial),
+  };
+}
+
+function headlineOf(result: AddedUsers): Pick<Result, 'headline' | 'isDone'> {
+  const { added, before, after, workspace } = result;
+  const names = formatNames(added.map(({ user }) => user.name));
+  if (after.unreachable !== undefined) return { headline: `created the client kit of ${names}` };
+  if (added.some(({ user }) => !before.facts.store.users.has(user.name))) return { headline: `added ${names}` };
+  if (hasChanged(result) || !isDeepStrictEqual(before.plan.access, workspace.plan.access))
+    return { headline: `updated ${names}` };
+  return { headline: `${names} ${added.length === 1 ? 'has' : 'have'} this access already`, isDone: false };
+}
+
+async function describeKit({ terminal, dir }: Context, { name, password }: User): Promise<string> {
+  const files = kitFiles(name);
+  const certificate = await readCertificate(join(dir, files.certificate)).catch(() => undefined);
+  return [
+    terminal.path(join(dir, kitFolder(name))),
+    ...(certificate === undefined ? [] : [`valid until ${certificate.notAfter.toISOString().slice(0, 10)}`]),
+    ...(password ? [`with the password in ${basename(files.password)}`] : []),
+  ].join(', ');
+}
+
+async function factsOf(context: Context, result: AddedUsers): Promise<readonly Fact[]> {
+  const users = result.added.map(({ user }) => user);
+  const roles = users.flatMap(({ name }) => accessOf(result, name)?.roles ?? []);
+  const settings = users
+    .filter(hasApplication)
+    .map((user) => `${basename(applicationFiles(user).settings)}, for ${programName(user.application)}`);
+  const facts: Fact[] = [['Kit', ...(await Promise.all(users.map((user) => describeKit(context, user))))]];
+  if (result.after.unreachable === undefined) facts.unshift(accessFact(roles));
+  if (settings.length > 0) facts.push(['Settings', ...new Set(settings)]);
+  return facts;
+}
+
+function notesOn({ workspace: { plan }, after }: AddedUsers, { user, others }: AddedUser): readonly string[] {
+  const notes: string[] = [];
+  const [until] = Object.values(user.until ?? {});
+  if (after.unreachable !== undefined) {
+    if (until !== undefined) notes.push(`the access lasts ${formatGrantExpiry(until)}`);
+    notes.push(notInStoreHint(user.name, plan, after.unreachable));
+  }
+  if (until !== undefined)
+    notes.push('the certificate outlasts that date, so the access ends when the role is revoked');
+  if (user.password && user.application === undefined && plan.cluster.engine === 'etcd')
+    notes.push(`over HTTP, etcd needs another certificate: ${command('user add', user.name, '--for', 'http')}`);
+  return [...notes, ...describeCertificatesOutsideKit(user.name, others)];
+}
+
+export async function printAdded(
+  context: Context,
+  result: AddedUsers,
+  verifications: readonly Verification[],
+): Promise<ExitCode> {
+  const { terminal } = context;
+  const { added, steps } = result;
+  const changes = changesOfExistingUsers(result);
+  steps.forEach(terminal.detail);
+  for (const { user } of added) warnOfKeptRoles(context, accessOf(result, user.name));
+  warnOfNewEndDates(terminal, changes);
+  const notes = [...describeDifference(changes), ...new Set(added.flatMap((each) => notesOn(result, each)))];
+  return printResult(terminal, { ...headlineOf(result), facts: await factsOf(context, result), notes, verifications });
+}
