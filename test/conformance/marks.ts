@@ -32,9 +32,6 @@ const testFiles = (): readonly string[] =>
     .filter(isTest)
     .map((name) => join(tests, name));
 
-/** What stands in tests and stories. */
-export const testTexts = (): readonly string[] => testFiles().map((file) => readFileSync(file, 'utf8'));
-
 function marksOf(file: string): Mark[] {
   const lines = [...readFileSync(file, 'utf8').matchAll(mark)].map(([, names = '']) => names);
   return lines.flatMap((line) =>
