@@ -133,7 +133,10 @@ const columns: Readonly<Record<string, Column>> = {
     const effects =
       applies.includes('members') || applies.includes('files')
         ? expect(/will be locked out/.test(stderr), 'no warning of the new port')
-        : unchanged(result, line === 'down' ? /^members/ : /^members\/.*\.env$|^the members|^users\/root\/root.env/);
+        : unchanged(
+            result,
+            /^(down|restart)/.test(line) ? /^members/ : /^members\/.*\.env$|^the members|^users\/root\/root.env/,
+          );
     return [
       ...succeeded(result, code),
       ...effects,

@@ -5,10 +5,10 @@ import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { testEngine } from '../support/engines.js';
-import { asUser, isAllowed } from '../support/etcdctl.js';
+import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { appliedCluster } from '../support/local-cluster.js';
-import { type Ended, runHere } from '../support/quorate.js';
+import { type Ended, runHere, runHint } from '../support/quorate.js';
 import { judge } from '../support/required-tools.js';
 import { shared } from '../support/shared-fixture.js';
 
@@ -147,4 +147,39 @@ serial('one spreadsheet keeps working after a contract has ended', async (t) => 
   });
   appendFileSync(file, 'oli,writer,6m\n');
   t.regex((await attempt(`invite --from ${file}`)).stderr, /line 5: 6m means 6 minutes/);
+});
+
+serial('each --san adds a name, and a field that is set twice gets a warning', async (t) => {
+  const { cluster, attempt, run, read } = await setUp(t);
+  const { stderr } = await run(
+    'apply --san a.test --set members[*].addresses=c.test --san b.test --set certDays=9 --set pki.certDays=365',
+  );
+  t.regex(stderr, /^warning: pki.certDays is set more than once/m);
+  await run('apply --san d.test');
+  const certificate = new X509Certificate(read('members/m1/etc/quorate/server.crt'));
+  for (const name of ['a.test', 'b.test', 'c.test', 'd.test']) t.is(certificate.checkHost(name), name);
+  t.like(await attempt('apply --san ,'), { code: 2 });
+  const [, line = ''] = /^hint: .*: (quorate .*)/m.exec((await attempt('apply --days 400')).stderr) ?? [];
+  t.like(await runHint(line), { code: 0 });
+  t.regex(readFileSync(cluster.at('quorate.yaml'), 'utf8'), /certDays: 400/);
+});
+
+serial('a restore names the users whose invitation it has ended', async (t) => {
+  const { run } = await setUp(t);
+  const file = join(temporaryFolder(t), 'saved.db');
+  await run('invite fay --role writer');
+  await run(`snapshot save ${file}`);
+  await run('invite gus --role writer');
+  const { stderr } = await run(`snapshot restore ${file}`);
+  t.regex(stderr, /the invitation of gus no longer works.*: quorate invite gus /);
+});
+
+serial('a new user does not inherit the password of a removed one whom the store still has', async (t) => {
+  const { cluster, run, read } = await setUp(t);
+  await run('user add ida --role writer --password');
+  const login = `ida:${read('users/ida/ida.password').trim()}`;
+  await run('user remove ida');
+  await etcdctlFor(asUser(cluster, 'root'))('user', 'add', login);
+  await run('user add ida --role writer');
+  t.false(await isAllowed({ ...asUser(cluster, 'app'), login }, 'get', '/app/a'));
 });

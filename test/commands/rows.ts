@@ -66,6 +66,12 @@ export const clusterRows: readonly Row[] = [
   { line: 'apply', applies: ['files'] },
   { line: 'apply --live', applies: ['roles', 'members'] },
   { line: 'apply --set pki.certDays=400', bad: '--set pki.certDays=soon', applies: ['roles', 'members'] },
+  {
+    line: 'apply --san a.test --san b.test --set certDays=9 --set pki.certDays=400 --set ETCD_LOG_LEVEL=warn',
+    bad: '--set days=400',
+    applies: ['roles', 'members'],
+  },
+  { line: 'restart m1 m1', bad: 'typo', second: 'repeats' },
   { line: 'up --detach', applies: ['roles', 'members'] },
   { line: 'down' },
   { line: 'bootstrap', applies: ['roles'] },
@@ -76,6 +82,7 @@ export const clusterRows: readonly Row[] = [
   { line: 'recover', needsAppliedMembers: true, bad: '--drop typo' },
   { line: 'monitoring FILES/monitoring', second: 'repeats' },
   { line: 'member add m2 SECOND', needsAppliedMembers: true },
+  { line: 'member add m2', bad: 'not/an/address', needsAppliedMembers: true },
   { line: 'member remove m2', given: ['member add m2 SECOND'], needsAppliedMembers: true },
   { line: 'snapshot save FILES/backup.db', second: 'refused' },
   {
@@ -103,6 +110,7 @@ export const clusterRows: readonly Row[] = [
 export const hostRows: readonly Row[] = [
   { line: 'deploy', applies: ['roles', 'members'] },
   { line: 'deploy --restart --keep-access', applies: ['members'], second: 'repeats' },
+  { line: 'restart', second: 'repeats' },
   { line: 'deploy --certificates' },
   { line: 'deploy --script FILES', applies: ['files'], second: 'repeats' },
   { line: 'deploy --recover', second: 'repeats' },

@@ -162,7 +162,7 @@ onServers.serial(`${engine}: the generated README alone installs, changes and re
   }
   t.is(commands, 7);
   await t.throwsAsync(h1.run('sh old.sh'), { message: /this script is outdated/ });
-  t.regex(await quorate('plan --live'), /not verified at m1, m2, m3 .* at boot.*no difference.*exit 0\n$/s);
+  t.regex(await quorate('plan --live'), /no difference.*not verified at m1, m2, m3 .* at boot.*exit 0\n$/s);
   await until('the history is compacted', async () => /has been compacted/.test(await readOld()));
 
   const before = await invocationOf(h1, unit);

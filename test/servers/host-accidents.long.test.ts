@@ -38,10 +38,10 @@ onServers.serial(`recover repairs or explains accidents on a host: ${engine}`, a
   // With more cores, a crash of etcd prints more stack traces.
   await host.run('systemctl set-environment GOMAXPROCS=32');
   await crashAfter(`truncate --size=8192 ${data}/${database}`);
-  t.regex(await done('recover', '--yes'), /is damaged.*m2 has joined/s);
+  t.regex(await done('recover', '--yes', '--verbose'), /is damaged.*m2 has joined/s);
 
   await crashAfter(`rm -r ${data}/*`);
-  t.regex(await done('recover', '--yes'), /m2 has joined/);
+  t.regex(await done('recover', '--yes', '--verbose'), /m2 has joined/);
 
   const [snapshot, restored] = [join(dir, 'saved.db'), join(dir, 'one-member')];
   const peers = booted.servers.map(({ address }, at) => `m${at + 1}=https://${address}:2380`);

@@ -31,7 +31,7 @@ onServers.serial(
 
     await rm(join(dir, 'run'), { recursive: true });
     const before = await stateOf(h1);
-    t.regex(await done(...deploy), /m1 \(10\.78\.0\.11\): up to date\n/);
+    t.regex(await done(...deploy, '--verbose'), /m1 \(10\.78\.0\.11\): up to date\n/);
     t.is(await stateOf(h1), before);
 
     // As in an incident.

@@ -35,7 +35,7 @@ for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:
     // Otherwise the kubelet would end the member after four minutes.
     const probes = ['livez', 'readyz'].map((path) => `http://127.0.0.1:2381/${path}`);
     await execute(...servers.admin('curl', '--fail', '--fail-early', ...probes));
-    t.regex(await done('deploy', '--restart', '--yes'), /: restart, wait until healthy\n/);
+    t.regex(await done('deploy', '--restart', '--yes', '--verbose'), /: restart, wait until healthy\n/);
     const snapshot = join(dir, 'backup.db');
     await done('snapshot', 'save', snapshot);
     await done('kv', 'put', 'hello', 'later');

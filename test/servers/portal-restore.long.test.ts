@@ -40,5 +40,5 @@ portal: { host: ${h1.address}, member: m1 }
   await joined('dan', 'dan-again');
   t.regex((await quorate('user', 'renew', dan)).stderr, /does not renew this certificate/);
   t.is((await quorate('user', 'kit', dan)).code, 1);
-  t.regex(await done('user', 'remove', 'eve', '--yes'), /^revoked [\da-f]{32}, [\da-f]{32}$/m);
+  t.regex(await done('user', 'remove', 'eve', '--yes'), /revoked 2 certificates/);
 });

@@ -32,7 +32,7 @@ onServers.serial(`a blocked peer port is found first, and SSH is enough to reach
   await admin.done('kv', 'put', '/app/a', '2', '--as', 'ann');
   t.regex(await refused(t, admin, 'user', 'remove', 'ann', '--yes'), /changes stay pending for m1/);
   await h1.boot();
-  t.regex(await admin.done('deploy', '--certificates', '--yes'), /m1: upload \d+ files? \(certificates\)/);
+  t.regex(await admin.done('deploy', '--certificates', '--yes', '--verbose'), /m1: upload \d+ files? \(certificates\)/);
   t.notRegex((await admin.quorate('doctor', '--json')).stdout, /host-outdated/);
 });
 
@@ -59,7 +59,7 @@ onServersWith('busybox').serial(
     t.regex(output, /m1: ssh 10\.78\.0\.11 sudo -S .* upload_files/);
     t.notRegex(output, /sesame/);
     await admin.done('cert', 'renew', '--all', '--yes');
-    t.regex(await admin.done(...deploy), /m1 \(10\.78\.0\.11\): up to date\n/);
+    t.regex(await admin.done(...deploy, '--verbose'), /m1 \(10\.78\.0\.11\): up to date\n/);
     const snapshot = `${admin.dir}/backup.db`;
     await admin.done('snapshot', 'save', snapshot);
     await admin.done('snapshot', 'restore', snapshot, '--yes');

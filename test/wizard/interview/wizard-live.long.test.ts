@@ -125,7 +125,7 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   answer(pane, backup);
   await pane.shows(/Run it\?/);
   pane.press('Enter');
-  await pane.shows(/Take these steps\?/);
+  await pane.shows(/Later writes are lost/);
   answer(pane, 'y');
   await pane.shows(/is healthy, and accepts writes/, 60_000);
   await pane.shows(ended);

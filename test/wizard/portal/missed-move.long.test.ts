@@ -23,7 +23,7 @@ judge('etcdctl', 'curl', 'openssl').serial(
     t.deepEqual(keyTypesIn(monitoring, /ca\.crt$/), ['secp384r1']);
 
     const finish = await run('cert', 'rotate-ca', '--finish', '--yes');
-    t.regex(finish, /^ {2}late: .*; quorate invite late/m);
+    t.regex(finish, /^ +late: .*; quorate invite late/m);
     t.regex(finish, /cert renew issued\/client\/job --new-key/);
     t.false(await renews(late));
     await run('cert', 'renew');

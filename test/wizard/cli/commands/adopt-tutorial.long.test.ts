@@ -53,7 +53,7 @@ test('expiry and revocation cover the certificates that an adopted CA has issued
   const withoutScheme = connection.map((word) => word.replace('https://', ''));
   t.notRegex(await run(2, 'adopt', ...withoutScheme), /without TLS|metrics are not available/);
   const imported = await run(0, 'cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
-  t.regex(imported, /recorded 4 existing certificates.*\nimported 1 revocation from .*crl\.pem/);
+  t.regex(imported, /recorded 4 existing certificates.*\n +imported 1 revocation from .*crl\.pem/);
   await run(0, 'apply');
   await run(0, 'user', 'add', 'patroni', '--role', 'root');
 
@@ -130,7 +130,7 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
   await pane.shows(/keeps access over gRPC: app.*, as app-writer\nexpired, and skipped: old /);
   t.notRegex(await readFile(join(dir, 'quorate.yaml'), 'utf8'), /patroni|app-writer/);
   await reply('Enable auth', 'y');
-  await pane.shows(/verified at default: app keeps access over gRPC/);
+  await pane.shows(/up to date \(verified at default\)/);
   await reply('Give a new user access');
   await reply('User name');
   await choose(pane, 'Permissions of ann', 'read and write');

@@ -23,7 +23,7 @@ test('the password of a user from before the adoption is replaced by a chosen or
   t.true(await signsIn(cluster, cluster.app.login ?? ''));
 
   const { stdout, stderr } = await choose('chosen by hand\n');
-  t.regex(stderr, /verified at n0: the new password of app signs in/);
+  t.regex(stderr, /\(verified at n0\)/);
   t.notRegex(stdout + stderr, /chosen by hand/);
   await run(0, 'apply', '--yes');
   t.true(await signsIn(cluster, 'app:chosen by hand'));
@@ -39,7 +39,7 @@ test("root's kit and later commands follow every change of root's password", asy
   const file = join(dir, 'users/root/root.password');
   const kitWorks = async (): Promise<boolean> => (await handOut('root', '/a'))();
   t.true(await kitWorks());
-  t.regex(await run(0, 'user', 'passwd', 'root'), /verified at n0: the old password of root has ended/);
+  t.regex(await run(0, 'user', 'passwd', 'root'), /\(verified at n0\)/);
   t.false(await signsIn(cluster, `root:${rootPassword}`));
   t.true(await kitWorks());
 

@@ -59,7 +59,7 @@ judge('etcdctl').test('a leaked password is replaced once, also if the cluster i
   t.false(await leaked());
   t.regex(await revoke(), /replaced the password of pat/);
   const replacement = presentPassword();
-  t.regex(await revoke(), /nothing to do\nverified at m1: the revoked certificate of pat is rejected\n$/);
+  t.regex(await revoke(), /^nothing to do \(verified at m1\)$/m);
   t.true(await replacement());
 });
 

@@ -47,7 +47,7 @@ tools.serial(`old kits work until --finish, and new kits work throughout: ${engi
   const before = await listNumberOf(cluster);
 
   const { stderr } = await exits(t, cluster, 2, ...rotateCa);
-  t.regex(stderr, /^send the new client kits in users\/ to: root, app, kube-apiserver-etcd-client$/m);
+  t.regex(stderr, / send the new client kits in users\/ to: root, app, kube-apiserver-etcd-client$/m);
   t.regex(stderr, /restart its API server/);
   const exported = cluster.at('../exported');
   await exits(t, cluster, 0, 'cert', 'export', 'app', '--format', 'pem', '--out', exported);
@@ -144,7 +144,7 @@ test('a revoked certificate is not replaced by any later rotation', async (t) =>
   for (const options of [[], ['--new-keys'], []]) {
     t.regex(
       (await exits(t, cluster, 2, ...rotateCa, ...options)).stderr,
-      /^send the new client kits in users\/ to: root$/m,
+      / send the new client kits in users\/ to: root$/m,
     );
     await exits(t, cluster, 0, ...finish);
     t.is(readFileSync(cluster.at('users/app/app.crt'), 'utf8'), revoked);
@@ -212,7 +212,7 @@ test('--finish names certificates without a successor, and goes ahead without a 
   t.is(readFileSync(join(exported, 'ca.crt'), 'utf8').match(/BEGIN CERTIFICATE/g)?.length, 2);
   const finished = await exits(t, cluster, 0, ...finish, '--json');
   t.deepEqual(namesIn(finished), ['app']);
-  t.regex(finished.stderr, /^ {2}app: client certificate [0-9a-f]+ of the old CA/m);
+  t.regex(finished.stderr, /^ +app: client certificate [0-9a-f]+ of the old CA/m);
 });
 
 judge('tmux').test('--finish asks at a terminal, unless --yes is given', async (t) => {

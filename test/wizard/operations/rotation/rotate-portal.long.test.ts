@@ -27,8 +27,8 @@ tools.serial(`an invited user who renews keeps access, and --finish names one wh
   const { cluster, home } = portal;
   const [ann, bob] = [await enrol(t, portal, 'ann'), await enrol(t, portal, 'bob')];
   const { stderr } = await exits(t, cluster, 2, ...rotateCa);
-  t.regex(stderr, /^send the new client kits in users\/ to: root, app$/m);
-  t.regex(stderr, /^invited users have to renew .*: ann, bob$/m);
+  t.regex(stderr, / send the new client kits in users\/ to: root, app$/m);
+  t.regex(stderr, / invited users have to renew .*: ann, bob$/m);
   const renewed = await runHere(['user', 'renew', join(home, 'ann')]);
   t.is(renewed.code, 0, renewed.stderr);
   t.deepEqual([await canWrite(cluster, ann), await canWrite(cluster, bob)], [true, true]);

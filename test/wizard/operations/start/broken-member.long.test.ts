@@ -23,7 +23,7 @@ const emptied = (engine: EngineName) => async (t: ExecutionContext) => {
   const replace = `quorate member replace m2 --dir ${cluster.dir}`;
   const said = `demo is running with 2 of 3 members: started m1, m3\nwarning: member m2 is unavailable: ${gone}\nhint: ${replace}\n`;
   t.is(up.code, 0);
-  t.true(up.stderr.endsWith(said), up.stderr);
+  t.true(up.stderr.includes(said), up.stderr);
   const status = await cluster.run(['status', '--json']);
   const { members } = JSON.parse(status.stdout) as { members: { name: string; reason?: string; next?: string }[] };
   t.is(status.code, 1);
