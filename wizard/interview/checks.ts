@@ -38,7 +38,7 @@ async function survey(context: Context, servers: string): Promise<readonly Serve
   return failures.length === 0 ? facts : unusableHostsError(failures);
 }
 
-/** The etcd that has to be installed for members on this machine, if any. */
+/** Returns the etcd release to install for local members, or undefined if the plan needs none or etcd is installed. */
 export async function missingLocalEtcd(
   plan: Plan,
   { etcd = defaultEtcdVersion }: ReleaseOptions,
@@ -81,14 +81,17 @@ export function createSetupChecks(context: Context): SetupChecks {
   async function once<Result>(inputs: readonly unknown[], check: () => Promise<Result>): Promise<Result> {
     const key = JSON.stringify(inputs);
     if (!results.has(key)) {
-      // A login may have timed out while the user was thinking.
+      // An SSH connection may have timed out while the user was answering a question.
       currentSshPool()?.reset();
       results.set(key, await check().finally(() => context.terminal.endProgress()));
     }
     return results.get(key) as Result;
   }
   let hasPassed = false;
-  /** Later answers, such as the cluster's name, repeat the checks. A success is shown again only after a failure. */
+  /**
+   * Runs the preflight checks, and returns their error if they fail. They run again whenever a later answer, such as
+   * the cluster's name, changes the plan, so a success is printed only the first time and after a failure.
+   */
   async function showPreflight(plan: Plan, release: ReleaseOptions): Promise<WizardError | undefined> {
     const { terminal } = context;
     const failure = await preflight(context, plan, release).catch(asFailure);

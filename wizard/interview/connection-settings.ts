@@ -24,12 +24,15 @@ function pointToKit({ terminal, dir }: Context, user: ApplicationUser): void {
   terminal.say(`The settings for ${programName(user.application)} are in ${path}; see README.md beside them.`);
 }
 
-/** For a cluster that does not run yet. */
+/** Prints where each application's settings are, without printing the settings themselves. */
 export function pointToApplicationKits(context: Context, plan: Plan): void {
   for (const user of applicationUsersOf(plan)) pointToKit(context, user);
 }
 
-/** Prints the kit's settings without the password. Beside a local cluster, the application can use the kit in place. */
+/**
+ * Prints the settings from the application's client kit, without the password. With a local cluster, the paths point
+ * into DIR, because the application can use the kit where it is.
+ */
 async function printApplicationSettings(context: Context, plan: Plan, user: ApplicationUser): Promise<void> {
   const { terminal, dir } = context;
   const { target, note } = applications[user.application];
@@ -42,7 +45,7 @@ async function printApplicationSettings(context: Context, plan: Plan, user: Appl
   pointToApplicationKits(context, plan);
 }
 
-/** Kits of 0.5.0 and earlier have no settings. */
+/** Suggests the command that adds the application's settings to its kit. Kits from 0.5.0 and earlier lack them. */
 function suggestCompleteKit({ terminal }: Context, plan: Plan): void {
   const name = applicationOf(plan);
   if (name === undefined) return;

@@ -23,7 +23,10 @@ import type { Plan } from '../plan/plan.js';
 import { printNewPlan, printPlan } from '../plan/print.js';
 import { openWorkspace } from '../workspace.js';
 
-/** @param answers what it differs from */
+/**
+ * Creates the error for a plan in DIR that differs from the requested plan.
+ * @param answers - The source of the requested plan, as the message names it, such as "your answers".
+ */
 export function planDiffers(dir: string, answers: string): WizardError {
   const path = join(dir, planFile);
   const hint = `choose another --dir; to change this cluster, edit ${path} and run ${command('apply')}, which also takes --set, --san and --listen`;
@@ -33,14 +36,17 @@ export function planDiffers(dir: string, answers: string): WizardError {
 export const nothingWritten = (): WizardError =>
   new WizardError('cancelled', 'cancelled: nothing was written', { hint: `${command('init')} asks again` });
 
-/** Such as a missing file, or a name that the CA in DIR may not sign. @throws WizardError `plan-refused` */
+/**
+ * Rejects a plan whose files can't be created, for example because an input file is missing or the CA in DIR may not
+ * sign one of its names.
+ */
 export async function refuseUnusableInputs(context: Context, chosen: Plan): Promise<void> {
   const plan = await fitPlanToCa(context.dir, chosen);
   const steps = await computePendingSteps(plan, context.dir, context.now());
   throwRefusals(await findRefusedInputs(openWorkspace(context, plan), steps));
 }
 
-/** `--dry-run` */
+/** Prints the plan and the steps that would create its files, for `--dry-run`. */
 export async function previewFolder({ terminal, dir, now }: Context, plan: Plan): Promise<ExitCode> {
   terminal.result(printPlan(plan).trimEnd());
   for (const line of formatApplySteps(await computePendingSteps(plan, dir, now()))) terminal.say(line);
@@ -55,8 +61,9 @@ interface FolderOptions {
 }
 
 /**
- * An existing plan is never overwritten. The messages are held for the result that the caller prints.
- * @returns the plan in DIR
+ * Writes the plan to DIR, unless DIR has one already, and creates the plan's files. Messages are held back until the
+ * caller prints its result.
+ * @returns The plan that is now in DIR.
  */
 export async function writeFolder(
   context: Context,

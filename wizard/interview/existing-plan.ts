@@ -50,7 +50,7 @@ async function matchesCa(context: Context, { caCert, caKey }: Options<'init'>): 
   return certificates[0].pem === present?.pem;
 }
 
-/** `init` never changes a plan. @throws WizardError `plan-differs`, `usage` */
+/** Fails if the arguments differ from the existing plan, because `init` never changes a plan. */
 export async function requireSamePlan(context: Context, given: Options<'init'>, plan: Plan): Promise<void> {
   const answers = answersFromOptions(given);
   const isSame =

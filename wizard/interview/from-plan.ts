@@ -1,4 +1,4 @@
-// `quorate init` with a plan that needs no questions: that of --answers, of DIR, or the default one.
+// Runs `quorate init` with a plan that needs no questions: the plan from --answers, the plan in DIR, or the default.
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -34,7 +34,7 @@ async function readStdin(): Promise<string> {
   return decodeText(await readAtMost(process.stdin, textSizeMax, tooLarge), 'stdin');
 }
 
-/** Reads the plan of `--answers`. @throws WizardError `plan-refused`, `files-refused` */
+/** Reads and parses the plan file that `--answers` names, or stdin for `-`. */
 async function readAnswersFile(file: string, dir: string): Promise<ParsedPlan> {
   const text = await (file === stdin ? readStdin() : readText(file)).catch((cause: PkiError) => {
     const { message, hint = 'check the path' } = cause;
@@ -43,7 +43,10 @@ async function readAnswersFile(file: string, dir: string): Promise<ParsedPlan> {
   return parsePlanText(text, file === stdin ? 'stdin' : file, await readDirKeyType(dir));
 }
 
-/** Only the default plan moves to free ports. Those of an existing cluster may be in use by its own members. */
+/**
+ * Selects the plan from `--answers`, the existing plan, or the default plan, in that order. Only the default plan is
+ * moved to free ports, because an existing cluster's ports may be in use by its own members.
+ */
 async function choosePlan(
   { terminal, dir }: Context,
   given: Options<'init'>,
@@ -64,7 +67,7 @@ async function choosePlan(
   return plan;
 }
 
-/** @throws WizardError `cancelled` */
+/** Asks for confirmation if any files have to be written, and throws `cancelled` if the user declines. */
 async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promise<void> {
   const { terminal, dir, now, passphrases } = context;
   const steps = await computePendingSteps(plan, dir, now());
@@ -75,7 +78,7 @@ async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promis
   if (!(await confirm(`${isNew ? 'Create it in' : 'Apply this to'} ${dir}${start}?`))) throw nothingWritten();
 }
 
-/** Scripts get the example commands on stdout, whatever the plan's application is. */
+/** Prints example commands. Scripts get these on stdout even if the plan has an application with its own settings. */
 async function printExampleCommands(context: Context, plan: Plan): Promise<void> {
   context.terminal.heading('Connect');
   context.terminal.snippet(await exampleCommandLines(plan, context));

@@ -1,4 +1,4 @@
-// The answers that the arguments and options of `quorate init` give.
+// Converts the arguments and options of `quorate init` to answers for the wizard's questions.
 
 import { quoteShellIfNeeded } from '#templates';
 import type { Options } from '../cli/catalogue/options.js';
@@ -28,11 +28,15 @@ const assignmentsOf = ({ set = [] }: Given): readonly string[] => set.flatMap(sp
 export const describeReplacedAssignments = (given: Given): readonly string[] =>
   describeReplacedEdits(assignmentsOf(given).map(parseAssignment));
 
-/** What `--set` gives a field of `cluster`. Some of these fields decide which questions follow. */
+/**
+ * Returns the value that `--set` assigns to a field of `cluster`. Some of these fields decide which questions follow.
+ */
 const clusterField = (given: Given, ...path: readonly string[]): unknown =>
   editedValue(assignmentsOf(given).map(parseAssignment), 'cluster', ...path);
 
-/** The portal's fields that name roles can be checked only once the plan has those roles. */
+/**
+ * Whether the field at this path may refer to roles. Such a field can be validated only once the plan has its roles.
+ */
 const needsRoles = ([section, field]: readonly unknown[]): boolean =>
   section === 'access' || (section === 'portal' && (field === 'requests' || field === 'signIn'));
 
@@ -53,7 +57,7 @@ function editAnswers(given: Given): Answers {
 
 const sshFlags = { user: '-l', port: '-p', key: '-i', jump: '-J', config: '-F' };
 
-/** The first login precedes the plan, so it gets `cluster.ssh` as ssh's options. */
+/** Converts `--set cluster.ssh.*` to ssh options, because the first login happens before there is a plan. */
 const sshWords = (given: Given): readonly string[] =>
   Object.entries(sshFlags).flatMap(([field, flag]) => {
     const value = clusterField(given, 'ssh', field);
@@ -72,12 +76,12 @@ function placementAnswers(given: Given): Answers {
   const format = run === 'static-pod' ? run : 'systemd';
   if (filesOnly) return { run: 'files', format, ...servers };
   if (hosts.length > 0) return { run: format, ...servers };
-  // The plan's rules report an invalid mode.
+  // An invalid run mode is ignored here. Validating the plan reports it later.
   const mode = runModes.find((each) => each === run);
   return definedAnswers({ run: mode ?? (given.listen && 'local') });
 }
 
-/** `--listen` may end in the port. */
+/** Returns the answers for `--listen` and `--port`. The port may also be given as `--listen ADDRESS:PORT`. */
 function addressAnswers({ listen, port }: Given): Answers {
   const { address, port: ownPort } = splitListenOption(listen ?? '');
   if (port !== undefined && ownPort !== undefined && port !== ownPort)
@@ -85,7 +89,6 @@ function addressAnswers({ listen, port }: Given): Answers {
   return definedAnswers({ listen: listen && address, port: port ?? ownPort });
 }
 
-/** @throws WizardError `usage` */
 export function answersFromOptions(given: Given): Answers {
   const { name, engine, for: purpose, members: count, etcd, node, caCert, caKey = '' } = given;
   const namesEtcd = (etcd ?? clusterField(given, 'etcdVersion')) !== undefined;
@@ -107,7 +110,7 @@ export function answersFromOptions(given: Given): Answers {
 
 export const hasEditOptions = (given: Given): boolean => Object.keys(editAnswers(given)).length > 0;
 
-/** Applies `--set` and its short forms to a complete plan. @throws WizardError `usage` */
+/** Applies `--set` and its shorthand options, such as `--san`, to a complete plan, and validates the result. */
 export function applyEditOptions(plan: Plan, given: Given): ParsedPlan {
   const edited = applyAnswerEdits(plan, { ...editAnswers(given), run: plan.cluster.run });
   try {
@@ -145,7 +148,10 @@ function refuseIneffective(given: Given): void {
     );
 }
 
-/** @param asks whether the wizard can ask for what is missing @throws WizardError `usage` */
+/**
+ * Rejects options of `init` that contradict each other, are incomplete, or would have no effect.
+ * @param asks - Whether the wizard can prompt for missing values.
+ */
 export function refuseMixtures(given: Options<'init'>, asks: boolean): void {
   refuseIneffective(given);
   const { hosts = [], filesOnly, staticPods, members, engine, etcd, node } = given;

@@ -8,7 +8,7 @@ import { warnOfOrphans } from '../operations/apply/scoped/up.js';
 import type { Plan } from '../plan/plan.js';
 import { answersFromOptions, describeReplacedAssignments, refuseMixtures } from './given-answers.js';
 
-/** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */
+/** Creates the error for a run without a terminal or `--yes`, so that a cron job can't create a cluster by accident. */
 function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: boolean): WizardError {
   const what =
     existing === undefined ? 'accepts the defaults: three members on this machine' : `applies the plan in ${dir}`;
@@ -18,7 +18,7 @@ function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: bo
   );
 }
 
-/** `quorate init`, and `quorate` alone. */
+/** Runs `quorate init`, which is also what `quorate` does without a command. */
 export async function initCommand(context: Context, given: Options<'init'>): Promise<ExitCode> {
   const { interactive } = context.terminal;
   const { answers: file, yes = false, dryRun = false } = given;

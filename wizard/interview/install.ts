@@ -31,7 +31,7 @@ const labelsByExtension: Readonly<Record<string, string>> = {
   '.yaml': 'Manifest',
 };
 
-/** The first member's files that say how it runs. The other members have the same files. */
+/** Lists the first member's unit, environment file or manifest as examples. The other members have the same files. */
 function mainFilesOf({ terminal, dir }: Context, plan: Plan): readonly Fact[] {
   const files = plan.members.slice(0, 1).flatMap((member) => runtimeFor(plan).layout.files(member, dir));
   return Object.entries(labelsByExtension).flatMap(([extension, label]): Fact[] => {
@@ -57,7 +57,7 @@ function suggestInvitation({ terminal }: Context): void {
 }
 
 interface StartOptions {
-  /** To start with the members. */
+  /** The settings of the portal, if it should start together with the members. */
   readonly portal?: PortalSettings | undefined;
   /** Prints how to connect; by default, for the plan's application. */
   readonly printConnection?: typeof printConnectionSettings;
@@ -79,7 +79,10 @@ export async function startOnThisMachine(
   context.terminal.next('stop it', command('down'));
 }
 
-/** Claims automatic renewal only after the timer has run. */
+/**
+ * Installs the renewal timer, or explains what prevents that. Renewal is reported as automatic only after the timer has
+ * run.
+ */
 export async function setUpRenewal(context: Context, plan: Plan): Promise<void> {
   const { terminal, dir, signal } = context;
   terminal.progress('setting up automatic renewal');
@@ -103,12 +106,12 @@ export async function setUpRenewal(context: Context, plan: Plan): Promise<void> 
   } else terminal.done(`renewal is automatic while this machine is on: ${timerUnitName(plan)}`);
 }
 
-/** After the first deployment. */
+/** Finishes the first deployment: schedules renewal if necessary, and prints how to connect and what to do next. */
 export async function concludeInstallation(context: Context, plan: Plan): Promise<void> {
   const { terminal, dir } = context;
   const { cluster } = plan;
   const as = runtimeFor(plan).layout.hostLayout().script === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
-  // An adopted cluster keeps auth disabled.
+  // Auth may be disabled, because adopting a cluster does not enable it.
   const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal: context.signal }));
   terminal.say(`  ${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
   if (!isLongLived(plan)) await setUpRenewal(context, plan);
@@ -126,7 +129,11 @@ export async function concludeInstallation(context: Context, plan: Plan): Promis
   suggestInvitation(context);
 }
 
-/** @param options of `quorate deploy` @param asks whether to offer another attempt after a failure */
+/**
+ * Runs `quorate deploy`, and then concludes the installation.
+ * @param options - The options to pass to `quorate deploy`.
+ * @param asks - Whether to offer another attempt after a failure.
+ */
 export async function installOnServers(
   context: Context,
   plan: Plan,
@@ -135,7 +142,7 @@ export async function installOnServers(
 ): Promise<ExitCode> {
   context.terminal.releaseMessages();
   const deploy = (): Promise<ExitCode> => context.run(['deploy', ...options]);
-  // The plan does not record the release.
+  // The plan does not record which release was chosen, so the hint repeats those options.
   const release = options.filter((word) => word !== '--yes').map(quoteShellIfNeeded);
   const first = release.length === 0 ? '' : `${command('deploy', ...release)} && `;
   const hint = `your answers are saved; to continue: ${first}${command('init')}`;

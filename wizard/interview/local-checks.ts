@@ -1,4 +1,4 @@
-// What would keep a new cluster on this machine from starting. It is checked before anything is written.
+// Checks that a new cluster can start on this machine, before anything is written.
 
 import { access, constants, readdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -37,7 +37,11 @@ async function checkDataFolder(folder: string): Promise<void> {
     );
 }
 
-/** @throws WizardError `host-unfit` */
+/**
+ * Checks the members' host names and data folders.
+ * @throws {@link WizardError} `host-unfit` if a name does not resolve to this machine, or a folder is unwritable or not
+ *   empty.
+ */
 export async function checkLocalMembers(plan: Plan, dir: string): Promise<void> {
   const { inPlace } = runtimeFor(plan).driver;
   for (const member of plan.members) {
@@ -47,7 +51,7 @@ export async function checkLocalMembers(plan: Plan, dir: string): Promise<void> 
   }
 }
 
-/** @throws WizardError `port-in-use` */
+/** Fails if the portal's port is in use or belongs to a member. */
 export async function checkPortalPort({ portal, members }: Plan): Promise<void> {
   if (portal === undefined) return;
   const { host = '0.0.0.0', port } = listenAddressOf(portal);

@@ -26,14 +26,14 @@ import {
 } from './questions/unfinished.js';
 import { attempt } from './run-task.js';
 
-/** An entry of the menu. `run` resolves to `back` if the user went back before anything happened. */
+/** An entry of the menu. `run` resolves to `backAnswer` if the user went back before anything happened. */
 interface Entry {
   readonly label: string;
   readonly description: string;
   run(): Promise<unknown>;
 }
 
-/** Asks until an entry has run. */
+/** Shows a menu and runs the selected entry. If the user goes back from that entry, the menu is shown again. */
 async function runEntry(message: string, entries: readonly Entry[], mayGoBack: boolean): Promise<unknown> {
   const question = createChoiceQuestion(
     'task',
@@ -63,18 +63,18 @@ function taskEntry(context: Context, plan: Plan, task: MenuTask): Entry {
   };
 }
 
-/** The menu would push a task's result off the screen. */
+/** Pauses after a task, because the menu would push the task's result off the screen. */
 const returnQuestion: Question = { kind: 'yes-no', id: 'menu', message: 'Back to the menu?', default: true };
 
 const quit = Symbol('quit');
 
-/** Shows the state, runs a task, and starts over. @throws WizardError `cancelled`, `plan-refused` */
+/** Shows the cluster's state and the menu, and runs the selected task. Repeats until the user quits. */
 export async function runMenu(context: Context): Promise<ExitCode> {
   const { terminal } = context;
   for (;;) {
     const plan = await readPlan(context);
     context.terminal.progress(`checking ${plan.cluster.name}`);
-    // The menu also leads to the commands that repair a damaged folder.
+    // A failed health check must not end the menu, which also offers the commands that repair a damaged folder.
     const health = await attempt(context, () => observeHealth(openWorkspace(context, plan), 'quick'));
     const problems = health === undefined ? [] : findProblems(health, context.now());
     const stage = health?.rotation.stage ?? 'none';

@@ -30,7 +30,10 @@ async function decide(context: Context, given: Options<'init'>, asks: boolean): 
   }
 }
 
-/** Another process may have taken a port since the interview. @throws WizardError `port-in-use` */
+/**
+ * Checks the ports again, because another process may have taken one since the interview. Members move to free ports
+ * unless the user chose theirs.
+ */
 async function settlePorts({ terminal }: Context, { plan, hasChosenPorts }: Setup): Promise<Plan> {
   await checkPortalPort(plan);
   if (!hasChosenPorts) return withFreePorts(plan, probePort, terminal.say);
@@ -57,7 +60,7 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
   return exitCodes.done;
 }
 
-/** The same command again continues an interrupted set-up. */
+/** Continues an interrupted setup when `init` is run again with the same arguments. */
 export async function resumeSetup(
   context: Context,
   given: Options<'init'>,

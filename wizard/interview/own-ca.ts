@@ -1,4 +1,4 @@
-// The user's own CA, as an answer in the wizard.
+// Checks and imports a CA that the user supplies in the wizard.
 
 import { join } from 'node:path';
 import { authorityPublicKey, authorityState, PkiError, validateAuthorityChain } from '#pki';
@@ -11,7 +11,10 @@ import { pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors/errors.js';
 import type { Plan } from '../plan/plan.js';
 
-/** Opens the CA, and checks that it can issue the plan's certificates. Changes nothing. @throws WizardError */
+/**
+ * Opens the user's CA, and checks that it can issue the plan's certificates. Changes nothing.
+ * @throws {@link WizardError} `answer-refused` if the CA is unusable, or DIR has a CA already.
+ */
 export async function checkOwnCa(context: Context, files: CaFiles, plan: Plan): Promise<CheckedCa> {
   const { dir, now } = context;
   if ((await authorityState(join(dir, pkiFolder))).state !== 'absent')
@@ -28,7 +31,7 @@ export async function checkOwnCa(context: Context, files: CaFiles, plan: Plan): 
     return { certificates, key, isEncrypted: passphrase !== undefined };
   } catch (error) {
     if (!(error instanceof PkiError)) throw error;
-    // That option belongs to `cert ca-import`.
+    // Reword the hint, because `--root` is an option of `cert ca-import`, not of `init`.
     const hint = error.hint?.replace('--root needs', "the CA certificate's file also needs");
     throw new WizardError('answer-refused', error.message, { hint, cause: error });
   }

@@ -8,7 +8,10 @@ import { type ExitCode, WizardError } from '../errors/errors.js';
 import { currentSshPool } from '../runtime/ssh/ssh-pool.js';
 import type { MenuTask } from './questions/task.js';
 
-/** Runs a step after which the wizard goes on. @returns undefined after reporting its error @throws after Ctrl-C */
+/**
+ * Runs a step and reports its error, so that the wizard can continue. Ctrl-C is rethrown.
+ * @returns The step's result, or undefined if it failed.
+ */
 export async function attempt<Result>(
   { terminal, signal }: Context,
   step: () => Promise<Result>,
@@ -24,7 +27,10 @@ export async function attempt<Result>(
   }
 }
 
-/** After an error, asks again with the answers as defaults. @returns `back` if the user goes back from the first question */
+/**
+ * Asks a task's questions and runs its command. After an error, asks again with the previous answers as defaults.
+ * @returns `backAnswer` if the user goes back from the first question.
+ */
 export async function runUntilDone(context: Context, task: MenuTask): Promise<ExitCode | typeof backAnswer> {
   const answers: Record<string, Answer> = {};
   for (;;) {

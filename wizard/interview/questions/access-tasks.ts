@@ -120,7 +120,7 @@ function grantTasks(plan: Plan): readonly MenuTask[] {
     description: 'the user keeps their certificates and other roles',
     questions: [createChoiceQuestion('grant', 'User and role', grants)],
     confirmation: 'here',
-    // A user name has no spaces.
+    // The answer is "USER ROLE". Split it at the first space, since a user name has none.
     command: (answers) => ['user', 'revoke', ...textAnswer(answers, 'grant').split(/ (.*)/s, 2)],
   };
   return [...(users.length === 0 ? [] : [granting]), ...(grants.length === 0 ? [] : [revoking])];

@@ -1,4 +1,4 @@
-// The questions about the CA. None is asked unless the user chooses to change it.
+// The questions about the CA. They are asked only if the user chooses to change the default.
 
 import type { CheckedCa, SetupChecks } from '../../cli/prompts/machine-facts.js';
 import {
@@ -59,7 +59,7 @@ async function checkChosenCa(answers: Answers, checks: SetupChecks): Promise<Che
   return checks.ownCa(files, planFromAnswers(answers, await serverFacts(answers, checks)).plan);
 }
 
-/** The CA to import, once all questions are answered. */
+/** Returns the CA to import, or undefined if the user supplies none. Call it once all questions are answered. */
 export async function chosenCa(answers: Answers, checks: SetupChecks): Promise<CheckedCa | undefined> {
   const ca = await checkChosenCa(answers, checks);
   if (ca instanceof WizardError) throw ca;

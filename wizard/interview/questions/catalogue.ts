@@ -24,7 +24,8 @@ import { serverQuestions, validityQuestion } from './server-questions.js';
 import { engineLabels } from './summary.js';
 import { accessQuestions } from './user-questions.js';
 
-// What the wizard asks, in order. A generator continues only past questions that have an answer, so it can use that answer.
+// The wizard's questions, in order. A generator is resumed only once the question that it yielded has an answer, so the
+// code after a `yield` can use that answer.
 
 const runQuestion = ({ hasSystemd }: MachineFacts): Question => ({
   ...createChoiceQuestion('run', 'Where will the cluster run?', [
@@ -69,7 +70,7 @@ const permanentNameQuestion = (answers: Answers): Question => ({
 
 const memberCounts = ['1', '3', '5', '7'];
 
-/** A text prompt, because in a menu of numbers `3` could also mean the third line. */
+/** Asks for the number of members as text, because in a menu of numbers `3` could also mean the third line. */
 const count: TextQuestion = {
   kind: 'text',
   id: 'count',
@@ -82,7 +83,7 @@ const count: TextQuestion = {
   },
 };
 
-/** The members of a StatefulSet get their names and addresses from Kubernetes. */
+/** The questions for a StatefulSet. Kubernetes assigns the members' names and addresses, so they are not asked for. */
 function* podQuestions(answers: Answers): Generator<Question> {
   yield planQuestion(answers, 'namespace', 'Namespace', defaultKubernetes.namespace);
   if (answers.engine === 'included')

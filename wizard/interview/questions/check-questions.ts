@@ -35,7 +35,10 @@ const uncheckedChoices: readonly Choice[] = [
   },
 ];
 
-/** @param corrections the choices besides changing the servers */
+/**
+ * Creates the question that asks how to continue after a failed check.
+ * @param corrections - Further choices, each of which reopens an answer that may have caused the failure.
+ */
 export function failureQuestion(answers: Answers, failure: WizardError, corrections: readonly Choice[] = []): Question {
   const isOfHosts = failure.code !== 'engine-missing' && answers.servers !== undefined;
   const choices = [
@@ -90,7 +93,7 @@ const hostCorrections = (answers: Answers): readonly Choice[] => [
   ...memberIds(answers).map((id, at) => reopening(id, `Change the address or ports of member ${at + 1}`)),
 ];
 
-/** Gets the releases, and checks the hosts. */
+/** Asks which releases to use and runs the preflight checks. If they fail, asks how to continue. */
 export async function* preflightQuestions(
   answers: Answers,
   { checks, observed }: InterviewEnvironment,
@@ -105,7 +108,7 @@ export async function* preflightQuestions(
   yield failureQuestion(answers, failure, [...corrections, ...releases, reopening('engine', 'Change the engine')]);
 }
 
-/** Why pods of the included store would lack their image. */
+/** Returns a warning if the members run in pods and this machine can't build the included store's image. */
 export async function imageObstacle(answers: Answers, checks: SetupChecks): Promise<string | undefined> {
   const runsInPods = ['static-pod', 'statefulset'].includes(chosenRunMode(answers));
   if (!runsInPods || (await checks.canBuildImage())) return undefined;

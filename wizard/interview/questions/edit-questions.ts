@@ -1,4 +1,4 @@
-// The questions whose answers are edits of the plan. None is asked unless the user chooses to change it.
+// The questions whose answers edit plan fields. They are asked only if the user selects them under "Change something".
 
 import { type Answers, invisibleFinding, type TextQuestion } from '../../cli/prompts/question.js';
 import { WizardError } from '../../errors/errors.js';
@@ -20,7 +20,7 @@ const texts: Readonly<Record<EditId, readonly [message: string, example: string]
   accessFields: ['Other fields of users and roles', 'access.users.app.keyType=rsa-2048'],
 };
 
-/** "Change something" lists these only if an option has answered them, to keep it short. */
+/** Whether "Change something" hides this question. To keep the list short, a few appear only if they have an answer. */
 export const isUnlisted = (answers: Answers, id: string): boolean =>
   ['port', 'keyType', 'fields', 'accessFields'].includes(id) && !hasAnswer(answers, id);
 
@@ -52,7 +52,9 @@ export function editQuestion(answers: Answers, id: EditId): TextQuestion {
   };
 }
 
-/** They follow the members, and precede the preflight checks. */
+/**
+ * Returns the questions that edit cluster-wide fields. They come after the members, and before the preflight checks.
+ */
 export function clusterEditQuestions(answers: Answers): readonly TextQuestion[] {
   const run = chosenRunMode(answers);
   const limits: readonly EditId[] = run === 'local' ? [] : [run === 'systemd' ? 'unit' : 'pod'];

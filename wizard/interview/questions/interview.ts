@@ -11,11 +11,11 @@ import { nextQuestion } from './catalogue.js';
 
 /** The progress of the interview. */
 export interface InterviewState {
-  /** Those that are answered, assumed answers included, in the order of the questions. */
+  /** The answered questions in order, including those whose default was assumed without asking. */
   readonly answered: readonly Question[];
   /** The answers to `answered`. */
   readonly answers: Answers;
-  /** The next one to ask; undefined when all are answered. */
+  /** The next question to ask; undefined when all are answered. */
   readonly open: Question | undefined;
 }
 
@@ -23,12 +23,12 @@ export interface InterviewState {
 export class Interview {
   readonly #prompter: Prompter;
   readonly #surroundings: InterviewEnvironment;
-  /** Every answer so far, also withdrawn ones: the default when its question comes again. */
+  /** Every answer given so far, including withdrawn ones. Each becomes the default if its question is asked again. */
   readonly #said: Record<string, Answer>;
   readonly #reopened = new Set<string>();
   #known: Answers;
 
-  /** @param given answers from the command line */
+  /** @param given - Answers from the command line. */
   constructor(prompter: Prompter, surroundings: InterviewEnvironment, given: Answers = {}) {
     this.#known = given;
     this.#said = { ...given };
@@ -36,7 +36,10 @@ export class Interview {
     this.#surroundings = surroundings;
   }
 
-  /** Asks until all is answered. @throws WizardError `cancelled` */
+  /**
+   * Asks questions until all are answered.
+   * @throws {@link WizardError} `cancelled` if the user cancels a prompt.
+   */
   async finish(): Promise<InterviewState> {
     for (;;) {
       const state = await walk(this.#known, this.#surroundings, this.#reopened);
@@ -47,7 +50,10 @@ export class Interview {
     }
   }
 
-  /** Asks one question, which may have an answer already. @returns false if the user went back, which keeps that answer */
+  /**
+   * Asks one question, which may have an answer already.
+   * @returns False if the user went back, which keeps that answer.
+   */
   async ask(question: Question, mayGoBack = true): Promise<boolean> {
     const answer = await this.#prompter.ask(withDefaultAnswer(question, this.#said[question.id]), mayGoBack);
     if (answer === backAnswer) return false;
@@ -72,7 +78,7 @@ export class Interview {
   }
 }
 
-/** Whether an answer to an earlier form of the question is valid for its present form. */
+/** Whether an earlier answer is still valid for the question, which may have changed since. */
 async function fits(question: Question, answer: Answer): Promise<boolean> {
   if (question.kind === 'yes-no') return typeof answer === 'boolean';
   if (typeof answer !== 'string') return false;
@@ -81,10 +87,10 @@ async function fits(question: Question, answer: Answer): Promise<boolean> {
 }
 
 /**
- * Goes through the questions with the known answers, up to the first that has to be asked. A changed answer may remove later
- * questions or invalidate their answers: those are dropped or asked again, all others stay.
- *
- * @param reopened ids of questions to ask although their answer could be assumed
+ * Replays the known answers, up to the first question that has to be asked. Changing an answer may remove later
+ * questions, whose answers are then dropped, or invalidate their answers, which are then asked for again. All other
+ * answers are kept.
+ * @param reopened - The ids of questions to ask even though their default could be assumed.
  */
 async function walk(
   known: Answers,

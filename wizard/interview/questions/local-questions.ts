@@ -26,7 +26,7 @@ const listenQuestion = (probe: PortProbe): TextQuestion => ({
 const earlierMembers = (answers: Answers, index: number) =>
   Array.from({ length: index }, (_, at) => parseMemberLine(textAnswer(answers, `member${at + 1}`), `m${at + 1}`));
 
-/** Proposes free ports, unless the user has chosen them. */
+/** Creates the question for a local member's name and address. It proposes free ports, unless the user chose ports. */
 async function memberQuestion(answers: Answers, index: number, probe: PortProbe): Promise<TextQuestion> {
   const name = `m${index + 1}`;
   const earlier = earlierMembers(answers, index);

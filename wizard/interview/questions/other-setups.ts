@@ -7,7 +7,7 @@ import { checkPathExists, type MenuTask, pathAnswer } from './task.js';
 
 const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
 
-/** The command checks the values. */
+/** Requires at least one word, and none that looks like an option. The command itself validates the values. */
 function checkWords(text: string): Finding | undefined {
   if (wordsOf(text).length === 0) return { what: 'type at least one' };
   return wordsOf(text).some((word) => word.startsWith('-')) ? { what: 'none may begin with -' } : undefined;

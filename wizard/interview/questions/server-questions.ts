@@ -13,7 +13,7 @@ import { automaticRelease, choseFilesOnly, memberIds, planQuestion, serversText 
 import { failureQuestion, preflightQuestions } from './check-questions.js';
 import { clusterEditQuestions } from './edit-questions.js';
 
-/** None if the members have no servers, or those could not be reached. */
+/** Returns what the servers reported over SSH. Empty if there are no servers to log in to, or a login failed. */
 export async function serverFacts(answers: Answers, checks: SetupChecks): Promise<readonly ServerFacts[]> {
   const text = serversText(answers);
   const found = text === undefined || answers.run === 'files' ? [] : await checks.survey(text);
@@ -32,7 +32,7 @@ const networkQuestion = (facts: readonly ServerFacts[]): Question =>
     ['public', 'the public ones', `${facts.map(outerAddress).join(', ')}: open ports 2379 and 2380 in the firewall`],
   ]);
 
-/** In a list of servers, a port would be that of SSH. */
+/** Rejects ports in the list of servers, where they would be read as SSH ports. */
 function checkNoPort(text: string): Finding | undefined {
   if (!parseServerList(text).servers.some(({ destination }) => destination.startsWith('ssh://'))) return undefined;
   return {

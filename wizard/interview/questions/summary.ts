@@ -28,7 +28,7 @@ const runModeNames: Readonly<Record<RunMode, string>> = {
   external: 'run by another tool',
 };
 
-/** More users would scroll the following prompt off the screen. */
+/** The most users that the summary lists. More would scroll the following prompt off the screen. */
 const usersShownMax = 5;
 
 function permissionsOf({ access }: Plan, { roles }: User): string {
@@ -53,7 +53,7 @@ function backupFacts(plan: Plan): readonly Fact[] {
   return isFilesOnly(plan) ? [['Backups', 'none, until you schedule them']] : [];
 }
 
-/** A new cluster in a few lines, for the user to confirm. */
+/** Summarizes a new cluster in a few lines, for the user to confirm. */
 export function summarizePlan(plan: Plan): readonly Fact[] {
   const { cluster, members, access } = plan;
   const more = access.users.length - usersShownMax;

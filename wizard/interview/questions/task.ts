@@ -35,7 +35,7 @@ function pathFinding(path: string): Finding | undefined {
   return invisibleFinding(path);
 }
 
-/** No shell has expanded the `~` in an answer. */
+/** Returns an answer as a path. It expands a leading `~/`, since the answer did not pass through a shell. */
 export const pathAnswer = (answers: Answers, id: string): string => expandHome(textAnswer(answers, id));
 
 export const checkPathExists = (path: string): Finding | undefined =>
@@ -45,7 +45,7 @@ export const checkPathAbsent = (path: string): Finding | undefined =>
   pathFinding(path) ??
   (existsSync(expandHome(path)) ? { what: `${quoteValue(path)} already exists`, hint: 'name a new file' } : undefined);
 
-/** Why the plan would be refused with an addition to its text. */
+/** Applies `added` to the plan's text, and returns the first validation error of the result, if any. */
 export const validatePlanEdit = (plan: Plan, added: (text: string) => string): Finding | undefined =>
   catchAsFinding(() => {
     parsePlanText(added(printPlan(plan)), 'the plan');

@@ -11,16 +11,16 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { roleTasks, userTasks } from './access-tasks.js';
 import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer, validatePlanEdit } from './task.js';
 
-// Tasks on an existing cluster. Each one ends in a command that could be typed as well.
+// The menu's tasks for an existing cluster. Each runs a command that the user could also type.
 
-/** What the questions depend on. */
+/** The facts about a cluster that determine which tasks and questions the menu offers. */
 export interface ExistingCluster {
   readonly plan: Plan;
   /** The stage of the CA rotation. */
   readonly stage: RotationStage;
 }
 
-/** Empty for servers, whose addresses can't be guessed. */
+/** Proposes a name and address for a new member. Empty for servers, whose addresses can't be guessed. */
 function nextMemberLine(plan: Plan): string {
   const next = runtimeFor(plan).layout.nextMember?.();
   return next === undefined ? '' : `${next.name ?? nextMemberName(plan)} ${next.address}`;
@@ -146,7 +146,7 @@ const restartTask: MenuTask = {
   confirmation: 'here',
 };
 
-/** For hosts whose files the user copies. */
+/** The task that writes an install script for each host, for clusters whose files the user copies. */
 export function installersTask(plan: Plan, dir: string): MenuTask {
   const { firstOptions } = runtimeFor(plan).layout.hostLayout().installSteps();
   const words = ['deploy', '--script', join(dir, membersFolder), ...firstOptions];
@@ -168,7 +168,7 @@ export const startTask = commandTask('start the members', 'with the settings in 
   '--detach',
 ]);
 
-/** In the order of the menu. */
+/** Returns the groups of tasks that apply to this cluster, in menu order. */
 export const taskGroups = ({ plan, stage }: ExistingCluster): readonly TaskGroup[] =>
   [
     {

@@ -1,4 +1,4 @@
-// Decides what the menu of an existing cluster says, and offers first. Pure.
+// Pure functions that decide which state and problems the menu shows, and which tasks it offers first.
 
 import { sep } from 'node:path';
 import type { RotationStage } from '../../dir/rotation-stage.js';
@@ -34,7 +34,7 @@ const knownTasks: readonly MenuTask[] = [
   startTask,
 ];
 
-/** Whether the hosts' files are written, and no member has run yet. */
+/** Whether the user copies the hosts' files themselves (`filesOnly`), and the cluster is not deployed yet. */
 export const awaitsInstallers = (plan: Plan, problems: readonly DoctorFinding[]): boolean =>
   isFilesOnly(plan) && problems.some(({ code }) => code === 'not-deployed');
 
@@ -55,7 +55,8 @@ export const problemLines = (problems: readonly DoctorFinding[], dir: string): r
 function taskFor(problem: DoctorFinding, stage: RotationStage): MenuTask | undefined {
   const { code, command } = problem;
   if (command === undefined) return undefined;
-  // These two tasks do more than the command: one also schedules renewal, the other asks before it drops the old CA.
+  // These two tasks do more than the problem's command. Installing also schedules renewal, and the rotation asks before
+  // it stops trusting the old CA.
   if (code === 'not-deployed') return installTask;
   if (code === 'rotation-unfinished') return rotation(stage);
   const words = command.join(' ');
@@ -63,7 +64,10 @@ function taskFor(problem: DoctorFinding, stage: RotationStage): MenuTask | undef
   return known ?? confirmed(commandTask(`run ${words}`, explainFinding(problem), command));
 }
 
-/** The tasks that fix these problems, each once. An interrupted recovery has to be finished before anything else. */
+/**
+ * Returns the tasks that fix these problems, without duplicates. An interrupted recovery comes first, because it has to
+ * be finished before anything else.
+ */
 export function suggestTasks(problems: readonly DoctorFinding[], stage: RotationStage): readonly MenuTask[] {
   const urgent = problems.filter(({ code }) => code === 'recovery-unfinished');
   const tasks = [...urgent, ...problems].flatMap((problem) => taskFor(problem, stage) ?? []);
