@@ -17,48 +17,55 @@ export interface Context extends Session {
   readonly run: (words: readonly string[]) => Promise<ExitCode>;
 }
 
-/** Arguments in their order. */
+/** A command's positional arguments, in order. */
 export type Operands = readonly (string | undefined)[];
 
-/** Options, arguments or examples, each with what it means; in the order of --help. */
+/** Maps options, arguments or examples to their descriptions, in the order in which --help lists them. */
 export type HelpTexts<Syntax extends string = string> = Readonly<Record<Syntax, string>>;
 
 interface Described {
   readonly summary: string;
-  /** Command lines. */
+  /** Example command lines, each with an explanation. */
   readonly examples: HelpTexts;
 }
 
 /** A command whose options commander parses. */
 export interface CommandEntry<Option extends string, Argument extends string> extends Described {
   readonly kind?: never;
-  /** In commander's syntax: `<name>`, `[file]`. */
+  /** The positional arguments, in commander's syntax: `<name>`, `[file]`. */
   readonly arguments?: HelpTexts<Argument>;
-  /** In commander's syntax: `--json`, `--answers <file>`. */
+  /** The options, in commander's syntax: `--json`, `--answers <file>`. */
   readonly options?: HelpTexts<Option>;
-  /** Runs if no command is given. */
+  /** Whether this command runs when no command is given. */
   readonly isDefault?: true;
-  /** Whether it changes DIR. It then holds DIR's lock from reading the plan to writing the last file. */
+  /** Whether the command changes DIR. If so, it holds DIR's lock from reading the plan to writing the last file. */
   readonly changesDir?: true | ((given: OptionValues<Option>) => boolean);
-  /** Whether it can change the cluster without `changesDir`. An outdated copy of DIR is refused for both. */
+  /**
+   * Whether the command can change the cluster, even without changing DIR. As with `changesDir`, it then refuses to run
+   * on an outdated copy of DIR.
+   */
   readonly changesCluster?: true | ((given: OptionValues<Option>) => boolean);
   /**
-   * Whether it only appends to the ledger, which needs no lock. That counts as a change only if the plan has `admins`.
+   * Whether the command only appends to the ledger of issued certificates, which needs no lock. That counts as a change
+   * to DIR only if the plan has `admins`.
    */
   readonly changesLedger?: true;
   /**
-   * How the command uses hosts. By default they are checked for a newer copy of DIR first, and receive changed
-   * certificates afterwards. `deploy`: the command changes them itself. `none`: it needs no hosts, or must work
-   * although DIR is outdated or has no CA.
+   * How the command uses the hosts. By default, they are checked for a newer copy of DIR before the command, and
+   * receive changed certificates after it. With `deploy`, the command updates the hosts itself. With `none`, it needs
+   * no hosts, or has to work even if DIR is outdated or has no CA.
    */
   readonly hosts?: (given: OptionValues<Option>) => GuardOptions['hosts'];
-  /** By default, edits of the members that are not applied yet do not affect it. */
+  /** Which view of the plan the command reads. By default, it ignores edits to members that are not applied yet. */
   readonly planView?: PlanView;
-  /** Whether it copies the Node.js that runs it to other machines. */
+  /** Whether the command copies the running Node.js binary to other machines. */
   readonly copiesNode?: true;
 }
 
-/** Keeps the syntax of an entry's options and arguments in its type, from which `Options` is inferred. */
+/**
+ * Returns the entry unchanged. It keeps the option and argument strings as literal types, so that `Options` can be
+ * inferred from them.
+ */
 export const defineCommand = <Option extends string = never, Argument extends string = never>(
   entry: CommandEntry<Option, Argument>,
 ): CommandEntry<Option, Argument> => entry;
@@ -93,7 +100,7 @@ export const newRoleOptions = {
 
 export const defaultDir = './quorate';
 
-/** What every command takes, besides --help. */
+/** The options that every command accepts, besides --help. */
 export const globalOptions = {
   '--dir <dir>': `folder of the cluster (default: QUORATE_DIR, else ${defaultDir})`,
   '--ca-passphrase-fd <n>': `read the passphrase of the CA key, or the PIN of its token, from this file descriptor; ${passphraseVariable} does the same`,
@@ -103,7 +110,7 @@ export const globalOptions = {
   '--plain': `redraw nothing, for screen readers; ${plainModeVariable} does the same`,
 };
 
-/** Commands without a confirmation also accept --yes. */
+/** The parsed global options. They include --yes, which is accepted even by commands that ask for no confirmation. */
 export type GlobalOptions = OptionValues<keyof typeof globalOptions | keyof typeof yesOption>;
 
 /** Endpoint and credential options, for commands that work on any etcd cluster. */

@@ -1,4 +1,4 @@
-// `--password-stdin`.
+// Reads the password for `--password-stdin`.
 
 import { join } from 'node:path';
 import { kitFiles } from '../dir/layout.js';
@@ -12,7 +12,9 @@ import { askNewSecret } from './prompts/ask.js';
 const flag = '--password-stdin';
 const hint = `give the password as one line of UTF-8, for example: ${flag} < password.txt`;
 
-/** A terminal would echo the password, so it is asked for there. @throws WizardError `usage`, `cancelled` */
+/**
+ * Reads and validates a password from stdin. At a terminal it uses a hidden prompt, so that the input is not echoed.
+ */
 export async function readPasswordFromStdin({ terminal }: Context, user: string): Promise<string> {
   if (terminal.interactive) return askNewSecret(`New password of ${user}`, validatePassword);
   const password = await readSecretFromStdin(flag, 'password', hint);
@@ -21,7 +23,7 @@ export async function readPasswordFromStdin({ terminal }: Context, user: string)
   return password;
 }
 
-/**  @throws WizardError `usage`, `answer-refused`, `cancelled` */
+/** Reads the password for `user add`. Fails if several users are named, or the user's kit has another password. */
 export async function readPasswordOfNewUser(context: Context, [name, ...others]: readonly string[]): Promise<string> {
   if (name === undefined || others.length > 0)
     throw usageError(`${flag} takes one user`, 'add them one at a time, or generate their passwords with --password');

@@ -22,9 +22,9 @@ export const secretVariables: readonly string[] = [
 const bytesMax = 4096;
 
 /**
- * Reads a secret from the first line of an open file descriptor: `3< file`, `3< <(command)`, or 0 for stdin. Other
- * encodings than UTF-8 are refused, because the same text would yield different bytes. A byte-order mark is skipped.
- * @throws WizardError `usage`
+ * Reads a secret from the first line of an open file descriptor: `3< file`, `3< <(command)`, or 0 for stdin. Encodings
+ * other than UTF-8 are rejected, because the same text would yield different bytes. A byte-order mark is skipped.
+ * @param text - The descriptor's number as it was given to `flag`; if it is undefined, so is the result.
  */
 export async function readSecretFromFd(
   flag: string,
@@ -37,7 +37,7 @@ export async function readSecretFromFd(
   return readSecretLine(Number(text), `${flag} ${text}`, what, hint);
 }
 
-/** Like `readSecretFromFd`. */
+/** Reads a secret from the first line of stdin, with the same rules as `readSecretFromFd`. */
 export const readSecretFromStdin = (flag: string, what: string, hint: string): Promise<string> =>
   readSecretLine(0, flag, what, hint);
 
@@ -58,7 +58,7 @@ async function readSecretLine(fd: number, option: string, what: string, hint: st
   }
 }
 
-/** Reads no further than necessary: stdin may continue with an answers file. */
+/** Returns the first line, and stops reading once it has a newline, because stdin may continue with an answers file. */
 async function firstLine(fd: number): Promise<Buffer> {
   let read = Buffer.alloc(0);
   for await (const chunk of createReadStream('', { fd, highWaterMark: bytesMax, autoClose: false })) {
@@ -70,8 +70,8 @@ async function firstLine(fd: number): Promise<Buffer> {
 }
 
 /**
- * Reads a secret from an environment variable; undefined if it is unset or empty.
- * @throws WizardError `usage` if it is not UTF-8: Node has replaced the invalid bytes
+ * Reads a secret from an environment variable; undefined if it is unset or empty. A value that is not UTF-8 is
+ * rejected, because Node.js has already replaced its invalid bytes.
  */
 export function readSecretFromEnv(
   environment: Readonly<Record<string, string | undefined>>,
@@ -82,7 +82,7 @@ export function readSecretFromEnv(
   throw usageError(`the value of ${variable} is not valid UTF-8`, 'set it in a UTF-8 locale');
 }
 
-/** From a file descriptor, or else from an environment variable. @throws WizardError `usage` */
+/** Reads a secret from a file descriptor if one is given, or else from an environment variable. */
 export const readSecretFromFdOrEnv = async (
   flag: string,
   descriptor: string | undefined,

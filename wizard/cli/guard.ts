@@ -1,4 +1,5 @@
-// Wraps every command with an SSH connection pool, and those that make changes with their guard.
+// Gives every command an SSH connection pool. Commands that make changes also run inside the guard, which locks DIR and
+// rejects an outdated copy of it.
 
 import pLimit from 'p-limit';
 import type { ExitCode } from '../errors/errors.js';
@@ -30,7 +31,7 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Glob
   };
 }
 
-/** @throws what `guardChange` and `run` throw */
+/** Runs a command with an SSH connection pool, and inside `guardChange` if it may change DIR or the cluster. */
 export function runGuarded(
   command: Effects,
   context: Context,
@@ -42,14 +43,17 @@ export function runGuarded(
   const guarded = async (): Promise<ExitCode> => {
     if (given.dryRun !== true && !leavesRootKit.test(command.name)) await ensureRootKit(context);
     if (!mayChange) return run();
-    // The guard loads every runtime, which commands that only read do not need.
+    // Import the guard lazily, because it loads every runtime, which read-only commands do not need.
     return (await import('../operations/guard.js')).guardChange(context, effects, run);
   };
   const isChanging = Boolean(effects.changesDir || effects.changesCluster || effects.changesLedger);
   return withSshPool(poolOptions(context, given), () => trackWork(isChanging, guarded));
 }
 
-/** Commands that do not sign in as root, and `plan`, which changes no file. */
+/**
+ * Matches the commands that skip `ensureRootKit`: those that do not sign in as root, and `plan`, which must not change
+ * any file.
+ */
 const leavesRootKit =
   /^(plan|down|pull|logs|program|completion|version|join|user (renew|request)|cert (?!revoke|rotate-ca).*)$/;
 

@@ -41,7 +41,7 @@ function twoColumns(rows: HelpTexts, columns: number): readonly string[] {
   );
 }
 
-/** `quorate --help`, which fits on one screen. */
+/** Returns the text of `quorate --help`, which fits on one screen. */
 export function overviewText(columns: number): string {
   const others = Object.values(helpSections)
     .flat()
@@ -76,7 +76,7 @@ export function groupByTask(program: Command): void {
         .visibleCommands(parent)
         .sort((a, b) => position(a) - position(b))
         .map((command) => command.helpGroup(headingOf(command))),
-    // By default, groups are in the order in which their commands were added.
+    // Order the headings by the sorted commands. By default, commander uses the order in which commands were added.
     groupItems: (_all, visible, groupOf) => new Help().groupItems(visible, visible, groupOf),
   });
 }

@@ -1,4 +1,4 @@
-// Hidden options of `init` that stand for `--set`, such as --days and etcd's own flags, or for its hosts.
+// Hidden options of `init`. Most are aliases of `--set`, such as --days and etcd's own flags; two name the hosts.
 
 import { checkSettings, describeSetting } from '#cluster/settings';
 import type { CliCommand } from './command.js';
@@ -26,13 +26,13 @@ const hostFlags: readonly string[] = ['--hosts', '--servers'];
 
 const isValue = (arg: string | undefined): arg is string => arg !== undefined && !isOption(arg);
 
-/** A switch has no value, so the word after it is a host. */
+/** Whether an etcd setting is boolean. Its flag then needs no value, so the word after it is a host. */
 function isSwitch(setting: string): boolean {
   const accepts = (value: string): boolean => checkSettings({ [setting]: value }).length === 0;
   return accepts('false') && !accepts('text');
 }
 
-/** Removes the option's value from `following`, unless it is attached. */
+/** Returns an option's value: the text after `=`, or else the next word, which is removed from `following`. */
 function takeValue(arg: string, following: string[]): string | undefined {
   if (arg.includes('=')) return arg.slice(arg.indexOf('=') + 1);
   return isValue(following[0]) ? following.shift() : undefined;
@@ -51,14 +51,20 @@ function expandAlias(arg: string, following: string[]): string {
   return `--set=cluster.settings.${setting}=${isBare ? true : (takeValue(arg, following) ?? '')}`;
 }
 
-/** With attached values, commander leaves the hosts after them alone. */
+/**
+ * Turns each assignment after `--set` into `--set=PATH=VALUE`, so that commander does not take the hosts that follow as
+ * more values. The assignments are removed from `following`.
+ */
 function attachAssignments(following: string[]): readonly string[] {
   const attached: string[] = [];
   while (isValue(following[0]) && following[0].includes('=')) attached.push(`--set=${following.shift()}`);
   return attached.length === 0 ? ['--set'] : attached;
 }
 
-/** In `init prod --hosts a,b`, prod is no host. Such a line stays invalid. */
+/**
+ * Turns the values of `--hosts` or `--servers` into positional arguments. A line that has an argument already, such as
+ * `init prod --hosts a,b`, is left invalid, because `prod` is not meant as a host.
+ */
 function moveHosts(line: Line, flags: ReadonlyMap<string, boolean>): Line {
   const { words, rest } = line;
   const at = rest.findIndex((arg) => hostFlags.includes(flagOf(arg)));
@@ -71,7 +77,7 @@ function moveHosts(line: Line, flags: ReadonlyMap<string, boolean>): Line {
   return hasArgument ? line : { words: ['init', ...hosts], rest: others };
 }
 
-/** Rewrites the options that the command lacks as `--set=PATH=VALUE`, where that means the same. */
+/** Rewrites options that the command does not declare as `--set=PATH=VALUE`, if they are aliases of a plan field. */
 export function expandAliases(command: CliCommand, args: readonly string[]): readonly string[] {
   const flags = flagsOf(command);
   const following = [...args];

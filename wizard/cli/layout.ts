@@ -1,4 +1,4 @@
-// How messages look. Pure.
+// Pure functions that lay out messages.
 
 import { stripVTControlCharacters, type styleText } from 'node:util';
 import { wrapText } from './wrap.js';
@@ -12,7 +12,7 @@ export interface Page {
 
 export interface NextStep {
   readonly why: string;
-  /** Complete, so that they can be copied. */
+  /** Complete command lines, which the user can copy. */
   readonly commands: readonly string[];
 }
 
@@ -25,11 +25,11 @@ export interface Outcome {
   /** False if nothing has changed, or the work is incomplete. The headline then has no check mark. */
   readonly isDone?: boolean;
   readonly facts?: readonly Fact[];
-  /** What else the user needs to know. Warnings, errors and hints among them are printed last. */
+  /** What else the user needs to know. Notes that are warnings, errors or hints are printed last. */
   readonly notes?: readonly string[];
 }
 
-/** The width of a pipe or a file. */
+/** The page width for a pipe or a file, where lines are never wrapped. */
 export const unlimitedColumns = Number.POSITIVE_INFINITY;
 
 const indent = '  ';
@@ -39,10 +39,13 @@ const maxNextSteps = 3;
 export const shortenTimes = (text: string): string =>
   text.replace(/(?<![^\s(])(?<!--\S+ )(\d{4}-\d\d-\d\d)T(\d\d:\d\d):\d\d(?:\.\d+)?Z(?![\w/-]|\.\w)/g, '$1 $2 UTC');
 
-/** What follows a colon up to the end of the line, if it begins like a command. */
+/** Matches the text from a colon to the end of the line, if it begins like a shell command. */
 const afterColon =
   /(?<=:\S* )(?:quorate|npx quorate|npm start --|\S*\.bin\/quorate|mv|rm|sudo|chmod|loginctl) (?:(?![,:] ).)+$/;
-/** Prose may follow a command, so it has to end with an option, a path or a quote, or consist of its name. */
+/**
+ * Patterns for the end of a complete command: an option, a path, a quote, or just the command's name. They tell a
+ * command that ends the line from one that is followed by prose.
+ */
 const commandEndings = [
   / --?[a-z][a-z-]*(?: [A-Z\d]\S*)?$/,
   / --dir \S+$/,
@@ -56,10 +59,10 @@ function commandAtEnd(line: string): string {
   return commandEndings.some((ending) => ending.test(text)) ? text : '';
 }
 
-/** Commands are never wrapped, so that they can be copied. */
+/** Indents and colours a command. Commands are never wrapped, so that they can be copied. */
 const commandLine = (command: string, { paint }: Page): string => indent + paint('cyan', command);
 
-/** Wraps a message, and gives a command at its end a line of its own, unless only a label precedes it. */
+/** Wraps a message. A command at the end of a line moves to its own line, unless only a one-word label precedes it. */
 export const layOutMessage = (text: string, page: Page): string =>
   text
     .split('\n')
@@ -74,7 +77,7 @@ export const layOutMessage = (text: string, page: Page): string =>
     })
     .join('\n');
 
-/** Two columns, of which the second is wrapped. */
+/** Lays out facts in two columns: the labels, and their wrapped text. */
 export function layOutFacts(facts: readonly Fact[], { columns, paint }: Page): string {
   const width = Math.max(...facts.map(([label]) => label.length)) + indent.length;
   return facts
@@ -88,7 +91,7 @@ export function layOutFacts(facts: readonly Fact[], { columns, paint }: Page): s
 
 const isWarning = (text: string): boolean => /^(warning|error|hint):/.test(stripVTControlCharacters(text));
 
-/** An indented message continues the one before it. */
+/** Joins each indented message to the message before it, which it continues. */
 function joinContinuations(messages: readonly string[]): readonly string[] {
   const joined: string[] = [];
   for (const text of messages)
@@ -112,11 +115,14 @@ export function layOutOutcome({ headline, facts = [], notes = [] }: Outcome, pag
 export const layOutHeading = (title: string, { paint, columns }: Page): string =>
   `\n${paint('bold', wrapText(title, columns))}`;
 
-/** Commands or settings to copy. */
+/** Lays out commands or settings for the user to copy, without wrapping them. */
 export const layOutSnippet = (lines: readonly string[], page: Page): string =>
   lines.map((line) => commandLine(line, page)).join('\n');
 
-/** @param items an indented one is a command for the item before it */
+/**
+ * Lays out a heading and a bulleted list.
+ * @param items - The list items; an indented item is a command that belongs to the item before it.
+ */
 export const layOutChecklist = (title: string, items: readonly string[], page: Page): string =>
   [
     layOutHeading(title, page),
@@ -127,7 +133,10 @@ export const layOutChecklist = (title: string, items: readonly string[], page: P
     ),
   ].join('\n');
 
-/** @param steps the most important first */
+/**
+ * Lays out the "Next" section. Unless `showsAll` is set, it has only the first few steps.
+ * @param steps - The suggested steps, the most important first.
+ */
 export function layOutNextSteps(steps: readonly NextStep[], page: Page, showsAll: boolean): string {
   const shown = steps.slice(0, showsAll ? undefined : maxNextSteps);
   const itemsOf = ({ why, commands }: NextStep): readonly string[] => {

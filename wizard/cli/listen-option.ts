@@ -1,4 +1,4 @@
-// What `--listen` means for the members on this machine, and for their portal.
+// Converts `--listen` to the addresses of local members and their portal.
 
 import type { Finding } from '../errors/finding.js';
 import { usageError } from '../errors/usage.js';
@@ -22,7 +22,10 @@ export function splitListenOption(text: string): { readonly address: string; rea
   return { address: bracketed ?? plain ?? text, port };
 }
 
-/** Clients can't connect to 0.0.0.0, so kits and links then name this machine's address. */
+/**
+ * Returns the address fields for a listen address. Clients can't connect to 0.0.0.0, so in that case `host`, which kits
+ * and links use, is this machine's own address.
+ */
 export const addressFor = (listen: string): LocalAddress =>
   isUnspecified(listen) ? { host: detectHostAddress() ?? listen, listen } : { host: listen };
 
@@ -45,19 +48,25 @@ export async function checkListenAddress(listen: string, probe: PortProbe): Prom
 const editsBelow = (path: FieldEdit['path'], fields: object): FieldEdit[] =>
   Object.entries(fields).map(([field, value]) => ({ path: [...path, field], value: value ?? null }));
 
-/** Peers that use the address which the member leaves move to loopback, where no later change of address affects them. */
+/**
+ * Returns a member's peer address after it moves to `host`. Peer traffic that used the old address moves to loopback,
+ * where later address changes don't affect it.
+ */
 function peerHostAfterMove(member: Member, host: string): string {
   const peerHost = peerHostOf(member);
   const isLeft = member.peerHost === undefined && member.host !== host && !isLoopback(peerHost);
   return isLeft ? defaultListenAddress : peerHost;
 }
 
-/** A member whose peers are on the loopback address also serves the existing kits there. */
+/**
+ * Returns the fields that move a member to a new address. If its peer address is loopback, it also keeps serving
+ * existing kits there.
+ */
 function memberFields(member: Member, { host, listen }: LocalAddress): object {
   const peerHost = peerHostAfterMove(member, host);
   const fields = { host, listen, peerHost: peerHost === host ? undefined : peerHost };
   if (member.host === host || isLoopback(member.host) || isForeignAddress(member.host)) return fields;
-  // Until it restarts, the member serves its new certificate at the old address.
+  // Keep the old address in the certificate: until the member restarts, it serves the new certificate there.
   return { ...fields, addresses: [...new Set([...member.addresses, member.host])] };
 }
 
@@ -68,11 +77,11 @@ async function portalEdits({ portal }: Plan, address: LocalAddress): Promise<rea
     return [{ path: ['portal'], value: portalAt(address, await findFreePort(listen, defaultPortal.port, probePort)) }];
   }
   const isInPlace = portal.host === host || (isLoopback(portal.host) && isLoopback(host));
-  // Without `listen`, it has all addresses, so that existing kits and links still reach it.
+  // Clearing `listen` makes the portal listen on all addresses, so that existing kits and links still reach it.
   return isInPlace ? [] : editsBelow(['portal'], { host, listen: undefined });
 }
 
-/** @throws WizardError `usage` */
+/** Parses the address of `--listen`, and fails unless it belongs to this machine. */
 async function parseOwnAddress(listen: string): Promise<LocalAddress> {
   const finding = await checkListenAddress(listen, probePort);
   if (finding !== undefined) throw usageError(finding.what, finding.hint);
@@ -81,7 +90,10 @@ async function parseOwnAddress(listen: string): Promise<LocalAddress> {
   return addressFor(listen);
 }
 
-/** Moves an existing cluster. @param option ADDRESS or ADDRESS:PORT @throws WizardError `usage` */
+/**
+ * Returns the plan edits that move an existing local cluster and its portal to another address.
+ * @param option - The value of `--listen`: ADDRESS or ADDRESS:PORT.
+ */
 export async function listenEdits(plan: Plan, option: string): Promise<readonly FieldEdit[]> {
   if (plan.cluster.run !== 'local')
     throw usageError('--listen is for members on this machine', "for others: --set 'members[NAME].host=ADDRESS'");

@@ -1,9 +1,11 @@
 import { commands } from './catalogue/catalogue.js';
 import { type CliCommand, globalOptions, type HelpTexts, type ParsedCommand } from './command.js';
 
-// quorate(1), from the catalogue of commands; scripts/bundle.mjs writes it.
+// Generates the manual page quorate(1) from the catalogue of commands. scripts/bundle.mjs writes it to a file.
 
-/** Text as roff reads it: a backslash, a hyphen that is typed, letters beyond ASCII, and a line that begins like a request. */
+/**
+ * Escapes text for roff: backslashes, hyphens, non-ASCII characters, and lines that would begin like a roff request.
+ */
 const text = (plain: string): string =>
   plain
     .replaceAll('\\', '\\e')

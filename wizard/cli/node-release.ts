@@ -16,7 +16,7 @@ export function nodeEndOfLifeWarning(version: string, now: Date): string | undef
   return `this machine's Node.js ${major} gets no security fixes${next === major ? '' : `; install Node.js ${next}`}`;
 }
 
-/** @param now decides which releases are outdated */
+/** Prints a warning, once, if the running Node.js has reached its end of life by `now`. */
 export function warnIfNodeOutdated(terminal: Terminal, now: Date): void {
   const said = nodeEndOfLifeWarning(process.versions.node, now);
   if (said !== undefined) terminal.sayOnce(`${terminal.paint('yellow', 'warning:')} ${said}`);

@@ -7,7 +7,6 @@ import type { Terminal } from './terminal.js';
 /**
  * Writes to a user-supplied destination. `-` is stdout; a device or pipe is written directly; any other file is
  * replaced atomically, and its path is printed.
- * @throws WizardError `files-refused`, PkiError
  */
 export async function writeOutput(terminal: Terminal, file: string, content: string, mode: number): Promise<void> {
   if (file === '-') {

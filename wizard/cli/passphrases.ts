@@ -5,8 +5,8 @@ import { newPassphraseVariable, passphraseVariable, readSecretFromFdOrEnv } from
 import { askExistingSecret, askNewSecret } from './prompts/ask.js';
 import type { Terminal } from './terminal.js';
 
-// The passphrase of the CA key: read from a file descriptor or a variable, or asked for, once per run. Never taken from an
-// argument, which every user of the machine can read.
+// Provides the passphrase of the CA key. It is read once per run, from a file descriptor, an environment variable or a
+// prompt. It is never taken from an argument, which every user of the machine can read.
 
 const triesMax = 3;
 
@@ -15,7 +15,7 @@ interface GivenPassphrases {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** The unparsed value of `--ca-passphrase-fd`. */
   readonly descriptor: string | undefined;
-  /** False with --yes: a new key then gets no passphrase unless one is given. */
+  /** Whether to prompt for a new key's passphrase. False with --yes: the key then gets none unless one is given. */
   readonly askForNew: boolean;
 }
 
@@ -23,7 +23,7 @@ interface GivenPassphrases {
 const isAbout = (error: unknown, code: string): error is PkiError =>
   error instanceof Error && 'code' in error && error.code === code;
 
-/** The passphrases of one run. */
+/** Obtains the CA key's passphrase when it is needed, and remembers it for the rest of the run. */
 export class Passphrases implements PassphraseSource {
   #given: GivenPassphrases;
   #read: Promise<string | undefined> | undefined;
@@ -51,12 +51,12 @@ export class Passphrases implements PassphraseSource {
     }
   }
 
-  /** A new key then gets no passphrase, unless one is given. */
+  /** Disables the prompt for a new key's passphrase. The key then gets none, unless one is given. */
   stopAskingForNew(): void {
     this.#given = { ...this.#given, askForNew: false };
   }
 
-  /** Asked for twice, because the input is hidden. */
+  /** Returns the passphrase for a new key, or undefined for none. A prompt asks twice, because the input is hidden. */
   forNew(): Promise<string | undefined> {
     this.#new ??= this.#readNew().then((passphrase) => {
       this.#known = passphrase;
@@ -98,7 +98,7 @@ export class Passphrases implements PassphraseSource {
   }
 }
 
-/** Asks for a new passphrase twice; empty means none. @throws WizardError `cancelled` */
+/** Asks for a new passphrase twice. An empty result means no passphrase. */
 export async function askNewPassphrase(message: string): Promise<string> {
   const { passphraseProblems } = await import('#pki');
   return askNewSecret(message, (value) => {
@@ -107,7 +107,7 @@ export async function askNewPassphrase(message: string): Promise<string> {
   });
 }
 
-/** Reads a new passphrase from a file descriptor or QUORATE_CA_NEW_PASSPHRASE. @throws WizardError `usage` */
+/** Reads and validates a new passphrase from a file descriptor or QUORATE_CA_NEW_PASSPHRASE. */
 export async function readNewPassphrase(
   descriptor: string | undefined,
   environment: Readonly<Record<string, string | undefined>>,

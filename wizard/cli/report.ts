@@ -8,7 +8,7 @@ import type { Terminal } from './terminal.js';
 // Prints all errors, as `error: what happened` followed by `hint: the next step`. Errors of other modules are
 // recognized by their fields, because importing their classes would load those modules.
 
-/** Wrong usage of quorate itself, and of `quorate serve`. */
+/** The error codes for wrong usage of quorate itself and of `quorate serve`. */
 const usageCodes: ReadonlySet<string> = new Set(['usage', 'flag-refused']);
 
 /** Prints with NODE_DEBUG=quorate. */
@@ -29,7 +29,7 @@ export function printPlanFinding(terminal: Terminal, finding: PlanFinding): void
   const lines = [`${label} ${formatPlanFinding(shown)}`];
   if (finding.hint !== undefined) lines.push(hintLine(terminal, finding.hint));
   const text = lines.join('\n');
-  // Some paths through the wizard read the plan more than once.
+  // Print each warning only once, because the wizard may read the plan several times.
   if (finding.severity === 'error') terminal.say(text);
   else terminal.sayOnce(text);
 }
@@ -39,7 +39,7 @@ const hintLine = (terminal: Terminal, hint: string): string => `${terminal.paint
 /** The maximum number of findings printed: a large plan often repeats the same error on every line. */
 const findingsMax = 50;
 
-/** Says what went wrong and what to do next. */
+/** Prints an error with its hint, and returns the exit code for it. */
 export function reportError(terminal: Terminal, error: unknown): ExitCode {
   const label = terminal.paint('red', 'error:');
   if (!isExplained(error)) {

@@ -1,4 +1,4 @@
-// The one shape in which commands report their result: a headline, what the user needs to know, and then the warnings.
+// The common format of every command's result: a headline, what the user needs to know, and then the warnings.
 
 import type { ExitCode } from '../errors/errors.js';
 import { isRefuted, membersOf, reportVerifications, type Verification } from '../probes/verification.js';
@@ -9,7 +9,10 @@ export interface Result extends Outcome {
   readonly verifications?: readonly Verification[];
 }
 
-/** Names the members that have confirmed every claim. Empty if a claim is refuted, or unverified for the whole cluster. */
+/**
+ * Returns a suffix for the headline that names the members at which every verification succeeded. Empty if any
+ * verification was refuted, or one could not be made for the cluster as a whole.
+ */
 function describeVerification(verifications: readonly Verification[]): string {
   const unconfirmed = verifications.filter(({ outcome }) => outcome !== 'confirmed');
   if (unconfirmed.some((each) => isRefuted(each) || each.member === undefined)) return '';
@@ -17,7 +20,7 @@ function describeVerification(verifications: readonly Verification[]): string {
   return members.length === 0 ? '' : ` (verified at ${members.join(', ')})`;
 }
 
-/** @returns the command's exit code, which only a refuted claim changes */
+/** Prints a command's result. Returns its exit code, which indicates failure only if a verification was refuted. */
 export function printResult(terminal: Terminal, { verifications = [], ...outcome }: Result): ExitCode {
   terminal.holdMessages();
   const code = reportVerifications(terminal, verifications, terminal.detail);

@@ -6,8 +6,8 @@ import { readSecretFromEnv, readSecretFromFd } from './given-secrets.js';
 import { askExistingSecret, askNewSecret } from './prompts/ask.js';
 import type { Terminal } from './terminal.js';
 
-// Reads a password from a prompt, a file descriptor or an environment variable. Never from an argument, which every user of the
-// machine can read.
+// Reads a password from a prompt, a file descriptor or an environment variable. Never from an argument, which every
+// user of the machine can read.
 
 /** Where the password comes from; it is asked for if no source is given. */
 export interface SecretInput {
@@ -17,9 +17,9 @@ export interface SecretInput {
   readonly descriptor: string | undefined;
   /** Name of an environment variable. */
   readonly variable: string | undefined;
-  /** Generate one and show it once. */
+  /** Whether to generate the password, and show it once. */
   readonly generate: boolean;
-  /** The password exists already: ask once, and never generate one. */
+  /** Whether the password already exists. It is then asked for only once, and never generated. */
   readonly known?: boolean;
   /**
    * The prefix of the related options: `--password` for `--password-fd`, `--password-env` and `--generate-password`.
@@ -29,8 +29,8 @@ export interface SecretInput {
 }
 
 /**
- * Returns the password. A new one is asked for twice; an empty answer generates one, which is shown once on stderr.
- * @throws WizardError `usage` without a terminal to ask on, `answer-refused`, `cancelled`
+ * Reads the password from its source, or prompts for it. A new password is asked for twice. An empty answer generates
+ * one, which is shown once on stderr.
  */
 export async function readSecret(input: SecretInput, terminal: Terminal): Promise<string> {
   const given = await givenSecret(input, terminal);
@@ -40,7 +40,7 @@ export async function readSecret(input: SecretInput, terminal: Terminal): Promis
   return made;
 }
 
-/** Returns '' if one has to be generated. */
+/** Reads or prompts for the password. Returns '' if one has to be generated. */
 async function givenSecret(input: SecretInput, terminal: Terminal): Promise<string> {
   const { what, descriptor, variable, generate, flag, check } = input;
   const ways = [descriptor !== undefined, variable !== undefined, generate].filter(Boolean).length;

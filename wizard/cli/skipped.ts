@@ -9,7 +9,7 @@ function listPlaces(alike: readonly SkippedCheck[]): string {
   return alike.length > maxPlaces ? `${places.join(', ')} and ${alike.length - maxPlaces} more` : places.join(', ');
 }
 
-/** One line for each check and reason. */
+/** Prints the skipped checks, with one line for each combination of check and reason. */
 export function printSkippedChecks(terminal: Terminal, skipped: readonly SkippedCheck[]): void {
   const groups = new Map<string, [SkippedCheck, ...SkippedCheck[]]>();
   for (const each of skipped) {
@@ -25,5 +25,5 @@ export function printSkippedChecks(terminal: Terminal, skipped: readonly Skipped
   }
 }
 
-/** The end of a summary line. */
+/** Returns the suffix for a summary line, such as "; 2 checks skipped". */
 export const skippedSuffix = (count: number): string => (count === 0 ? '' : `; ${pluralize(count, 'check')} skipped`);

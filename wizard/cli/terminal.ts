@@ -35,7 +35,7 @@ interface TerminalOptions {
   readonly stdin: NodeJS.ReadStream;
   /** Whether colours are wanted. They also need a terminal. */
   readonly colors: boolean;
-  /** Never redraw the screen. */
+  /** Whether to avoid redrawing the screen, for screen readers. */
   readonly plain: boolean;
   /** Rewrites `quorate` commands in a text to match how it was invoked, such as `npx quorate`. */
   readonly typed?: (text: string) => string;
@@ -47,7 +47,7 @@ export const plainModeVariable = 'QUORATE_PLAIN';
 /** The interval between progress lines when they can't be updated in place. */
 const plainProgressMs = 5_000;
 
-/** Some terminals report no width, or 0. */
+/** Returns the stream's width, or 80 for a terminal that reports none or 0. */
 const columnsOf = ({ columns }: NodeJS.WriteStream): number => columns || 80;
 
 type Cells = readonly (readonly TableCell[])[];
@@ -76,7 +76,9 @@ export class Terminal {
   #working: string | undefined;
   #spinner: Ora | undefined;
   readonly #nextSteps: NextStep[] = [];
-  /** The messages that wait for the command's result. Undefined while messages are printed at once. */
+  /**
+   * The messages that are held back until the command's result is printed. Undefined while messages print immediately.
+   */
   #held: string[] | undefined;
   readonly #saidOnce = new Set<string>();
   /** When progress was last printed, or the operation began. */
@@ -106,7 +108,7 @@ export class Terminal {
     return this.stdoutIsTerminal && this.#options.stderr.isTTY === true;
   }
 
-  /** Whether reports on stdout omit details. Scripts get those in full. */
+  /** Whether reports on stdout omit details. That is the case only at a terminal without `--verbose`. */
   get isBrief(): boolean {
     return this.isOnScreen && !this.verbose;
   }
@@ -117,7 +119,7 @@ export class Terminal {
     return { columns, paint: (style, text) => this.paint(style, text) };
   }
 
-  /** How wide a page on stdout may be. */
+  /** The width of stdout, in columns. */
   get columns(): number {
     return columnsOf(this.#options.stdout);
   }
@@ -143,10 +145,9 @@ export class Terminal {
   }
 
   /**
-   * Rows in aligned columns; the last one is not padded.
-   *
-   * @param optional headings of the columns to omit on a terminal that is too narrow for the table
-   * @returns whether it has all columns
+   * Prints rows in aligned columns. The last column is not padded.
+   * @param optional - The headings of columns to omit if the terminal is too narrow for the table.
+   * @returns Whether all columns were printed.
    */
   table(rows: readonly (readonly (string | TableCell)[])[], optional: readonly string[] = []): boolean {
     const all = rows.map((row) =>
@@ -173,14 +174,14 @@ export class Terminal {
     else this.#held.push(text);
   };
 
-  /** Like `say`, even while messages are held. */
+  /** Like `say`, but prints immediately even while messages are held. */
   sayNow(text: string): void {
     this.#write(layOutMessage(this.typed(text), this.#page));
   }
 
   /**
-   * Keeps further messages for `conclude`, which prints them below the headline. A question, an error and the end of
-   * the command release them earlier, so that none is lost.
+   * Holds back further messages for `conclude`, which prints them below the headline. A prompt, an error or the end of
+   * the command prints them earlier, so that none is lost.
    */
   holdMessages(): void {
     this.#held ??= [];
@@ -214,7 +215,7 @@ export class Terminal {
     return this.isOnScreen && !this.plain ? `${this.paint('green', '✔')} ${text}` : text;
   }
 
-  /** Says what has been achieved. Below a headline, it gets no check mark of its own. */
+  /** Reports a success, with a check mark unless the message is held and will appear below a headline. */
   done(text: string): void {
     this.say(this.#held === undefined ? this.#checked(text) : text);
   }
@@ -224,7 +225,7 @@ export class Terminal {
     if (this.verbose) this.say(text);
   };
 
-  /** A result for scripts, which a terminal does not need because the messages have it too. */
+  /** Prints a result only if output is redirected. At a terminal, the messages already contain it. */
   resultForScripts(text: string): void {
     if (!this.isOnScreen) this.result(text);
   }
@@ -237,17 +238,17 @@ export class Terminal {
     this.#write(layOutHeading(title, this.#page));
   }
 
-  /** A result to copy: commands, settings or a link. */
+  /** Prints text for the user to copy to stdout: commands, settings or a link. */
   snippet(lines: readonly string[]): void {
     this.result(this.isOnScreen ? layOutSnippet(lines, this.#page) : lines.join('\n'));
   }
 
-  /** Commands in a message, one on each line. They are never wrapped. */
+  /** Prints commands to stderr, one per line. They are never wrapped. */
   sayCommands(text: string): void {
     this.#write(this.isOnScreen ? layOutSnippet(this.typed(text).split('\n'), this.#page) : this.typed(text));
   }
 
-  /** Instructions, of which none may be omitted. An indented one is a command. */
+  /** Prints a list of instructions in full, unlike `next`, which may omit some. An indented item is a command. */
   checklist(title: string, items: readonly string[]): void {
     const typed = items.map((item) => this.typed(item));
     this.#write(layOutChecklist(title, typed, this.#page));
@@ -289,12 +290,12 @@ export class Terminal {
     return this.#options.typed?.(text) ?? text;
   }
 
-  /** A path on this machine, for a message. */
+  /** Formats a path on this machine for a message, relative to the working directory where possible. */
   path(absolute: string): string {
     return relativeToCwd(absolute);
   }
 
-  /** A path for stdout. Scripts get it in full. */
+  /** Formats a path for stdout. It stays absolute if output is redirected, for scripts. */
   resultPath(absolute: string): string {
     return this.isOnScreen ? this.path(absolute) : absolute;
   }

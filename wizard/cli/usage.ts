@@ -11,11 +11,11 @@ import type { Terminal } from './terminal.js';
 
 export interface Usage extends Attempt {
   readonly terminal: Terminal;
-  /** From `--dir` or QUORATE_DIR. */
+  /** The folder that `--dir` or QUORATE_DIR names, if any. */
   readonly givenDir: string | undefined;
 }
 
-/** At a terminal the command gets a line of its own, so that it can be copied. */
+/** Prints a hint. At a terminal, its command gets a line of its own, so that it can be copied. */
 function printHint(terminal: Terminal, step: NextStep): void {
   const line = commandLineOf(step);
   if (terminal.isOnScreen && line !== undefined && step.text !== undefined) {
@@ -31,7 +31,10 @@ function printHints({ terminal, givenDir }: Usage, steps: readonly NextStep[]): 
   }
 }
 
-/** @param typed the words before their translation */
+/**
+ * Reports an unknown or ambiguous command, with suggestions.
+ * @param typed - The words as they were typed, before synonyms were translated.
+ */
 export async function reportUnknownCommand(usage: Usage, typed: readonly string[]): Promise<void> {
   const { terminal, line } = usage;
   const hasTwoWords = typed.slice(0, 2).some((word) => nouns.has(word) || ['access', 'portal'].includes(word));

@@ -15,17 +15,26 @@ export const wrapText = (text: string, columns: number, indent = ''): string =>
 /** The width of the terminal for prompts; unlimited if stderr is not a terminal. */
 export const questionColumns = (): number => process.stderr.columns ?? Number.POSITIVE_INFINITY;
 
-/** Breaks a text between words; inquirer would break it inside of them. @param indent how many columns of each line are taken */
+/**
+ * Wraps a prompt's text between words, because inquirer would break it inside them.
+ * @param indent - The number of columns that are already used on each line.
+ */
 export const wrapQuestion = (text: string, indent = 0): string => wrapText(text, questionColumns() - indent);
 
-/** From the program to the value of `--dir`, with no punctuation or other command between them. */
+/** Matches a Quorate command up to the value of `--dir`, with no punctuation or other command in between. */
 const commandOnDir =
   /\(?(?:npx quorate|npm start --|\S*\.bin\/quorate|quorate)(?: (?!quorate |npm )\S*[^\s,;:])+? --dir (?:\\'|'[^']*'|\S)+/;
-/** Another program's command with an option, after a colon. Where it ends is unknown, so the terminal wraps the rest. */
+/**
+ * Matches another program's command that follows a colon and has an option. Its end is unknown, so the match takes the
+ * rest of the line, which is left for the terminal to wrap.
+ */
 const otherCommand = /(?<=: )(?:env|etcdctl|openssl|systemctl|journalctl|kubectl|kubeadm|read)(?: [a-z\d-]+){0,3} -.*/;
 const wordOrCommand = new RegExp(`(?<=^| )(?:${commandOnDir.source}|${otherCommand.source}|[^ ]*)`, 'g');
 
-/** A command with `--dir` counts as one word: pasted with a line break, it would act on the default DIR. */
+/**
+ * Splits a line into words for wrapping. A command with `--dir` counts as one word, because if it were pasted with a
+ * line break, it would act on the default DIR.
+ */
 const wordsOf = (line: string): readonly string[] => line.match(wordOrCommand) ?? [];
 
 function wrapLine(line: string, columns: number, indent: string): readonly string[] {

@@ -9,7 +9,7 @@ import { roleCommands } from './role.js';
 import { snapshotCommands } from './snapshot.js';
 import { userCommands } from './user.js';
 
-// Every command as data. loaders.ts imports its code when it runs.
+// Declares every command as data. Its code is imported only when it runs, by bin/loaders.ts.
 
 const catalogue = {
   ...setupCommands,
@@ -195,7 +195,7 @@ const catalogue = {
       'quorate upkeep --install': 'on the machine with DIR; installs a system timer as root, otherwise a user timer',
       'quorate upkeep --status': 'exit code 1 if a task failed or has not run',
     },
-    // It calls the guard itself, to pull and retry after a refusal.
+    // `upkeep` sets no `changesDir`, because it calls the guard itself. It can then pull and retry if DIR is outdated.
     planView: 'tolerant',
   }),
   recover: defineCommand({
@@ -343,7 +343,7 @@ export const everydayCommands: Readonly<Record<string, string>> = {
   doctor: 'find problems, and say how to fix them',
 };
 
-/** The headings of `quorate help --all` with the first words of their commands, the most common first. */
+/** The sections of `quorate help --all`: each heading with its commands or command groups, the most common first. */
 export const helpSections: Readonly<Record<string, readonly string[]>> = {
   'Set up a cluster': ['init', 'deploy', 'up', 'down', 'plan', 'apply', 'adopt', 'kubeadm'],
   'Check it': ['status', 'doctor', 'logs', 'kv', 'monitoring'],

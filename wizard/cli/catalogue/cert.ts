@@ -3,7 +3,7 @@ import { newPassphraseVariable } from '../given-secrets.js';
 
 // The commands of the group `cert`, in the order of its --help.
 
-// The built-in ones; #pki has them too, and is not loaded for a description.
+// The built-in certificate profiles. This repeats the list in #pki, so that printing help does not load that module.
 const profiles = 'server, peer, client, healthcheck-client, apiserver-etcd-client, proxy-client, metrics-client';
 
 const suppliedCaOptions = {

@@ -1,6 +1,6 @@
 import { connectionOptions, defineCommand, jsonOption } from '../command.js';
 
-// The commands of the group `kv`, in the order of its --help. Names and output are etcdctl's.
+// The commands of the group `kv`, in the order of its --help. Their names and output match etcdctl's.
 
 const asOption = {
   '--as <user>': 'user of the plan to connect as; by default the first one that may write, or root',

@@ -4,10 +4,13 @@ import type { CommandEntry, GlobalOptions, releaseOptions } from '../command.js'
 import type { ArgumentValues, OptionValues } from '../option-types.js';
 import type { Catalogue } from './catalogue.js';
 
-/** The commands that commander parses. */
+/** The names of the commands that commander parses. `serve` parses its own arguments. */
 export type CommandName = Exclude<keyof Catalogue, 'serve'>;
 
-/** An option hides an argument of the same name, which is then only among the operands. */
+/**
+ * The type of a catalogue entry's parsed values. If an option and an argument have the same name, the property holds
+ * the option, and the argument is available only through `Operands`.
+ */
 type ValuesOf<Entry> =
   Entry extends CommandEntry<infer Option, infer Argument>
     ? GlobalOptions & OptionValues<Option> & Omit<ArgumentValues<Argument>, keyof OptionValues<Option>>
@@ -19,7 +22,7 @@ type ValuesOf<Entry> =
  */
 export type Options<Name extends CommandName> = ValuesOf<Catalogue[Name]>;
 
-/** The absolute path of a file or folder. */
+/** Makes a path absolute, and passes undefined through. */
 export const resolveOptionalPath = (value: string | undefined): string | undefined =>
   value === undefined ? undefined : resolve(value);
 
@@ -33,6 +36,6 @@ export const parseReleaseOptions = ({
   node,
 });
 
-/** The options that select this release. */
+/** Converts release options back to command-line words, such as `--etcd 3.6.17`. */
 export const releaseWords = (release: ReleaseOptions): readonly string[] =>
   Object.entries(release).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));

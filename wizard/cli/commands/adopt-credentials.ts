@@ -1,4 +1,4 @@
-// The CA, certificate and password that `quorate adopt` is given: tries them, and keeps them in DIR.
+// Tests the CA, certificate and password that `quorate adopt` is given, and saves them in DIR.
 
 import { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
@@ -37,13 +37,16 @@ import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
 import { type OpenedCa, readSuppliedCa } from './cert/supplied-ca.js';
 import { type StoreHandle, signIn } from './store-connection.js';
 
-/** Checks the CA, and asks for its passphrase, before anything is written. */
+/**
+ * Reads and validates the CA, and asks for its passphrase, before anything is written. Returns undefined without
+ * `--ca-key`.
+ */
 export async function readCa(context: Context, { cacert, caKey }: Options<'adopt'>): Promise<OpenedCa | undefined> {
   if (caKey === undefined) return undefined;
   if (cacert === undefined) throw usageError('--ca-key needs --cacert', "add --cacert with the CA's certificate");
   const ca = await readSuppliedCa(context, cacert, { key: caKey });
   const key = authorityPublicKey(ca.key);
-  // The file may have the CAs of servers and of clients.
+  // The file may hold separate CAs for servers and for clients, so select the CA that matches the key.
   const own = ca.certificates.find((each) => keyMatchesCertificate(key, each)) ?? ca.certificates[0];
   const certificates = [own, ...ca.certificates.filter((each) => each !== own)] as const;
   if (own.isAuthority && issuersOf(own, certificates) === undefined) {
@@ -75,14 +78,17 @@ function withCertificate<Result>(
 export const tryCertificate = ({ signal }: Context, store: StoreHandle): Promise<CertificateLogin> =>
   withCertificate(store, store.tls, (client) => tryCertificateLogin(client, signal));
 
-/** Connects with a certificate of the CA, because `--cert` may be of another one. @throws ClusterError */
+/**
+ * Checks that the cluster accepts a client certificate from this CA, because `--cert` may come from another CA.
+ * @throws {@link ClusterError} if the cluster rejects the connection.
+ */
 export async function requireAcceptedCa({ signal, now }: Context, store: StoreHandle, ca: OpenedCa): Promise<void> {
   if (!(ca.key instanceof KeyObject)) return;
   const tls = { ...store.tls, ...(await issueTemporaryClient(ca, now())) };
   await withCertificate(store, tls, (client) => tryRead(client, { signal }));
 }
 
-/** Saves what the cluster was adopted with, so that DIR is usable before it has the CA key. */
+/** Saves the CA certificate and client credentials given to `adopt`, so that DIR is usable without the CA key. */
 export async function keepCredentials(
   dir: string,
   { ca, cert, key }: Partial<Record<'ca' | 'cert' | 'key', string | undefined>>,
@@ -94,7 +100,7 @@ export async function keepCredentials(
   };
   await write(adoptedFiles.ca, ca, publicMode);
   if (cert === undefined || key === undefined) return;
-  // The key of another client must not become root's.
+  // Only root's own certificate and key may be saved as root's client kit.
   const isRoot = parseCertificate(cert, '--cert').commonName === rootUserAndRole;
   const files = isRoot ? kitFiles(rootUserAndRole) : adoptedFiles;
   if (isRoot) await write(files.ca, ca, publicMode);
@@ -111,7 +117,10 @@ export async function keepLogin({ dir, environment, terminal }: Context, { user 
   );
 }
 
-/** Where certificates do not sign in, etcdctl needs the password in the kit. */
+/**
+ * Copies the password given to `adopt` into its user's client kit. etcdctl needs it if the cluster does not
+ * authenticate users by certificate.
+ */
 export async function updateAdminKit(context: Context): Promise<void> {
   const { dir, signal, terminal } = context;
   const login = await adoptedLogin.read(dir);
@@ -124,7 +133,7 @@ export async function updateAdminKit(context: Context): Promise<void> {
     );
 }
 
-/** After the password was changed, or auth was enabled by hand. */
+/** Tests and saves a new login for an adopted cluster, after its password was changed or auth was enabled manually. */
 export async function replaceLogin(context: Context, given: Options<'adopt'>, plan: Plan): Promise<ExitCode> {
   const { dir, signal } = context;
   const client = await connectToMembers(plan.members, await readAdminTls(dir));

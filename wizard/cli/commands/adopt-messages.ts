@@ -1,4 +1,4 @@
-// What `quorate adopt` advises.
+// The hints and messages of `quorate adopt`.
 
 import { type ClusterError, connectionFailuresOf } from '#cluster';
 import { isSignedBy, issuersOf, parseCertificate, parseCertificates } from '#pki';
@@ -15,7 +15,9 @@ import type { Context } from '../command.js';
 import { passwordVariable } from '../given-secrets.js';
 import { parseEndpointsOption, type StoreHandle, withEndpointUrls } from './store-connection.js';
 
-/** How to issue the server's certificate again, and the present one. Undefined without the CA's file. */
+/**
+ * Fetches the server's current certificate, and returns it with the steps to reissue it. Undefined without `--cacert`.
+ */
 async function serverRepair({ signal }: Context, given: Options<'adopt'>) {
   const [endpoint] = parseEndpoints(parseEndpointsOption(withEndpointUrls(given)).join(','));
   if (endpoint === undefined || given.cacert === undefined) return undefined;
@@ -26,7 +28,10 @@ async function serverRepair({ signal }: Context, given: Options<'adopt'>) {
   return { steps, current };
 }
 
-/** Tutorials often give the server a certificate without names, which no address can match. */
+/**
+ * Returns the hint for a server certificate that does not match the endpoint. Tutorials often create one without any
+ * names, which no address can match.
+ */
 async function serverNameHint(context: Context, given: Options<'adopt'>): Promise<string | undefined> {
   const repair = await serverRepair(context, given);
   if (repair === undefined) return undefined;
@@ -35,7 +40,10 @@ async function serverNameHint(context: Context, given: Options<'adopt'>): Promis
   return names.length === 0 ? `it has no names: ${steps}` : `use one of its names (${names.join(', ')}); or ${steps}`;
 }
 
-/** An expired CA causes the same failure, and a new certificate would not fix that. */
+/**
+ * Returns the hint for an expired server chain. It suggests reissuing only if the server's own certificate has expired,
+ * because an expired CA causes the same failure and a new certificate would not fix that.
+ */
 async function expiredServerHint(
   context: Context,
   given: Options<'adopt'>,
@@ -47,7 +55,7 @@ async function expiredServerHint(
   return hasExpired ? `${byOtherTool}; or ${repair.steps}` : byOtherTool;
 }
 
-/** @returns undefined if the error's own hint fits */
+/** Returns a hint for a failed connection that is specific to `adopt`, or undefined to keep the error's own hint. */
 export async function connectionHint(
   context: Context,
   error: ClusterError,

@@ -52,7 +52,7 @@ import { printDoctorFindings, withAllEndpoints } from './doctor.js';
 import { findPlan } from './plan-file.js';
 import { parseEndpointsOption, type StoreHandle, withClient } from './store-connection.js';
 
-/** `quorate adopt`: writes to DIR only. Exit code 2 if something there is unsafe. */
+/** Runs `quorate adopt`, which writes only to DIR. Exits with 2 if it finds security problems in the cluster. */
 export async function adoptCommand(context: Context, given: Options<'adopt'>): Promise<ExitCode> {
   const existing = await findPlan(context);
   return adopt(context, given, existing).catch(async (cause: unknown) => {
@@ -136,7 +136,10 @@ async function recordCluster(dir: string, plan: Plan): Promise<void> {
   await protectFromGit(dir, plan);
 }
 
-/** Keeps what later commands sign in with. With the CA's key, root gets a certificate, which signs in unless all are ignored. */
+/**
+ * Saves the credentials that later commands sign in with. With the CA key, root gets its own certificate, so the
+ * password is then saved only if the cluster does not authenticate users by certificate.
+ */
 async function keepSignIn(
   context: Context,
   given: Options<'adopt'>,
@@ -147,7 +150,7 @@ async function keepSignIn(
   if (login === 'ignored' || (login === 'user' && !hasCaKey)) await keepLogin(context, given);
 }
 
-/** The advice to enable auth names the clients that need a user first. */
+/** Extends the finding that auth is disabled with the clients that need a user before it is enabled. */
 function withAuthHint(
   findings: readonly DoctorFinding[],
   { members }: Plan,
@@ -158,7 +161,7 @@ function withAuthHint(
 }
 
 interface AdoptionResult {
-  /** Of the plan. */
+  /** The path of the plan file. */
   readonly path: string;
   readonly leftOut: readonly string[];
   readonly unsafe: readonly DoctorFinding[];
@@ -211,7 +214,7 @@ async function importAndApply(
   await tryImportedRevocations(openWorkspace(context, plan));
 }
 
-/** Follows the membership changes that another tool has made. */
+/** Updates the plan with the membership changes that another tool, such as kubeadm, has made. */
 async function refresh(context: Context, given: Options<'adopt'>, plan: Plan): Promise<ExitCode> {
   const { dir, terminal, signal } = context;
   const members = await withClient(context, given, async (client) => {

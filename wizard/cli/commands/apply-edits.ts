@@ -1,4 +1,4 @@
-// The edits of `apply --set`, `--listen` and `--san`.
+// Converts `apply --set`, `--listen` and `--san` to an edit of the plan.
 
 import { byName } from '../../access/desired/facts.js';
 import { draftPlan, noEdit, type PlanEdit, parseDirPlan } from '../../dir/plan-store.js';
@@ -25,7 +25,7 @@ import { readWorkspace, requirePlanFile } from './plan-file.js';
 
 export interface ApplyTarget {
   readonly workspace: Workspace;
-  /** Absent if the plan file has the workspace's plan already. */
+  /** The edit to write to the plan file. Absent if the file already matches the workspace's plan. */
   readonly edit?: PlanEdit;
 }
 
@@ -35,14 +35,17 @@ export const editWords = ({ set = [], listen, san = [] }: Options<'apply'>): rea
   ...san.flatMap((name) => ['--san', name]),
 ];
 
-/** The mistake is on the command line, and not at a line of the file. */
+/** Converts `plan-refused` to a usage error, because the mistake is on the command line and not in the plan file. */
 function asUsageError(error: unknown): unknown {
   if (!(error instanceof WizardError) || error.code !== 'plan-refused') return error;
   const { what, hint } = firstMistake(error);
   return usageError(what, hint);
 }
 
-/** A removal is permanent, so options that add a user remove another only if they say so with `null`. */
+/**
+ * Rejects edits that add one user and implicitly remove another. A removal is permanent, so it has to be requested
+ * explicitly with `null`.
+ */
 function refuseReplacedUsers(before: Plan, after: Plan, edits: readonly FieldEdit[]): void {
   const [oldUsers, newUsers] = [byName(before.access.users), byName(after.access.users)];
   const added = after.access.users.find(({ name }) => !oldUsers.has(name));
@@ -66,7 +69,7 @@ async function readEdits({ report }: Context, given: Options<'apply'>, plan: Pla
   return [...(listen === undefined ? [] : await listenEdits(plan, listen)), ...assignments, ...san.map(sanEdit)];
 }
 
-/** Reads the plan as the options would change it, and writes nothing. @throws WizardError `usage`, and like `readPlan` */
+/** Reads the plan and applies the options' edits in memory. Writes nothing. */
 export async function readApplyTarget(context: Context, given: Options<'apply'>): Promise<ApplyTarget> {
   const unedited = async (): Promise<ApplyTarget> => ({
     workspace: await readWorkspace(context, { allWarnings: true }),

@@ -48,7 +48,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   }
 
   const planned = await planApply(workspace, release).catch((error: unknown) => {
-    // Writing the files may be what repairs the cluster.
+    // Still offer to write the files if the cluster can't be inspected, because that may repair it.
     if (isLive || !isAboutCluster(error)) throw error;
     reportError(terminal, error);
   });
@@ -108,7 +108,7 @@ const choices = [
   { value: 'nothing', label: 'No', description: 'changes nothing' },
 ];
 
-/** Lists the changes, and asks which to make. */
+/** Lists the changes, and asks which to make. Returns `everything`, `files` or `nothing`. */
 async function review(
   { terminal }: Context,
   given: Options<'apply'>,
@@ -125,7 +125,7 @@ async function review(
     throw usageError('there is no terminal to ask on, so nothing was changed', [
       { command: ['apply', '--live', '--yes', ...editWords(given), ...releaseWords(parseReleaseOptions(given))] },
     ]);
-  // Enter alone does not lock a client out.
+  // If a change may lock a client out, "No" comes first, so that pressing Enter does not apply it.
   const locksOut = changes.some(({ warning }) => warning !== undefined);
   const offered = choices.filter(({ value }) => value !== 'files' || editWords(given).length === 0);
   return chooseOne('Apply these changes?', locksOut ? offered.toReversed() : offered);
@@ -148,11 +148,11 @@ async function writeFiles(context: Context, given: Options<'apply'>, workspace: 
     steps.length === 0 ? `no file in ${folder} needs a change` : `made ${formatChangeCount(steps)} in ${folder}`;
   printResult(terminal, { headline });
   await reportChangesNotInEffect(workspace, command(terminal.interactive ? 'apply --live' : 'apply --live --yes'));
-  // Other pending changes are only reported, so that `apply && deploy` continues.
+  // Other pending changes do not affect the exit code, so that `apply && deploy` continues.
   return isPortalOutdated ? exitCodes.pending : exitCodes.done;
 }
 
-/** A step for --json. */
+/** Converts a step to its form in `--json` output. */
 export const stepJson = ({ action, artifact, because, diff }: ApplyStep): object => ({
   action,
   path: artifact.path,
@@ -161,7 +161,7 @@ export const stepJson = ({ action, artifact, because, diff }: ApplyStep): object
   diff,
 });
 
-/** `create  users/app/app.crt  certificate of app` */
+/** Formats each step as an aligned line, such as `create users/app/app.crt certificate of app`. */
 export function formatApplySteps(steps: readonly ApplyStep[]): string[] {
   const width = steps.reduce((widest, { artifact }) => Math.max(widest, artifact.path.length), 0);
   return steps.map(({ action, artifact, because }) => {

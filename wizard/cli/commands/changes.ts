@@ -11,18 +11,21 @@ import type { Terminal } from '../terminal.js';
 
 const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-'] } as const;
 
-/** A longer subject does not push the effects of the others aside. */
+/** The maximum width of the subject column, so that one long subject does not widen every line. */
 const maxSubjectWidth = 32;
 
 function describeState({ cluster, members }: Plan, { live: { serving, list }, added, changes }: PlannedApply): string {
   if (serving.length === 0) return `${cluster.name} (no member responds)`;
-  // Only the plan's members were asked, and a refused plan may not describe them.
+  // Omit the count: only the plan's members were queried, and a rejected plan may not match the cluster.
   if (changes.some(({ outcome }) => outcome === 'refused')) return cluster.name;
   const size = list?.length ?? members.length - added.length;
   return `${cluster.name} (${serving.length} of ${pluralize(size, 'member')} serving)`;
 }
 
-/** @param print by default, to stdout */
+/**
+ * Prints the cluster's state, and a line for each change. "!" marks a change that `apply` can't make.
+ * @param print - Writes one line, by default to stdout.
+ */
 export function printChanges(
   terminal: Terminal,
   plan: Plan,
@@ -48,7 +51,10 @@ export function printChangeHints(terminal: Terminal, changes: readonly Change[])
   for (const hint of new Set(changes.flatMap((change) => change.hint ?? []))) terminal.hint(hint);
 }
 
-/** The headline for a cluster without changes. It matches its plan only if nothing is unverified or refuted. */
+/**
+ * Returns the headline for a cluster that needs no changes. It claims that the cluster matches its plan only if every
+ * verification was confirmed.
+ */
 export function describeMatch({ cluster: { name } }: Plan, verifications: readonly Verification[]): Outcome {
   if (verifications.every(({ outcome }) => outcome === 'confirmed')) return { headline: `${name} matches its plan` };
   return { headline: `no difference between ${name} and its plan was found in what could be verified`, isDone: false };

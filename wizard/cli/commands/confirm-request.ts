@@ -5,7 +5,7 @@ import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { confirm } from '../prompts/ask.js';
 
-/** Compares the key with `--fingerprint`, or asks. @throws WizardError `answer-refused`, `cancelled` */
+/** Checks the key against `--fingerprint`. Without that option or `--yes`, asks for confirmation at a terminal. */
 export async function confirmKeyFingerprint(
   { terminal }: Context,
   { fingerprint, yes }: Options<'user approve'>,
@@ -18,7 +18,7 @@ export async function confirmKeyFingerprint(
   throw new WizardError('cancelled', 'cancelled: nothing was changed');
 }
 
-/** @throws WizardError `answer-refused`, `cancelled` */
+/** Asks at a terminal whether to approve a role request. Rejects `--fingerprint`, because such a request has no key. */
 export async function confirmRoleRequest(
   { terminal }: Context,
   { fingerprint, yes }: Options<'user approve'>,

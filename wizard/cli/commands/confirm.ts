@@ -6,7 +6,7 @@ import { confirmChange } from '../prompts/ask.js';
 
 /**
  * Asks for confirmation of an irreversible action, unless `--yes` was given.
- * @throws WizardError `usage` without a terminal, `cancelled`
+ * @throws {@link WizardError} `usage` if there is no terminal, or `cancelled` if the user declines.
  */
 export async function requireConfirmation(
   { terminal }: Context,
@@ -20,7 +20,10 @@ export async function requireConfirmation(
   if (!(await confirmChange(question))) throw new WizardError('cancelled', `cancelled: ${unchanged}`);
 }
 
-/** Asks only at a terminal, because scripts run `apply` without `--yes`. */
+/**
+ * Creates a callback that confirms revoking the certificates of users who were deleted from the plan. It asks only at a
+ * terminal, because scripts run `apply` without `--yes`.
+ */
 export const revocationPrompt =
   (context: Context, given: GlobalOptions) =>
   async (names: readonly string[]): Promise<void> => {

@@ -13,7 +13,7 @@ import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { confirmChange } from '../prompts/ask.js';
 
-/** @throws WizardError `usage`, after printing the steps, if they need an option that was not given */
+/** Prints the steps and fails if they need `--yes` or `--allow-downgrade`, and that option is missing. */
 export function checkPreview(context: Context, given: Options<'deploy'>, preview: RolloutPreview): void {
   const refusal = needsAgreement(given, preview) ? findRefusal(context, given, preview.rollout) : undefined;
   if (refusal === undefined) return;
@@ -21,7 +21,7 @@ export function checkPreview(context: Context, given: Options<'deploy'>, preview
   throw refusal;
 }
 
-/** @throws WizardError `usage`, `cancelled` */
+/** Prints the steps, and asks for confirmation if they change anything and this is not a dry run. */
 export async function reviewRollout(
   context: Context,
   given: Options<'deploy'>,
@@ -63,7 +63,7 @@ function hostLines(rollout: PlannedRollout, outdated: readonly Member[]): readon
   });
 }
 
-/** Empty if there is none, or it was allowed. */
+/** Describes the rollout's downgrades. Empty if there are none, or `--allow-downgrade` was given. */
 const describeDowngrade = ({ allowDowngrade }: Options<'deploy'>, rollout: PlannedRollout): string =>
   allowDowngrade === true ? '' : describeDowngrades(rollout).join(', ');
 

@@ -28,7 +28,10 @@ import { checkPreview, reviewRollout } from './deploy-review.js';
 import { readPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
 
-/** `quorate deploy --recover`. It deploys nothing: the plan may have users and members that the lost copy had removed. */
+/**
+ * Runs `quorate deploy --recover`, which imports revocations after the newest copy of DIR was lost. It deploys nothing,
+ * because this plan may still have users and members that were removed in the lost copy.
+ */
 async function deployRecoverCommand(context: Context, given: Options<'deploy'>, plan: Plan): Promise<void> {
   const { terminal, dir } = context;
   await requireConfirmation(context, given, `Continue from ${dir}? Other copies of it will be refused from now on.`);
@@ -131,7 +134,7 @@ function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
     throw usageError('--remove has no dry run', 'without --yes it asks first');
 }
 
-/** `--remove` */
+/** Uninstalls members from their hosts, for `deploy --remove`. */
 async function remove(
   context: Context,
   given: Options<'deploy'>,
@@ -159,7 +162,7 @@ async function remove(
   printResult(terminal, { headline: `removed ${names} from ${pluralize(members.length, 'host')}`, notes });
 }
 
-/** `--script` */
+/** Writes an installer for each host, for `deploy --script`. */
 async function writeScripts(
   { terminal }: Context,
   given: Options<'deploy'>,

@@ -43,7 +43,7 @@ import {
   withEndpointUrls,
 } from './store-connection.js';
 
-/** `quorate doctor`: exit code 1 for errors, 2 for warnings only. */
+/** Runs `quorate doctor`. Exits with 1 for errors, and with 2 if there are only warnings. */
 export async function doctorCommand(context: Context, given: Options<'doctor'>): Promise<ExitCode> {
   const { terminal } = context;
   const paths = given.files ?? [];
@@ -69,7 +69,10 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
   return conclude(terminal, report);
 }
 
-/** A kit's tests are not findings, so there is nothing to fix, and `status` has their JSON. */
+/**
+ * Returns the client kit to test if there is no plan. Kits are skipped with `--fix` and `--json`: their tests produce
+ * no findings to fix, and `status` already prints them as JSON.
+ */
 async function kitToExamine(context: Context, given: Options<'doctor'>): Promise<KitFolder | undefined> {
   const { endpoints } = await resolveConnectionOptions(context, given);
   return endpoints !== undefined || given.json === true || given.fix === true ? undefined : findOwnKit(context);
@@ -87,7 +90,7 @@ async function examine(context: Context, given: Options<'doctor'>): Promise<read
   return [...findProblems(health, context.now()), ...ofPackages, ...unreadRecordFindings(health)];
 }
 
-/** What `observeHealth` could not read from the store. */
+/** Reports a skipped check for each record that `observeHealth` could not read from the store. */
 function unreadRecordFindings({ plan, cluster }: Health): DoctorFinding[] {
   const { report, access, waitingRequests } = ifReadable(cluster) ?? {};
   const isUnread = {
@@ -181,7 +184,7 @@ const colors = { error: 'red', warning: 'yellow', info: 'cyan' } as const;
 export const printDoctorFindings = (terminal: Terminal, found: readonly DoctorFinding[]): void =>
   printReport(terminal, toDoctorReport(found));
 
-/** A longer hint is printed only once. */
+/** A hint that is longer than this is printed only once. Later findings refer back to it. */
 const maxRepeatedHintLength = 200;
 
 function hintOrReference(finding: DoctorFinding, found: readonly DoctorFinding[]): string | undefined {

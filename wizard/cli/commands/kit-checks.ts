@@ -10,7 +10,7 @@ import { openStore } from './store-connection.js';
 const colors = { ok: 'green', failed: 'red', 'left-out': 'dim' } as const;
 const labels = { ok: 'ok', failed: 'failed', 'left-out': 'not tested' } as const;
 
-/** The kit's password is used if its certificate does not sign in. */
+/** Connects with a client kit. The kit's password is used only if its certificate does not authenticate the user. */
 export async function connectWithKit(context: Context, kit: KitFolder): Promise<EtcdClient> {
   const { name, folder, endpoints, ca, certificate, key } = kit;
   const { client } = await openStore(context, { endpoints, cacert: ca, cert: certificate, key });

@@ -13,7 +13,10 @@ export const labelledNamesLine = (text: string, names: readonly string[]): strin
 export const sendKitsHint = (users: readonly { readonly name: string }[]): string[] =>
   labelledNamesLine('send the new client kits in users/ to', namesOf(users));
 
-/** @param change what the renewal fetches */
+/**
+ * Lists the portal users who have to renew their kits.
+ * @param change - What the renewal fetches, as the message names it, such as "the new CA".
+ */
 export async function kitRenewalHints(plan: Plan, dir: string, change: string): Promise<string[]> {
   if (plan.portal === undefined) return [];
   const renew = `renew their kits, which fetches ${change} (quorate user renew . in the folder of the kit)`;

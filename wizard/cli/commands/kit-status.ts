@@ -15,7 +15,11 @@ import { connectWithKit, printKitChecks } from './kit-checks.js';
 import { findKitsBelow, readKitIfPresent } from './nearby-kits.js';
 import { nearbyPlanHint } from './plan-file.js';
 
-/** The kit in the folder that was named; or else the one that the shell has loaded, that it is in, or the only one nearby. */
+/**
+ * Finds the client kit to test if DIR has no plan. If `--dir` or QUORATE_DIR is set, only that folder is checked.
+ * Otherwise it tries the kit that the shell has loaded, then the working directory, then a nearby kit if there is only
+ * one.
+ */
 export async function findOwnKit(context: Context): Promise<KitFolder | undefined> {
   const { dir, hasDirOption, environment, terminal } = context;
   if (await pathExists(join(dir, planFile))) return undefined;
@@ -23,7 +27,7 @@ export async function findOwnKit(context: Context): Promise<KitFolder | undefine
   const loaded = environment.ETCDCTL_CERT ? await readKitIfPresent(dirname(environment.ETCDCTL_CERT)) : undefined;
   const chosen = loaded ?? (await readKitIfPresent(process.cwd()));
   if (chosen !== undefined || (await nearbyPlanHint(context)) !== undefined) return chosen;
-  // A script whose DIR is missing must not succeed because of a kit in another folder.
+  // Search the home folder only for a person: a script whose DIR is missing must not succeed because of a kit there.
   const kits = await findKitsBelow(terminal.isOnScreen ? [process.cwd(), homedir()] : [process.cwd()]);
   return kits.length === 1 ? kits[0] : undefined;
 }
@@ -33,7 +37,7 @@ async function renewalHint({ folder }: KitFolder): Promise<string> {
   return renewKitLine('once', process.platform === 'win32' ? 'powershell' : 'sh', folder);
 }
 
-/** Exit code 1 if the kit does not work. */
+/** Tests a client kit and prints the result. Returns exit code 1 if the kit does not work. */
 export async function kitStatus(context: Context, kit: KitFolder, asJson: boolean): Promise<ExitCode> {
   const { terminal, signal, now } = context;
   const { name, folder } = kit;

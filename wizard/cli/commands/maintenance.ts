@@ -48,7 +48,7 @@ export async function compactCommand(context: Context, given: Options<'compact'>
 export async function defragCommand(context: Context, given: Options<'defrag'>): Promise<void> {
   const { terminal, signal } = context;
   await withClient(context, given, async (client) => {
-    // Fails with the cause if no member responds.
+    // This request is only a connection check. It fails with the actual cause if no member responds.
     await currentRevision(client, signal);
     const members = await respondingMembers(client, signal);
     const defragmented = [];

@@ -13,13 +13,16 @@ export async function readKitIfPresent(folder: string): Promise<KitFolder | unde
   return kit !== undefined && (await pathExists(kit.certificate)) ? kit : undefined;
 }
 
-/** Does not list the folder, for which macOS may ask the user. In /tmp, there may be kits of other accounts. */
+/**
+ * Whether the folder has a ca.crt that the current user owns; /tmp may hold other accounts' kits. It avoids listing the
+ * folder, because macOS may prompt the user for that.
+ */
 async function mayBeOwnKit(folder: string): Promise<boolean> {
   const ca = await stat(join(folder, 'ca.crt')).catch(() => undefined);
   return ca !== undefined && ca.uid === (process.geteuid?.() ?? ca.uid);
 }
 
-/** The kits directly below the first of these folders that has any. */
+/** Searches the immediate subfolders of each parent in turn, and returns the kits of the first parent that has any. */
 export async function findKitsBelow(parents: readonly string[]): Promise<readonly KitFolder[]> {
   for (const parent of parents) {
     const entries = await readdir(parent, { withFileTypes: true }).catch(() => []);

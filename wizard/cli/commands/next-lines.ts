@@ -21,7 +21,7 @@ export const exampleUser = (plan: Plan): Pick<User, 'name' | 'roles'> =>
     (user) => user.name !== rootUserAndRole && user.key !== 'elsewhere' && writePermissions(plan, user).length > 0,
   ) ?? { name: rootUserAndRole, roles: [rootUserAndRole] };
 
-/** A key for a first put. Never one that a permission names, because an application uses that. */
+/** Returns an example key that is safe to overwrite. Keys that a permission names may hold an application's data. */
 function exampleKey(plan: Plan, user: Pick<User, 'name' | 'roles'>): string | undefined {
   const named = plan.access.roles.flatMap(({ permissions }) =>
     permissions.map((each) => ('prefix' in each ? each.prefix : each.key)),
@@ -32,7 +32,10 @@ function exampleKey(plan: Plan, user: Pick<User, 'name' | 'roles'>): string | un
   return prefixes.map((prefix) => `${prefix}hello`).find((key) => !named.includes(key));
 }
 
-/** Example commands for a running cluster, using etcdctl if it is installed, can read the keys, and needs no tunnel. */
+/**
+ * Returns example commands for a running cluster. They use etcdctl if it is installed, supports the plan's key type and
+ * needs no tunnel, and `quorate kv` otherwise.
+ */
 export async function exampleCommandLines(
   plan: Plan,
   { dir, terminal, environment }: Context,
@@ -48,12 +51,12 @@ export async function exampleCommandLines(
       `etcdctl ${put ?? 'endpoint health'}`,
       status,
     ];
-  // Otherwise `kv` would write to the cluster of the kit that the shell has loaded.
+  // Without `--as`, `kv` would write to the cluster of the kit that the shell has loaded.
   const asUser = environment.ETCDCTL_ENDPOINTS ? ['--as', user.name] : [];
   return key === undefined ? [status] : [command('kv put', key, 'world', ...asUser), status];
 }
 
-/** The request with which a user can try their kit. Undefined if no prefix of theirs is safe to use. */
+/** Returns a request with which a user can test their kit. Undefined if none of their prefixes is safe to use. */
 function exampleRequest(plan: Plan, user: Pick<User, 'name' | 'roles'>): readonly string[] | undefined {
   const key = exampleKey(plan, user);
   if (key !== undefined) return ['put', key, 'world'];
@@ -63,7 +66,7 @@ function exampleRequest(plan: Plan, user: Pick<User, 'name' | 'roles'>): readonl
   return prefix === undefined ? undefined : ['get', '--prefix', '--keys-only', prefix];
 }
 
-/** Commands that use a new kit. */
+/** Returns example commands that use a new kit. */
 export async function kitExampleLines(plan: Plan, { dir, terminal }: Context, user: User): Promise<readonly string[]> {
   const load = loadKitLine(terminal.path(join(dir, kitFolder(user.name))), `${user.name}.env`);
   const request = exampleRequest(plan, user);
@@ -72,7 +75,7 @@ export async function kitExampleLines(plan: Plan, { dir, terminal }: Context, us
   return [load, ['etcdctl', ...request].map(quoteShellIfNeeded).join(' ')];
 }
 
-/** Suggests `quorate upkeep` when all members were started, unless it has run or has a timer. */
+/** Suggests installing the upkeep timer after all members were started, unless upkeep has run or is scheduled. */
 export async function suggestUpkeep(
   { terminal, dir }: Context,
   plan: Plan,

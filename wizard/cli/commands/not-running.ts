@@ -5,7 +5,10 @@ import type { Options } from '../catalogue/options.js';
 import type { ConnectionOptions, Context, GlobalOptions } from '../command.js';
 import { findPlan } from './plan-file.js';
 
-/** Adds a hint to a connection error: the command that starts local members, or moves them to an address that this machine has. */
+/**
+ * Replaces a connection error with a more helpful one if local members are stopped, or this machine no longer has their
+ * address. Its hint is the command that starts or moves them. Other errors are returned unchanged.
+ */
 export async function addMemberStateToError(
   error: unknown,
   context: Context,

@@ -1,4 +1,4 @@
-// Commands that root runs on a member's host, without DIR.
+// Supports commands that root runs on a member's host, where there is no DIR.
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
@@ -11,7 +11,10 @@ import {
 } from '../../operations/upkeep/on-host/installation.js';
 import type { ConnectionOptions, Context } from '../command.js';
 
-/** The member whose folder `--dir` names, or else the one on this machine. Undefined if DIR has a plan, or endpoints are given. */
+/**
+ * Finds the member that is installed on this host, in the folder given by `--dir` or else in the default folder.
+ * Undefined if DIR has a plan, or endpoints are given.
+ */
 export async function findHostInstallation(
   { dir, hasDirOption, environment }: Context,
   given: ConnectionOptions = {},
@@ -20,7 +23,7 @@ export async function findHostInstallation(
   return readInstallation(hasDirOption || environment.QUORATE_DIR ? dir : defaultHostFolder);
 }
 
-/** The options that connect to the member. @throws WizardError `files-refused` */
+/** Returns the options that connect to the installed member. Fails if the host has no client certificate. */
 export function hostConnectionOptions({ client, endpoint, folder }: HostInstallation): ConnectionOptions {
   if (client !== undefined)
     return { endpoints: [endpoint], cacert: client.ca, cert: client.certificate, key: client.key };
@@ -29,7 +32,7 @@ export function hostConnectionOptions({ client, endpoint, folder }: HostInstalla
   });
 }
 
-/** For commands that need DIR. @throws WizardError `usage` on a member's host */
+/** Fails with an explanation if a command that needs DIR is run on a member's host. */
 export async function refuseOnHost(context: Context): Promise<void> {
   if ((await findHostInstallation(context)) === undefined) return;
   throw new WizardError('usage', "this is a member's host, and the command needs the folder with the plan", {

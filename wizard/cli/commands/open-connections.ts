@@ -26,10 +26,10 @@ export const unobservedConnectionsWarning = (): string =>
   `etcd keeps serving connections that are already open; to close them, restart any running members: ${command('restart')}`;
 
 /**
- * Ends a command that has taken access away. At a terminal it offers the restart that closes etcd's connections. Scripts do
- * not expect one, and get a warning.
- * @param users by default all
- * @returns whether the members were restarted
+ * Offers to restart the members after access was revoked, because etcd keeps serving open connections. Scripts do not
+ * expect a restart, so they only get a warning.
+ * @param users - The users whose connections to check; by default all.
+ * @returns Whether the members were restarted.
  */
 export async function offerToCloseConnections(
   context: Context,
@@ -46,7 +46,7 @@ export async function offerToCloseConnections(
     for (const warning of openConnectionWarnings(open)) terminal.warnOnce(warning);
   };
   if (terminal.interactive && yes !== true && (await workspace.runtime.driver.manager(dir)) !== 'user') {
-    // Until the hosts have the revocation list, they also accept new connections.
+    // Upload the revocation list first. Until the hosts have it, they also accept new connections.
     if (open.some(({ kind }) => kind === 'connections'))
       await uploadCertificates(workspace).catch((error: unknown) => {
         warn();
@@ -70,8 +70,9 @@ export interface RevocationOutcome {
 }
 
 /**
- * Ends a command that has revoked certificates: uploads the list, offers to close connections, and tries the result.
- * @param describe prints the command's JSON, if any, and returns the rest of its result
+ * Finishes a command that has revoked certificates: uploads the revocation list, offers to close open connections, and
+ * verifies that the credentials are rejected.
+ * @param describe - Prints the command's JSON, if any, and returns the rest of its result.
  */
 export async function concludeRevocation(
   context: Context,
@@ -84,7 +85,7 @@ export async function concludeRevocation(
   await reportCrlDistribution(workspace, ended);
   reportWhatStillWorks(context, ended);
   const uploadFailure = await deliverRevocations(workspace);
-  // A restart is no use without the list, so it is not offered then.
+  // A restart is useless if the list was not uploaded. Setting `yes` suppresses the offer.
   const asking = uploadFailure === undefined ? given : { ...given, yes: true };
   const isClosed = ended.names.length > 0 && (await offerToCloseConnections(context, asking, plan, ended.names));
   const verifications = await verifyEndedCredentials(workspace, ended);

@@ -16,7 +16,10 @@ export function noteOtherKit({ environment, terminal, dir }: Context, plan: Plan
   terminal.sayOnce(used === 'kit' ? `note: using ${ofKit}, not ${ofDir}` : `note: using ${ofDir}, not ${ofKit}`);
 }
 
-/** DIR is not used, so a missing or invalid plan is no error. */
+/**
+ * Prints a note if the shell's kit is used although DIR has a plan for another cluster. A missing or invalid plan is
+ * ignored, because DIR is not used.
+ */
 export async function noteUnusedPlan(context: Context): Promise<void> {
   const path = join(context.dir, planFile);
   const plan = await readText(path)

@@ -20,11 +20,14 @@ import { noteOtherKit } from './other-kit.js';
 interface ReadOptions {
   /** Also print the warnings that most commands omit. */
   readonly allWarnings?: boolean;
-  /** A section whose mistakes must not be skipped. */
+  /** A section of the plan that has to be valid, even for a command that otherwise skips invalid sections. */
   readonly needs?: keyof Plan;
 }
 
-/** Reads the plan in DIR and prints its warnings; returns undefined if there is none. @throws WizardError `plan-refused` */
+/**
+ * Reads the plan in DIR and prints its warnings. Returns undefined if there is no plan.
+ * @throws {@link WizardError} `plan-refused` if the plan is invalid.
+ */
 export async function findPlan(context: Context, { allWarnings, needs }: ReadOptions = {}): Promise<Plan | undefined> {
   const { dir, terminal } = context;
   const path = join(dir, planFile);
@@ -39,21 +42,24 @@ export async function findPlan(context: Context, { allWarnings, needs }: ReadOpt
   return plan;
 }
 
-/** Reads the plan in DIR. @throws WizardError `plan-missing`, `plan-refused` */
+/**
+ * Reads the plan in DIR.
+ * @throws {@link WizardError} `plan-missing` if there is none, or `plan-refused` if it is invalid.
+ */
 export async function readPlan(context: Context, options?: ReadOptions): Promise<Plan> {
   const plan = await findPlan(context, options);
   if (plan === undefined) throw await missing(context);
   return plan;
 }
 
-/** @throws like `readPlan` */
+/** Reads the plan in DIR with {@link readPlan}, and opens its workspace. */
 export const readWorkspace = async (context: Context, options?: ReadOptions): Promise<Workspace> =>
   openWorkspace(context, await readPlan(context, options));
 
 /**
- * For commands that also work in a DIR without a cluster.
- * @param needsCa false if the command creates it
- * @throws like `readPlan`, also if DIR has lost the plan of its members
+ * Reads the plan in DIR, or returns the standalone plan if DIR holds only a CA and no cluster.
+ * @param needsCa - False if the command creates a missing CA itself.
+ * @throws {@link WizardError} `plan-missing` if DIR has members or kits but no plan, or lacks a CA that is needed.
  */
 export async function readPlanOrStandalone(context: Context, needsCa = true, options?: ReadOptions): Promise<Plan> {
   const plan = await findPlan(context, options);
@@ -64,7 +70,7 @@ export async function readPlanOrStandalone(context: Context, needsCa = true, opt
   return { ...standalonePlan, pki: { ...standalonePlan.pki, keyType: await readDirKeyType(context.dir) } };
 }
 
-/** Checks that DIR has a plan, without reading it. @throws WizardError `plan-missing` */
+/** Fails with `plan-missing` unless DIR has a plan file. Does not read the file. */
 export async function requirePlanFile(context: Context): Promise<void> {
   if ((await modeOf(join(context.dir, planFile))) === undefined) throw await missing(context);
 }
@@ -80,7 +86,10 @@ async function foldersIn(path: string): Promise<string[]> {
   return folders.slice(0, maxFoldersSearched).map(({ name }) => join(path, name));
 }
 
-/** Names the plans in and above DIR. Without `--dir`, also those in and above the working directory. */
+/**
+ * Suggests `--dir` for plans in DIR's subfolders and ancestors. Without `--dir`, it also searches the subfolders of the
+ * working directory, and the default folder in each ancestor.
+ */
 export async function nearbyPlanHint({
   dir,
   hasDirOption,
@@ -99,7 +108,7 @@ export async function nearbyPlanHint({
   return `${hasDirOption ? 'use' : 'add'} ${options.slice(0, 3).join(' or ')}, which has a plan`;
 }
 
-/** For a user who has kits instead of a plan. */
+/** Suggests testing a nearby client kit, for a user who has kits but no plan. */
 async function nearbyKitHint({ hasDirOption, environment, terminal }: Context): Promise<string | undefined> {
   if (hasDirOption || environment.QUORATE_DIR) return undefined;
   const kits = await findKitsBelow([process.cwd(), homedir()]);

@@ -76,9 +76,9 @@ interface FileComparison {
   readonly steps: readonly ApplyStep[];
   /** The number of files that are up to date. */
   readonly kept: number;
-  /** The users who are missing from the plan. */
+  /** The users who are no longer in the plan, and whose certificates `apply` would revoke. */
   readonly revocations: readonly string[];
-  /** Undefined with `--offline`, like `planned`. */
+  /** How the store's users and roles differ from the plan. With `--offline`, this and `planned` are undefined. */
   readonly drift: AccessDrift | undefined;
   readonly planned: PlannedApply | undefined;
   readonly changes: readonly Change[];
@@ -95,7 +95,7 @@ async function readFileComparison(workspace: Workspace, isOffline: boolean): Pro
   return { steps, kept, revocations, drift, planned, changes: planned?.changes ?? [] };
 }
 
-/** Without `--live`, only files, users and roles decide the exit code. */
+/** Runs `plan` without `--live`. Only differences in files, users and roles affect the exit code. */
 async function compareWithFiles(
   terminal: Terminal,
   workspace: Workspace,
@@ -107,7 +107,7 @@ async function compareWithFiles(
   const isPending = steps.length + revocations.length > 0 || isDrifted(drift);
   const code = isPending ? exitCodes.pending : exitCodes.done;
 
-  // A terminal gets the list that `apply` shows, and the files with --verbose.
+  // At a terminal, show the same list as `apply`. The individual files are shown with --verbose.
   const showsList = json !== true && terminal.isBrief && changes.length > 0;
   if (json === true)
     terminal.json({ dir, steps: steps.map(stepJson), kept, revocations, access: drift ?? null, changes });
@@ -151,6 +151,6 @@ function summarize(terminal: Terminal, dir: string, comparison: FileComparison):
   if (count === 0) terminal.say(`no file in ${terminal.path(dir)} needs a change`);
   else terminal.say(pending.length > 0 ? counts : `${counts}; ${command('apply')} makes the changes`);
   if (pending.length > 0) terminal.say(describeNotInEffect(pending));
-  // Only --live lists changed passwords.
+  // The difference may be a changed password, which only --live lists among the changes.
   else if (isDrifted(drift) && changes.length === 0) terminal.say(`${applyLine(terminal)} makes the changes`);
 }

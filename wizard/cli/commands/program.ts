@@ -15,7 +15,7 @@ import type { Context } from '../command.js';
 interface Form {
   readonly ending: string;
   make(platform: Platform): Promise<Uint8Array>;
-  /** The commands that root runs on a host to install it. */
+  /** Returns the commands that root runs on a host to install the file. */
   install(file: string, version: string): readonly string[];
 }
 
@@ -40,7 +40,7 @@ function formOf(file: string): Form {
   throw usageError(`can't determine the output format from the name ${basename(file)}`, hint);
 }
 
-/** `quorate program` */
+/** Runs `quorate program`. */
 export async function packReleaseCommand(
   { terminal, signal }: Context,
   { file, json, arch, node: wanted }: Options<'program'>,

@@ -18,7 +18,10 @@ import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { findPlan, readPlan } from './plan-file.js';
 
-/** The fingerprint from the command line, else those in the key file, else DIR's own. @throws WizardError `usage` */
+/**
+ * Returns the fingerprints of the keys that may sign a copy of DIR. These come from `--fingerprint`, or else from the
+ * key file's comments and DIR's own signing key. Fails if there are none.
+ */
 async function trustedFingerprints(
   dir: string,
   typed: string | undefined,
@@ -56,7 +59,10 @@ async function installAndReport(context: Context, copies: LatestDirCopies, ident
   });
 }
 
-/** Pulls from the hosts only if they have a newer copy, so that edits in a current DIR stay. @returns whether they had one */
+/**
+ * Pulls DIR from the hosts only if they have a newer copy, so that edits in an up-to-date DIR are kept.
+ * @returns Whether a newer copy was pulled.
+ */
 export async function pullIfOutdated(context: Context, keyFile: string): Promise<boolean> {
   const identity = await readIdentity(resolve(keyFile));
   const fingerprints = await trustedFingerprints(context.dir, undefined, identity.comments);

@@ -26,7 +26,7 @@ export function printRecovery(terminal: Terminal, recovery: PlannedRecovery): vo
 export const isOnlyRestore = (recovery: PlannedRecovery): boolean =>
   summarizeProblem(recovery, recovery.observed) === chosenRestore;
 
-/** The steps of such a restore are always the same, so they are details. */
+/** Prints a restore that the user requested. Its steps are always the same, so they are shown only as details. */
 export function printRestore(terminal: Terminal, { steps, observed }: PlannedRecovery): void {
   recoveryLines(steps).forEach(terminal.detail);
   const others = steps.filter(({ kind }) => kind !== 'stage-restore');
@@ -43,7 +43,10 @@ export function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }
     terminal.warn(`${reason}restart every API server, controller and kubelet, or they use stale caches`);
 }
 
-/** Call it last, so that the warning is not overlooked. */
+/**
+ * Warns of clients that may keep using auth tokens from before the restore. Call it last, so that the warning is not
+ * overlooked.
+ */
 export function warnOfStaleTokens(
   terminal: Terminal,
   { staleTokenUsers = [], patroniUsers = [] }: RestoreResult,

@@ -1,4 +1,4 @@
-// What commands that grant a role ask before, and print afterwards.
+// The prompts and output that are shared by the commands that grant a role.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { AccessDifference } from '../../access/access-difference.js';
@@ -21,9 +21,9 @@ interface EndDateOptions {
 }
 
 /**
- * The end date of a new role: `--until`, or else the one on which the user's access ends, if that is confirmed at a terminal.
- * @param present undefined if the store could not be read
- * @throws WizardError `usage`, `cancelled`
+ * Returns the end date of a new role, or undefined if it is permanent. Without `--until`, a user at a terminal is
+ * offered the date on which the existing access ends.
+ * @param present - The user's current access, or undefined if the store could not be read.
  */
 export async function chooseEndDate(
   { terminal, now }: Context,
@@ -53,7 +53,7 @@ export function resultWithoutChange({ before, workspace, verifications }: GrantR
   return {
     headline: isEdited ? "the plan is updated; no user's access has changed" : 'nothing changed',
     isDone: isEdited,
-    // There is nothing to call verified.
+    // Omit confirmed verifications, because nothing changed that could be reported as verified.
     verifications: verifications.filter(({ outcome }) => outcome !== 'confirmed'),
   };
 }
@@ -71,7 +71,7 @@ export function printAccess({ terminal }: Context, access: UserAccess | undefine
   for (const role of access.roles) terminal.say(`  ${describeRole(role)}`);
 }
 
-/** For a new user of the plan, whose name the store may have had already. */
+/** Warns if a user who is new to the plan already existed in the store, and keeps roles from there. */
 export function warnOfKeptRoles({ terminal }: Context, access: UserAccess | undefined): void {
   const kept = access?.roles.flatMap(({ role, source }) => (source === 'store' ? role : [])) ?? [];
   if (access === undefined || kept.length === 0) return;
@@ -80,6 +80,6 @@ export function warnOfKeptRoles({ terminal }: Context, access: UserAccess | unde
   terminal.hint(`if that is not intended: ${command('user revoke', access.name, ...kept)}`);
 }
 
-/** All that a new user gains is in the list of their roles. */
+/** Returns the access changes of users who existed before. A new user's access is already shown with their roles. */
 export const changesOfExistingUsers = ({ before, difference }: AccessResult): readonly AccessDifference[] =>
   difference.filter(({ user }) => before.facts.store.users.has(user));

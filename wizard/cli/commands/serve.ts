@@ -29,7 +29,7 @@ function helpText(): string {
   return `Usage: quorate serve [flags]\n\nRuns one member of the included store. Takes etcd's flags and ETCD_* variables.\n\n${groups.join('\n')}`;
 }
 
-/** Delays loading rarely used code, so that it does not compete for CPU with members that are starting. */
+/** How long to wait before preloading rarely used code, so that it does not compete for CPU with starting members. */
 const lateCodeMs = 5_000;
 
 /** `quorate serve`: runs one member until a signal or a fatal error. */
@@ -39,7 +39,7 @@ export async function serveCommand(args: readonly string[]): Promise<ExitCode> {
     return exitCodes.done;
   }
   if (args.some(isVersion)) {
-    // In the format of etcd, from which programs detect the supported features.
+    // The first line has etcd's format, because other programs parse it to detect the supported features.
     process.stdout.write(`etcd Version: ${etcdVersion}\nQuorate Version: ${version()}\n`);
     return exitCodes.done;
   }

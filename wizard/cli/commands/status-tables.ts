@@ -30,7 +30,10 @@ const figuresOf = ({ pid, term, appliedIndex, revision, dbSize }: MemberReport):
   dbSize === undefined ? '-' : formatMegabytes(dbSize),
 ];
 
-/** @param hasVersions whether the versions of the engines are known, and not only that of their API */
+/**
+ * Builds the table of members, including its header row.
+ * @param hasVersions - Whether the members report their engine's version, and not only the API version.
+ */
 function memberRows(members: readonly MemberReport[], hasVersions = false): readonly (readonly string[])[] {
   const hasFigures = members.some(({ pid, term }) => pid !== undefined || term !== undefined);
   const versions = members.map(({ quorateVersion, version, release }) => quorateVersion ?? version ?? release);
@@ -56,7 +59,7 @@ const certificateRow = (report: CertificateReport): string[] => [
   report.reason ?? (report.kind === 'device' ? 'has stopped renewing' : ''),
 ];
 
-/** Limits the rows of a summary. */
+/** The most certificates that a summary lists individually. */
 const maxListed = 20;
 
 export function healthOf({ healthy, members }: StatusReport, terminal: Terminal): string {
@@ -64,7 +67,10 @@ export function healthOf({ healthy, members }: StatusReport, terminal: Terminal)
   return terminal.paint('red', areStopped(members) ? 'not running' : 'not healthy');
 }
 
-/** A summary omits Raft's counters while all is well, and has the reasons below the table, where they fit. */
+/**
+ * Prints the table of members. The brief form omits Raft's counters while the cluster is healthy, and prints failure
+ * reasons below the table, where there is room.
+ */
 export function sayMembers(terminal: Terminal, { members, healthy }: StatusReport, hasVersions: boolean): void {
   const rows = memberRows(members, hasVersions);
   if (!terminal.isBrief) {
@@ -85,11 +91,14 @@ export function sayMembers(terminal: Terminal, { members, healthy }: StatusRepor
 const nextExpiry = (certificates: readonly CertificateReport[]): string =>
   `the next expires in ${pluralize(Math.min(...certificates.map(({ daysLeft = 0 }) => daysLeft)), 'day')}`;
 
-/** A summary lists only those that need attention. Elsewhere, those of many users are counted if they are fine. */
+/**
+ * Prints the table of certificates. The brief form lists only those that need attention. The full form counts healthy
+ * user certificates instead of listing them if there are many, unless --verbose is given.
+ */
 export function sayCertificates(terminal: Terminal, certificates: readonly CertificateReport[], now: Date): void {
   const isFine = (each: CertificateReport): boolean =>
     each.daysLeft !== undefined && each.reason === undefined && !isRenewalDue(each, now);
-  // The table of members already shows which do not respond.
+  // Certificates that could not be checked are not flagged: the table of members already shows which do not respond.
   const silent = certificates.filter(
     ({ kind, daysLeft }) => daysLeft === undefined && (kind === 'served' || kind === 'device'),
   );
@@ -129,10 +138,13 @@ export function sayTables(terminal: Terminal, report: StatusReport, { now }: Con
   sayCertificates(terminal, certificates, now());
 }
 
-/** One cause, such as a portal that is down, can affect thousands of certificates. */
+/**
+ * The most findings shown for each code. One cause, such as a portal that is down, can affect thousands of
+ * certificates.
+ */
 const maxFindingsPerCode = 10;
 
-/** Findings with the same hint share it. */
+/** Prints findings. Those with the same hint are grouped, and the hint is printed once. */
 export function sayFindings(terminal: Terminal, findings: readonly DoctorFinding[]): void {
   const limit = terminal.verbose ? findings.length : maxFindingsPerCode;
   const listed = groupFindings(findings, ({ code }) => code).flatMap((alike) => alike.slice(0, limit));
@@ -154,7 +166,11 @@ export async function sayBootAdvice({ terminal, dir }: Context, { engine, member
   terminal.sayCommands(await bootLine(engine, dir));
 }
 
-/** @param wasRestored a restore also rolls back the hosts' reports of their backups */
+/**
+ * Prints when the last good backup was taken, and where it is.
+ * @param last - The time of that backup, in ISO 8601.
+ * @param wasRestored - Whether the store was ever restored, which also rolls back the hosts' reports of their backups.
+ */
 export function sayBackup(
   { terminal, now }: Context,
   { hostUpkeep }: StatusReport,

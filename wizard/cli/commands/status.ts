@@ -91,7 +91,9 @@ async function statusWithoutPlan(
 
 const maxNamedFiles = 3;
 
-/** One edit of the plan can change dozens of files. */
+/**
+ * Replaces many findings about differing files with a single count. One edit of the plan can change dozens of files.
+ */
 function withFilesCounted(findings: readonly DoctorFinding[]): readonly DoctorFinding[] {
   const [first, ...others] = findings.filter(({ code }) => code === 'file-differs');
   if (first === undefined || others.length < maxNamedFiles) return findings;
@@ -102,7 +104,7 @@ function withFilesCounted(findings: readonly DoctorFinding[]): readonly DoctorFi
 async function saySummary(context: Context, plan: Plan, summary: HealthSummary): Promise<void> {
   const { terminal } = context;
   sayTables(terminal, summary, context);
-  // The status has to be shown with a damaged state.json, too.
+  // Show the status even if state.json is damaged.
   const restores = await readRestoreHistory(context.dir).catch(() => []);
   sayBackup(context, summary, summary.lastBackup, restores.length > 0);
   if (summary.fingerprint !== undefined) terminal.result(`fingerprint for quorate pull: ${summary.fingerprint}`);
@@ -112,7 +114,10 @@ async function saySummary(context: Context, plan: Plan, summary: HealthSummary):
   await sayBootAdvice(context, summary);
 }
 
-/** `quorate status`: exit code 1 when a member is unreachable, has no leader or an alarm, or disagrees with the others. */
+/**
+ * Runs `quorate status`. Exits with 1 if a member is unreachable, has no leader, has an alarm, or disagrees with the
+ * others.
+ */
 export async function statusCommand(context: Context, given: Options<'status'>): Promise<ExitCode> {
   const { terminal, now } = context;
   const { json, html } = given;

@@ -21,8 +21,8 @@ export interface Connection {
 }
 
 /**
- * Runs `work` against DIR's cluster as root, or against the cluster given by the options.
- * @throws WizardError `usage`, `plan-missing`, `files-refused`; ClusterError
+ * Runs `work` against the cluster given by the options, or else against DIR's cluster as root.
+ * @throws {@link ClusterError} if the cluster can't be reached, or rejects the login.
  */
 export async function withStore<Result>(
   context: Context,
@@ -39,20 +39,23 @@ export async function withStore<Result>(
   return working().finally(() => client.close());
 }
 
-/** The options, or on a member's host without DIR those that connect to its member. */
+/** Returns the connection options. On a member's host without DIR, it adds the options that connect to that member. */
 export async function resolveConnectionOptions(context: Context, given: ConnectionOptions): Promise<ConnectionOptions> {
   const installation = await findHostInstallation(context, given);
   return installation === undefined ? given : { ...given, ...hostConnectionOptions(installation) };
 }
 
-/** The endpoints of the other members; on a member's host also if the cluster can't list them. */
+/**
+ * Asks the cluster for the endpoints of its other members. If it lists none, a member's host falls back to the
+ * endpoints that its installation suggests.
+ */
 export async function discoverOtherEndpoints(context: Context, given: ConnectionOptions): Promise<readonly string[]> {
   const { client } = await openStore(context, await resolveConnectionOptions(context, given));
   const listed = await otherEndpoints(client, context.signal).finally(() => client.close());
   return listed.length > 0 ? listed : ((await findHostInstallation(context, given))?.likelyEndpoints ?? []);
 }
 
-/** Like `withStore`, with the endpoints of all members, and without a first request, which would need a quorum. */
+/** Like `withStore`, but connects to all members, and skips the initial auth request, which would need a quorum. */
 export async function withClient<Result>(
   context: Context,
   given: ConnectionOptions,
@@ -86,7 +89,10 @@ export interface StoreHandle {
   readonly paths: ClientFilePaths;
 }
 
-/** Opens the store that the options name, and signs in with `--user`, where it is given. @throws WizardError `usage`, `files-refused`; ClusterError */
+/**
+ * Connects to the store that the options name, and signs in if `--user` is given.
+ * @throws {@link ClusterError} if signing in fails.
+ */
 export async function openStore(
   context: Pick<Context, 'environment' | 'signal'>,
   given: ConnectionOptions,
@@ -111,7 +117,7 @@ export const parseEndpointsOption = ({ endpoints }: ConnectionOptions): string[]
     .map((text) => text.trim())
     .filter((text) => text !== '');
 
-/** Spells out the scheme and port with which `openStore` connects to `HOST` or `HOST:PORT`. */
+/** Completes endpoints that are given as `HOST` or `HOST:PORT` with the scheme and port that `openStore` would use. */
 export function withEndpointUrls(given: ConnectionOptions): ConnectionOptions {
   if (given.endpoints === undefined) return given;
   const scheme = given.cacert || given.key ? 'https' : 'http';
@@ -122,7 +128,10 @@ export function withEndpointUrls(given: ConnectionOptions): ConnectionOptions {
   };
 }
 
-/** @returns the user of `--user`; undefined without that option */
+/**
+ * Signs in as `--user` if auth is enabled, with the password from QUORATE_PASSWORD.
+ * @returns The user name, or undefined without `--user`.
+ */
 export async function signIn(
   client: EtcdClient,
   { environment, signal }: Pick<Context, 'environment' | 'signal'>,

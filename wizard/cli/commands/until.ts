@@ -5,7 +5,7 @@ import type { Options } from '../catalogue/options.js';
 export { explainGrantExpiry } from '../../operations/timer/grant-expiry.js';
 export { noEndDate } from '../../plan/until.js';
 
-/** Converts `--until`, a date or a duration, to the plan's format. @throws WizardError `usage` */
+/** Converts `--until`, a date or a duration, to the plan's format. */
 export function parseUntilOption(
   { until }: Pick<Options<'user grant'>, 'until'>,
   { now, report }: Pick<Session, 'now' | 'report'>,

@@ -22,7 +22,7 @@ import { readPlan, requirePlanFile } from './plan-file.js';
 
 /** Waits for Ctrl-C or a signal and then stops the members. Also returns once all members have exited. */
 async function attend(started: readonly StartedMember[], { terminal, dir, signal }: Context): Promise<ExitCode> {
-  // Nothing else keeps this process alive.
+  // This timer keeps the process alive while it waits.
   const alive = setInterval(() => {}, 60_000);
   const ends = started.map(async ({ ended }) => {
     const error = await ended;
@@ -46,7 +46,8 @@ async function bringUp(context: Context, { detach, newCluster }: Options<'up'>):
   const { terminal, signal } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
-  // The ports of a stopped cluster may belong to another program.
+  // Compare access only if members were started before, because a stopped cluster's ports may belong to another
+  // program.
   const wasStarted = (await membersWithPidFiles(context.dir)).length > 0;
   const compare = wasStarted ? await watchAccess(workspace) : undefined;
   terminal.holdMessages();
@@ -70,11 +71,11 @@ async function bringUp(context: Context, { detach, newCluster }: Options<'up'>):
 export function upCommand(context: Context, options: Options<'up'>): Promise<ExitCode> {
   const ending = abortOnSignals('SIGTERM', 'SIGHUP');
   const signal = combineSignals([context.signal, ending.signal]);
-  // The menu continues in this process.
+  // Remove the signal handlers afterwards, because the menu may continue in this process.
   return bringUp({ ...context, signal }, options).finally(ending.release);
 }
 
-/** `quorate down`: also works with an invalid plan, and without one if members run. */
+/** Runs `quorate down`. It also works with an invalid plan, and without a plan if members are running. */
 export async function downCommand(context: Context, { json }: Options<'down'>): Promise<void> {
   const { terminal, dir } = context;
   terminal.holdMessages();

@@ -1,4 +1,5 @@
-// Gets `quorate upkeep` past what would stop other commands: a locked DIR, and another administrator's change.
+// Lets `quorate upkeep` wait and retry in two cases that stop other commands: DIR is locked, or another administrator
+// has changed the cluster.
 
 import { takeLock } from '../../dir/lock.js';
 import { type ExitCode, WizardError } from '../../errors/errors.js';
@@ -8,33 +9,39 @@ import type { Context } from '../command.js';
 import { runGuarded } from '../guard.js';
 
 const lockTimeoutMs = 15 * 60_000;
-/** Each attempt waits up to 90 s for the lease on the hosts. */
+/** How often to try the guard. Each attempt waits up to 90 s for the lease on the hosts. */
 const maxAttempts = 10;
 
 const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
   error instanceof WizardError && codes.includes(error.code);
 
-/** Does not keep the lock: a slow backup must not hold up a revocation. */
+/** Waits until DIR's lock is free. It does not keep the lock, because a slow backup must not delay a revocation. */
 async function waitForDir({ dir, signal, report }: Context): Promise<void> {
   const onWait = (holder: string): void => report.say(`waiting: ${holder}`);
   try {
     await (await takeLock(dir, { command: 'upkeep', signal, timeoutMs: lockTimeoutMs, onWait })).release();
   } catch (error) {
-    // A backup needs no lock, and the other tasks report it.
+    // Continue after a timeout: a backup needs no lock, and the other tasks report that DIR is busy.
     if (!hasCode(error, 'busy')) throw error;
   }
 }
 
-/** Removes the cause of a refusal. @throws the refusal if that is not possible · like `pullIfOutdated` */
+/**
+ * Prepares another attempt after the guard has refused, by pulling DIR if it is outdated. Rethrows `refusal` if
+ * retrying would not help.
+ */
 async function prepareRetry(context: Context, { identity }: Options<'upkeep'>, refusal: unknown): Promise<void> {
   if (hasCode(refusal, 'busy') && !context.terminal.interactive) return;
-  // After a CA rotation, the hosts look like those of another cluster.
+  // `host-unfit` can also mean an outdated DIR: after a CA rotation, the hosts seem to belong to another cluster.
   if (identity === undefined || !hasCode(refusal, 'stale-dir', 'host-unfit')) throw refusal;
   const { pullIfOutdated } = await import('./pull.js');
   if (!(await pullIfOutdated(context, identity))) throw refusal;
 }
 
-/** @param run has to read the plan itself, since a pull replaces it */
+/**
+ * Runs upkeep under the guard, and retries if the guard refuses. A final refusal is recorded as upkeep's result.
+ * @param run - Has to read the plan itself, since a pull may replace it.
+ */
 export async function runUpkeepGuarded(
   context: Context,
   given: Options<'upkeep'>,

@@ -50,10 +50,13 @@ import { findHostInstallation } from './on-host.js';
 import { readPlanOrStandalone } from './plan-file.js';
 import { runUpkeepGuarded } from './upkeep-guard.js';
 
-/** Without its own section, upkeep would delete backups that are to be kept, or leave new ones unencrypted. */
+/**
+ * Reads the plan, and requires a valid `upkeep` section. Without that section, upkeep could delete backups that should
+ * be kept, or leave new ones unencrypted.
+ */
 const readUpkeepPlan = (context: Context): Promise<Plan> => readPlanOrStandalone(context, true, { needs: 'upkeep' });
 
-/** `quorate upkeep`: exit code 1 if a task failed. */
+/** Runs `quorate upkeep`. Exits with 1 if a task failed. */
 export async function upkeepCommand(context: Context, given: Options<'upkeep'>): Promise<ExitCode> {
   refuseMixtures(given);
   const installation = await findHostInstallation(context);
@@ -64,7 +67,7 @@ export async function upkeepCommand(context: Context, given: Options<'upkeep'>):
   if (given.ifDue === true && !(await isUpkeepDue(plan, context.dir, context.now()))) return skipRun(context, given);
   const run = given.install === true ? install : runTasks;
   const code = await runUpkeepGuarded(context, given, async () => run(context, given, await readUpkeepPlan(context)));
-  // Outside the guard, which holds the lease on the hosts that the timer's run needs.
+  // Verify outside the guard, because it holds the lease on the hosts, which the timer's run needs.
   if (given.install === true && hasSystemd()) await verifyTimer(context, plan);
   return code;
 }
@@ -177,7 +180,10 @@ async function install(context: Context, given: Options<'upkeep'>, plan: Plan): 
   return exitCodes.done;
 }
 
-/** @throws WizardError `files-refused` if the job would give another user the permissions of root */
+/**
+ * Fails if the scheduled job would run as root with files that another user controls, which would give that user root's
+ * privileges.
+ */
 async function checkRootJob({ terminal, dir }: Context, passphraseFile: string | undefined): Promise<void> {
   const unsafe = (await checkRootJobDir(dir)) ?? (hasSystemd() ? await checkRootJobInput(passphraseFile) : undefined);
   if (unsafe !== undefined) throw new WizardError('files-refused', unsafe.what, { hint: unsafe.hint });
@@ -188,7 +194,7 @@ async function checkRootJob({ terminal, dir }: Context, passphraseFile: string |
   terminal.hint('install Quorate and Node.js where only root can write, and repeat this command');
 }
 
-/** Reports the timer as installed once systemd has run it. @throws WizardError `unverified` */
+/** Triggers the timer's first run, and reports the timer as installed only once systemd has run it. */
 async function verifyTimer(context: Context, plan: Plan): Promise<void> {
   const { terminal, dir } = context;
   const timer = timerUnitName(plan);
@@ -213,7 +219,10 @@ async function verifyTimer(context: Context, plan: Plan): Promise<void> {
   if (problem?.hint !== undefined) terminal.hint(problem.hint);
 }
 
-/** @param content says what the file should contain @throws WizardError `files-refused` */
+/**
+ * Fails unless `path` is a regular file that only its owner can access.
+ * @param content - A hint that says what the file should contain.
+ */
 async function requirePrivateFile(path: string, content: string): Promise<void> {
   const refuse = (what: string, hint: string, cause?: unknown): never => {
     throw new WizardError('files-refused', `${path} ${what}`, { hint, cause });
@@ -223,7 +232,7 @@ async function requirePrivateFile(path: string, content: string): Promise<void> 
   if ((found.mode & 0o077) !== 0) refuse('can be read by other users', `chmod 600 ${quoteShellIfNeeded(path)}`);
 }
 
-/** @throws WizardError `files-refused` unless it is private, and has the key of an administrator */
+/** Fails unless the file is private, and holds the age key of an administrator in the plan. */
 async function checkIdentityFile(path: string, { admins = [] }: Plan): Promise<void> {
   await requirePrivateFile(path, 'name the file that age-keygen has written');
   const { readIdentity, recipientsOf } = await import('../../packaging/age.js');
@@ -234,7 +243,7 @@ async function checkIdentityFile(path: string, { admins = [] }: Plan): Promise<v
   });
 }
 
-/** @throws WizardError `files-refused` if others can read it, PkiError `passphrase-wrong` */
+/** Fails unless the file is private, and its first line is the passphrase of the CA key. */
 async function checkPassphraseFile(path: string, dir: string): Promise<void> {
   await requirePrivateFile(path, 'its first line is the passphrase of the CA key');
   // `readSecretFromFd` closes the descriptor.

@@ -16,7 +16,7 @@ export type Completion = readonly CompletionCandidate[] | 'files' | 'folders';
 
 /** The position of the next word in a command line. */
 interface Cursor {
-  /** `cert`, `cert list`; empty before the first word. */
+  /** The command words so far, such as `cert` or `cert list`. Empty before the first word. */
   readonly path: string;
   readonly command: ParsedCommand | undefined;
   /** How many arguments of the command came before. */
@@ -43,16 +43,16 @@ function after(cursor: Cursor, word: string): Cursor {
 }
 
 /**
- * The completions for the last word.
- * @param words after the program's name; the last one may be empty
- * @param namesOf users or members of the cluster
+ * Returns the completions for the last word.
+ * @param words - The words after the program's name; the last one may be empty.
+ * @param namesOf - Lists the names of the cluster's users or members.
  */
 export function completeCommandLine(
   words: readonly string[],
   namesOf: (source: 'users' | 'members') => readonly string[],
 ): Completion {
   const typed = words.at(-1) ?? '';
-  // bash gives `--dir=x` in three words.
+  // bash splits `--dir=x` into three words, so drop the `=`.
   const cursor = words
     .slice(0, -1)
     .filter((word) => word !== '=')
@@ -81,7 +81,7 @@ function valuesOf(
   return source === 'users' || source === 'members' ? namesOf(source) : [];
 }
 
-/** Commands and groups, or the commands of a group. */
+/** Lists the command words that can follow: all commands and groups at the start, or a group's subcommands. */
 function nextWords({ path }: Cursor): readonly CompletionCandidate[] {
   const begin = path === '' ? '' : `${path} `;
   const below = commands.filter(({ name }) => name.startsWith(begin));
@@ -94,7 +94,10 @@ function nextWords({ path }: Cursor): readonly CompletionCandidate[] {
   return [...words].map(([value, description]) => ({ value, description }));
 }
 
-/** Where values come from: the shell, the cluster (`bearers`: users and members, who have certificates), or a list. */
+/**
+ * What to complete a value with: paths, names from the cluster, or a fixed list. `bearers` means both users and
+ * members, since both hold certificates.
+ */
 export type CompletionSource = 'files' | 'folders' | 'users' | 'members' | 'bearers' | readonly string[];
 
 const nothing: CompletionSource = [];
@@ -138,7 +141,10 @@ const placeholderIn = (text: string): string => /[<[]([\w-]+)/.exec(text)?.[1] ?
 const sourceOfOption = (flags: string): CompletionSource =>
   byOption[flags.split(' ')[0] ?? ''] ?? byPlaceholder[placeholderIn(flags)] ?? nothing;
 
-/** @param index of the argument, from 0; the last one may be repeated */
+/**
+ * Returns the completion source of a positional argument. A variadic last argument covers all later positions.
+ * @param index - The argument's position, starting at 0.
+ */
 function sourceOfArgument(command: ParsedCommand | undefined, index: number): CompletionSource {
   const known = Object.keys(command?.arguments ?? {});
   const last = known.at(-1);
@@ -147,7 +153,7 @@ function sourceOfArgument(command: ParsedCommand | undefined, index: number): Co
   return byCommand[command.name] ?? byPlaceholder[placeholderIn(argument)] ?? nothing;
 }
 
-/** Takes the names from folders in DIR, because parsing the plan is too slow for tab completion. */
+/** Lists users or members by their folders in DIR, because parsing the plan is too slow for tab completion. */
 function namesIn(dir: string, source: 'users' | 'members'): readonly string[] {
   try {
     const entries = readdirSync(join(dir, source === 'users' ? kitsFolder : membersFolder), { withFileTypes: true });

@@ -35,13 +35,13 @@ const validator = (question: Judged) => async (value: string) => {
 const fitsBeside = (message: string, text: string): boolean =>
   margin + (message.split('\n').at(-1) ?? '').length + 1 + text.length < questionColumns();
 
-/** The message, and a line break where its default would not fit beside it. */
+/** Wraps a question's message, and appends a line break if its default would not fit on the last line. */
 function fitted({ message, default: proposal }: Question): string {
   const text = wrapQuestion(message, margin);
   return fitsBeside(text, `(${typeof proposal === 'string' ? proposal : 'Y/n'}) `) ? text : `${text}\n `;
 }
 
-/** Lines of a menu besides its choices, and the line above it. */
+/** The screen rows that a menu needs besides its choices, including the line above it. */
 const frameRows = 6;
 
 function menuOf(question: ChoiceQuestion): Prompt {
@@ -50,7 +50,7 @@ function menuOf(question: ChoiceQuestion): Prompt {
     value,
     name: label,
     description: wrapQuestion(description),
-    // What is shown once it is chosen.
+    // inquirer shows this text once the choice is selected.
     short: fitsBeside(message, label) ? label : `\n  ${label}`,
   }));
   const pageSize = Math.max(7, (process.stderr.rows ?? 24) - frameRows);
@@ -110,7 +110,10 @@ const isExit = (error: unknown): boolean => error instanceof Error && error.name
 let ignoresTypeAhead = false;
 const drainMs = 50;
 
-/** Keeps what is typed during a slow check from answering the next question, which the user has not seen yet. */
+/**
+ * Discards pending input before the next prompt, so that keys pressed during a slow check don't answer a question that
+ * the user has not seen.
+ */
 export function ignoreTypeAhead(): void {
   ignoresTypeAhead = true;
 }
@@ -129,7 +132,7 @@ async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answ
   const onKey = (_: unknown, key: { readonly name?: string } | undefined): void => {
     if (mayGoBack && key?.name === 'escape') goingBack.abort();
   };
-  // inquirer submits the first line of a paste, and drops the others.
+  // inquirer submits the first line of a paste and drops the rest, so collect the other lines here.
   let furtherLines = '';
   const onData = (chunk: Buffer | string): void => {
     const [, rest] = /[\r\n](.*)/s.exec(String(chunk)) ?? [];
@@ -148,7 +151,9 @@ async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answ
   }
 }
 
-/** A prompt does not know what was done before it; a caller that does can say so. */
+/**
+ * Creates the error for a cancelled prompt. It does not claim that nothing was changed, which only a caller can know.
+ */
 const cancelled = (cause: unknown): WizardError =>
   new WizardError('cancelled', 'cancelled', { hint: 'the same command asks again', cause, atPrompt: true });
 
@@ -172,23 +177,33 @@ export const prompter: Prompter = {
 
 const askOne = (question: Question): Promise<Answer | typeof backAnswer> => prompter.ask(question, false);
 
-/** Prompts for one of several choices. @throws WizardError `cancelled` */
+/**
+ * Prompts for one of several choices. The first is the default.
+ * @throws {@link WizardError} `cancelled` on Ctrl-C or Ctrl-D.
+ */
 export const chooseOne = async (message: string, choices: ChoiceQuestion['choices']): Promise<string> =>
   String(await askOne({ kind: 'choice', id: 'choice', message, choices, default: choices[0]?.value ?? '' }));
 
-/** @throws WizardError `cancelled` */
+/**
+ * Asks a yes/no question that defaults to yes.
+ * @throws {@link WizardError} `cancelled` on Ctrl-C or Ctrl-D.
+ */
 export async function confirm(message: string): Promise<boolean> {
   return (await askOne({ kind: 'yes-no', id: 'confirm', message, default: true })) === true;
 }
 
-/** A confirmation that defaults to no. @throws WizardError `cancelled` */
+/**
+ * Asks a yes/no question that defaults to no.
+ * @throws {@link WizardError} `cancelled` on Ctrl-C or Ctrl-D.
+ */
 export async function confirmChange(message: string): Promise<boolean> {
   return (await askOne({ kind: 'yes-no', id: 'change', message, default: false })) === true;
 }
 
 /**
- * Prompts twice for a hidden value; returns an empty string if the user only presses Enter.
- * @throws WizardError `cancelled`
+ * Prompts twice for a hidden value. Returns an empty string if the user only presses Enter.
+ * @param object - Returns a finding if the value is not acceptable.
+ * @throws {@link WizardError} `cancelled` on Ctrl-C or Ctrl-D.
  */
 export async function askNewSecret(message: string, object: (value: string) => Finding | undefined): Promise<string> {
   const ask = (text: string, check: (value: string) => Finding | undefined): Promise<Answer | typeof backAnswer> =>
@@ -199,6 +214,9 @@ export async function askNewSecret(message: string, object: (value: string) => F
   return first;
 }
 
-/** Prompts once for a hidden value. @throws WizardError `cancelled` */
+/**
+ * Prompts once for a hidden value.
+ * @throws {@link WizardError} `cancelled` on Ctrl-C or Ctrl-D.
+ */
 export const askExistingSecret = async (message: string): Promise<string> =>
   String(await askOne({ kind: 'secret', id: 'secret', message, default: '', check: async () => undefined }));

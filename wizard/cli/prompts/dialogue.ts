@@ -1,4 +1,4 @@
-// A few questions that lead to a command.
+// Asks a few questions, and builds a command line from the answers.
 
 import { renderCommand } from '../../errors/hints.js';
 import type { Terminal } from '../terminal.js';
@@ -26,10 +26,10 @@ const questionsOf = ({ questions, followUps, skips }: Dialogue, answers: Answers
 /**
  * Asks the questions, and prints the command, so that the user can run it directly next time. If the user declines it,
  * the questions are repeated with the answers as defaults.
- * @param answers the defaults; it receives the new answers
- * @param first the position of the question to begin with
- * @returns the command's arguments; `back` if the user goes back from the first question
- * @throws WizardError `cancelled`
+ * @param answers - The default answers, which are updated in place.
+ * @param first - The index of the question to begin with.
+ * @returns The command's arguments, or `backAnswer` if the user goes back from the first question.
+ * @throws {@link WizardError} `cancelled` if the user cancels a prompt.
  */
 export async function askForCommand(
   terminal: Terminal,

@@ -7,7 +7,7 @@ import type { Plan } from '../../plan/plan.js';
 import type { PortProbe } from '../../runtime/ports.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
 
-/** What the defaults depend on. */
+/** The facts about this machine that the wizard's questions and defaults depend on. */
 export interface MachineFacts {
   readonly hasSystemd: boolean;
   readonly hasEtcd: boolean;
@@ -24,11 +24,17 @@ export interface CheckedCa extends SuppliedCa {
   readonly isEncrypted: boolean;
 }
 
-/** Checks of servers and downloads. Each remembers its results, because the questions are worked out again after each answer. */
+/**
+ * The checks of servers and downloads that questions depend on. Each caches its results, because the list of questions
+ * is recomputed after every answer.
+ */
 export interface SetupChecks {
-  /** Logs in. @param servers as they were typed */
+  /**
+   * Logs in to the servers over SSH, and collects their facts.
+   * @param servers - The list of servers as the user typed it.
+   */
   survey(servers: string): Promise<readonly ServerFacts[] | WizardError>;
-  /** Gets the release, and checks the hosts. */
+  /** Fetches the release, and runs the preflight checks on the hosts. Returns the error if that fails. */
   preflight(plan: Plan, release: ReleaseOptions): Promise<WizardError | undefined>;
   ownCa(files: CaFiles, plan: Plan): Promise<CheckedCa | WizardError>;
   canBuildImage(): Promise<boolean>;
@@ -42,7 +48,10 @@ export interface InterviewEnvironment {
   readonly checks: SetupChecks;
   /** Whether the command line has decided the cluster's name. */
   readonly knowsName?: boolean;
-  /** Whether the defaults are accepted unasked. A script gets the same engine on every machine. */
+  /**
+   * Whether the defaults are accepted without prompting. The default engine then does not depend on this machine, so
+   * that a script gets the same one everywhere.
+   */
   readonly isUnattended?: boolean;
 }
 

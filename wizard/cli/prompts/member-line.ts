@@ -17,11 +17,11 @@ function refuse(text: string): never {
 }
 
 /**
- * `m1 10.0.0.1:2379,2380` · `m1 10.0.0.1:2379` (2380) · `m1 store.example.org` · `m1 2001:db8::1` · `m1 [2001:db8::1]:2379,2380`.
- * Checks the form only; the plan's rules check the values.
- *
- * @param defaultName for an address alone
- * @throws WizardError `answer-refused`
+ * Parses a member's name and address, such as `m1 store.example.org`, `m1 10.0.0.1:2379,2380`, `m1 2001:db8::1` or
+ * `m1 [2001:db8::1]:2379,2380`. The client port defaults to 2379, and the peer port to the next port. Only the syntax
+ * is checked here; the plan's rules check the values.
+ * @param defaultName - The name to use if the text is only an address.
+ * @throws {@link WizardError} `answer-refused` if the text is malformed.
  */
 export function parseMemberLine(text: string, defaultName?: string): MemberLine {
   const words = text.trim().split(/\s+/);

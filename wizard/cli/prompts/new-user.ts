@@ -13,7 +13,7 @@ import { grantsOf, prefixQuestion } from './role-questions.js';
 
 export const rootExistsFinding: Finding = { what: 'user root exists in every cluster', hint: 'its kit is users/root' };
 
-/** Begins the answer of a user who gets an existing role. */
+/** The prefix of an access answer that selects an existing role, as in `role app-writer`. */
 export const existingRolePrefix = 'role ';
 const applicationPrefix = 'for ';
 const sameAccess = 'same';
@@ -29,13 +29,13 @@ export const endDateQuestion = (id: string, message = 'End date', proposal = noE
   createTextQuestion(id, `${message}, such as 2030-01-31 or 30d`, proposal, endDateFinding);
 
 interface AccessQuestionOptions {
-  /** Begins the ids, which end with Access, Prefix and Until. */
+  /** The prefix of the question ids, to which Access, Prefix and Until are appended. */
   readonly id: string;
   readonly name: string;
   readonly roles: readonly Role[];
   /** The proposed end date. */
   readonly until?: string | undefined;
-  /** Choices before and after the usual ones. */
+  /** Extra choices to list first. Those in `last` follow the usual choices. */
   readonly first?: readonly ChoiceRow[];
   readonly last?: readonly ChoiceRow[];
 }
@@ -101,7 +101,7 @@ const applicationChoices = knownApplications.map(
 
 const hasUser = ({ access }: Plan, name: string): boolean => access.users.some((user) => user.name === name);
 
-/** Enter must not select a user who exists. */
+/** The default user name. It is empty if that user exists, so that pressing Enter can't select an existing user. */
 const exampleName = (plan: Plan): string => (hasUser(plan, 'ann') ? '' : 'ann');
 
 export const additionDialogue = (plan: Plan): Dialogue => ({
@@ -120,7 +120,10 @@ export const additionDialogue = (plan: Plan): Dialogue => ({
 const endDateOf = ({ access }: Plan, name: string): string | undefined =>
   Object.values(access.users.find((user) => user.name === name)?.until ?? {})[0];
 
-/** Without `--until`, a user who is invited again would keep their end date. */
+/**
+ * Converts the answers to options of `invite`. It adds `--until never` where needed, because a user who is invited
+ * again would otherwise keep their end date.
+ */
 export function invitationOptions(plan: Plan, answers: Answers): AnsweredOptions {
   const hasEndDate = endDateOf(plan, textAnswer(answers, 'name')) !== undefined;
   const options = answeredOptions(answers);

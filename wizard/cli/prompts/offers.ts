@@ -7,8 +7,8 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 export const runsLocally = (plan: Plan): boolean => runtimeFor(plan).driver.control === 'processes';
 
 /**
- * Whether the wizard asks for a CA passphrase when the answers come from a file. It does not for local members: `quorate cert passphrase` can add one
- * later.
+ * Whether the wizard asks for a CA passphrase when the answers come from a file. It does not for local members:
+ * `quorate cert passphrase` can add one later.
  */
 export const shouldEncryptCaKey = (plan: Plan): boolean => !runsLocally(plan) && plan.pki.key === undefined;
 

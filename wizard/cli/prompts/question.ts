@@ -5,22 +5,24 @@ import { escapeInvisible, quoteValue } from '../../util/format.js';
 // Questions are plain data that ask.ts displays, so tests and answers files need no terminal.
 
 export type Answer = string | boolean;
-/** By the question's id. */
+/** The answers, by question id. */
 export type Answers = Readonly<Record<string, Answer>>;
 
 interface Asked {
   readonly id: string;
   readonly message: string;
-  /** Printed before it. */
+  /** Text that is printed before the question. */
   readonly explanation?: string;
-  /** Its default is taken without asking; it can be changed before anything is written. */
+  /** Whether the default is accepted without asking. The user can still change it before anything is written. */
   readonly assumed?: boolean;
 }
 
 export interface TextQuestion extends Asked {
   readonly kind: 'text';
   readonly default: string;
-  /** A list may be pasted in several lines, and an earlier answer can be edited. */
+  /**
+   * Whether the answer is a list. It may then be pasted as several lines, and an earlier answer can be edited in place.
+   */
   readonly isList?: true;
   check(value: string): Promise<Finding | undefined>;
 }
@@ -29,7 +31,9 @@ export interface Choice {
   readonly value: string;
   readonly label: string;
   readonly description: string;
-  /** Set if it is no answer: these questions are asked again, and failed checks are repeated. */
+  /**
+   * The ids of questions to ask again. If set, selecting this choice records no answer, and failed checks are repeated.
+   */
   readonly reopens?: readonly string[];
 }
 
@@ -39,7 +43,7 @@ export interface ChoiceQuestion extends Asked {
   readonly choices: readonly Choice[];
   /** Shows only this many choices at first, and the others in a second menu. */
   readonly shown?: number;
-  /** The failed check that it asks about. */
+  /** The error of the failed check that this question asks how to handle. */
   readonly failure?: WizardError;
 }
 
@@ -48,7 +52,7 @@ interface YesNoQuestion extends Asked {
   readonly default: boolean;
 }
 
-/** The input is hidden. An empty answer generates a value. */
+/** A question with hidden input. An empty answer means that a value is generated. */
 interface SecretQuestion extends Asked {
   readonly kind: 'secret';
   readonly default: '';
@@ -61,7 +65,10 @@ export type Question = TextQuestion | ChoiceQuestion | YesNoQuestion | SecretQue
 export const withDefaultAnswer = (question: Question, said: Answer | undefined): Question =>
   said === undefined || question.kind === 'secret' ? question : ({ ...question, default: said } as Question);
 
-/** Whether labels begin with digits: then a typed digit is part of a label, and not the number of a line. */
+/**
+ * Whether any label begins with a digit. If so, a typed digit is matched against the labels instead of selecting a line
+ * by its number.
+ */
 export const hasNumericLabels = ({ choices }: ChoiceQuestion): boolean =>
   choices.some(({ label }) => /^\d/.test(label));
 
@@ -75,11 +82,14 @@ export const backAnswer = Symbol('back');
 
 /** Asks the user a question. */
 export interface Prompter {
-  /** @throws WizardError `cancelled` */
+  /**
+   * Returns the answer, or `backAnswer` if `mayGoBack` is set and the user goes back.
+   * @throws {@link WizardError} `cancelled` if the user cancels the prompt.
+   */
   ask(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer>;
 }
 
-/** The question, with its default taken without asking. */
+/** Marks a question so that its default is accepted without asking. */
 export const assumed = (question: Question, isAssumed = true): Question => ({ ...question, assumed: isAssumed });
 
 /** Rejects invisible characters, because the answers are shown as a command to confirm. */

@@ -8,7 +8,7 @@ export interface NewRoleChoice {
   readonly prefix: string;
 }
 
-/** No role has a control character in its name. */
+/** The choices that create a role. Their values begin with NUL, so that they can't collide with a role's name. */
 const newRoles = [
   {
     value: '\0read',
@@ -32,18 +32,24 @@ interface ClientInQuestion {
   readonly name: string;
   readonly file: string;
   readonly notAfter: Date | undefined;
-  /** Members need no user, but a client may share a member's certificate. */
+  /** Whether the certificate belongs to a member. Members need no user, but a client may share their certificate. */
   readonly isMember: boolean;
   readonly needsRoot: boolean;
 }
 
-/** The default keeps a client working, without letting it manage users and members. */
+/**
+ * Returns the default choice, which keeps a client working. It allows managing users and members only if `needsRoot` is
+ * set.
+ */
 function defaultRoleOf({ isMember, needsRoot }: ClientInQuestion): string {
   if (needsRoot) return rootUserAndRole;
   return isMember ? noUser.value : allKeys.value;
 }
 
-/** Asks for the role of a client that enabling auth would lock out. @returns undefined if it gets no user */
+/**
+ * Asks for the role of a client that enabling auth would lock out.
+ * @returns Undefined if it gets no user.
+ */
 export async function askForClientRole(
   plan: Plan,
   client: ClientInQuestion,
@@ -72,14 +78,14 @@ export async function askForClientRole(
   return chosen === allKeys.value ? { access: 'readwrite', prefix: '' } : completeChoice(plan, name, String(chosen));
 }
 
-/** etcd does not report by which protocol a client connects. */
+/** Asks whether a client uses the HTTP API, because etcd does not report which protocol a client uses. */
 export async function askWhetherHttp(name: string): Promise<boolean> {
   const message = `Does ${name} use the HTTP API instead of gRPC, as Patroni, APISIX and curl do?`;
   const isLikely = /patroni|apisix/i.test(name);
   return (await prompter.ask({ kind: 'yes-no', id: 'http', message, default: isLikely }, false)) === true;
 }
 
-/** Asks for the prefix of a new role. */
+/** Asks for the key prefix if the choice is a new role. An existing role's name is returned unchanged. */
 async function completeChoice(plan: Plan, user: string, chosen: string): Promise<string | NewRoleChoice> {
   const access = newRoles.find(({ value }) => value === chosen)?.access;
   if (access === undefined) return chosen;

@@ -7,7 +7,7 @@ import { type Answer, backAnswer, type ChoiceQuestion, hasNumericLabels, type Qu
 
 // Questions line by line, for screen readers: nothing on the screen is redrawn.
 
-/** Ctrl-C or Ctrl-D. */
+/** Thrown when the user presses Ctrl-C or Ctrl-D at a prompt. */
 export class EndOfInputError extends Error {}
 
 export const usesPlainPrompts = (): boolean => (process.env[plainModeVariable] ?? '') !== '';
@@ -31,7 +31,7 @@ export async function askWithPlainPrompt(question: Question, mayGoBack: boolean)
 
 const say = (line: string): boolean => process.stderr.write(`${wrapQuestion(line)}\n`);
 
-/** Numbered, unless the numbers could be taken for the labels. */
+/** Formats the choices, one per line. They are numbered unless a label begins with a digit. */
 function menuLines(question: ChoiceQuestion): readonly string[] {
   const numbered = !hasNumericLabels(question);
   return question.choices.map(
@@ -81,7 +81,10 @@ function chosen(question: ChoiceQuestion, typed: string): Read {
   return { finding: { what: `${quoteValue(typed)} is not ${wanted}` } };
 }
 
-/** @throws EndOfInputError */
+/**
+ * Reads one line from stdin.
+ * @throws {@link EndOfInputError} on Ctrl-C or Ctrl-D.
+ */
 function readLine(prompt: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const input = createInterface({ input: process.stdin, output: process.stderr, terminal: false });

@@ -2,7 +2,10 @@ import { type Answer, backAnswer, type Choice, type ChoiceQuestion, type Prompte
 
 const somethingElse = '\0other';
 
-/** Offers the usual choices, and the others behind one more. Going back from those returns to the first menu. */
+/**
+ * Shows the first `question.shown` choices, and a "something else" entry that opens a second menu with the rest. Going
+ * back from the second menu returns to the first.
+ */
 export async function askInTwoMenus(
   ask: Prompter['ask'],
   question: ChoiceQuestion,

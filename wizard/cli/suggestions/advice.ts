@@ -1,5 +1,5 @@
-// What to do instead of a command or option that Quorate does not have. A row belongs here only if the user's next guess
-// could do damage, or if --help can't have the answer. Advice is destructive only if what was typed is.
+// What to do instead of a command or option that Quorate does not have. Add a row only if the user's next guess could
+// do damage, or if --help can't give the answer. Suggest a destructive command only if the typed one was destructive.
 
 import { manualPath } from '../../version.js';
 import { passwordVariable } from '../given-secrets.js';
@@ -18,7 +18,7 @@ const say =
   (text: string): Advice =>
   () => [{ text }];
 
-/** The command ends with the value that the option had. */
+/** Creates advice whose command ends with the value that the user gave to `flag`. */
 const withValue =
   (text: string, words: string, flag: string): Advice =>
   ({ value }) => [step(text, words, value(flag) ?? 'NAME')];
@@ -37,14 +37,17 @@ const moveData: Advice = () => [
   { text: `the steps are in ${manualPath('how-to/restore')}` },
 ];
 
-/** A renewal alone keeps the key, and leaves the old certificate valid. */
+/**
+ * Advises revoking and then renewing with a new key. A renewal alone keeps the key, and the old certificate stays
+ * valid.
+ */
 const replaceKey: Advice = ({ operands: [name = 'NAME'] }) => [
   step('first revoke the present certificates, permanently', 'cert revoke', name),
   step('for a new key and certificate', 'cert renew --new-key', name),
 ];
 
 /**
- * Each row has what was typed, after the translation of synonyms, and its advice. What was typed is one of:
+ * Each row pairs what was typed, after synonyms are translated, with its advice. What was typed is one of:
  * - the first words of an unknown command; the longest match wins
  * - an unknown option, after its command or group
  * - a command and `…`, for too many or too few arguments
@@ -66,7 +69,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['cert renew --revoke, cert renew --revoke-old', replaceKey],
   ['cert renew --san', withValue("to add a name to the members' certificates", 'apply --san', '--san')],
 
-  // Options of init that are no simple field of a running cluster.
+  // Options of `init` that don't correspond to a single plan field once the cluster runs.
   ['apply --port', movePorts],
   ['apply --members', resize],
   ['apply --for', withValue("to add the application's user and kit", 'user add NAME --for', '--for')],
@@ -74,7 +77,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['apply --files-only', run('to stop using SSH for these hosts', 'apply --set cluster.filesOnly=true')],
   ['apply --name, apply --engine, apply --static-pods', moveData],
 
-  // A similar command can't be undone.
+  // The user might guess a similar command that can't be undone.
   ['member update, member edit, member move', edit("change the member's host, ports or addresses")],
   ['revoke, user disable, user lock', run('to take a role, and keep the certificates', 'user revoke USER ROLE')],
   ['rotate, cert rotate, cert rekey, user rotate', run('for a new key and certificate', 'cert renew --new-key NAME')],

@@ -12,10 +12,10 @@ function singularAndPlural(word: string): readonly string[] {
 
 const inBothNumbers = (words: readonly string[]): ReadonlySet<string> => new Set(words.flatMap(singularAndPlural));
 
-/** What commands act on. */
+/** The nouns that commands act on, in singular and plural. */
 const things = inBothNumbers([...nouns.keys(), 'prefix', 'host']);
 
-/** Besides things and commands, what kubectl's users ask for with `get`. */
+/** Further words that kubectl users type after `get`. */
 const resources = ['all', 'pod', 'event', 'health', 'leader', 'alarm', 'permission', 'lease', 'invitation'];
 
 const commandWords = inBothNumbers([...commands.flatMap(({ name }) => name.split(' ')), ...resources, 'help']);
@@ -32,8 +32,9 @@ const actions: ReadonlySet<string> = new Set([
 export const isCommandWord = (word: string): boolean => things.has(word) || commandWords.has(word) || actions.has(word);
 
 /**
- * The first argument, if it reads as a subcommand. Names such as "backup" and "admin" are common, so a thing counts only
- * where it would silently join the arguments after it: `user add user ann` adds two users.
+ * Returns the first argument if it looks like a subcommand. Names such as "backup" and "admin" are common, so a noun
+ * counts only if more arguments follow and the command would silently accept it: `user add user ann` would add two
+ * users.
  */
 export function findMisreadArgument(command: ParsedCommand, args: readonly string[]): string | undefined {
   const [first, ...others] = args;

@@ -21,7 +21,7 @@ import { readCluster, step, withFlag } from './situation.js';
 import { nouns } from './synonyms.js';
 import { isAmbiguous, translateWords, withTwoDashes } from './translate.js';
 
-/** A command line after the translation of synonyms, and where it was typed. */
+/** A command line whose synonyms have been translated, with the DIR and the kind of session in which it was typed. */
 export interface Attempt {
   readonly line: Line;
   readonly dir: string;
@@ -31,7 +31,10 @@ export interface Attempt {
 const destructiveWords =
   /^(?:remove|revoke|replace|restore|recover|reject|rotate-ca|del|down|compact|drop|data|prune|force|uninstall|withdraw|backup|new-cluster|finish)\b/;
 
-/** A similar spelling is no reason to suggest a destructive word, or `deploy` for `undeploy`. */
+/**
+ * Returns the valid word that `typed` probably misspells. It never suggests a destructive word, or one with the
+ * opposite meaning, such as `deploy` for `undeploy`.
+ */
 function findMistyped(typed: string, valid: readonly string[]): string | undefined {
   const meant = findClosestMatch(typed, valid);
   if (meant === undefined || destructiveWords.test(meant)) return undefined;
@@ -39,7 +42,7 @@ function findMistyped(typed: string, valid: readonly string[]): string | undefin
   return negation.test(typed) === negation.test(meant) ? meant : undefined;
 }
 
-/** Any other option is assumed to take a value. */
+/** The options that take no value. Any other option is assumed to take one. */
 const switches = ['--force', '--yes', '-y', '--json', '--dry-run'];
 
 const argumentsOf = ({ words, rest }: Line): readonly string[] => [
@@ -50,7 +53,10 @@ const argumentsOf = ({ words, rest }: Line): readonly string[] => [
   }),
 ];
 
-/** Keeps a suggested command on the cluster that `--endpoints` has named. */
+/**
+ * Copies the connection options into a suggested command, so that it acts on the cluster that `--endpoints` names. If
+ * the command can't take them, its text says so.
+ */
 function withConnection(suggested: NextStep, line: Line): NextStep {
   const { command } = suggested;
   const entry = command && findCommand(command);
@@ -59,14 +65,18 @@ function withConnection(suggested: NextStep, line: Line): NextStep {
     return { command, text: `${suggested.text} (for the cluster of the plan, not that of --endpoints)` };
   const flags = Object.keys(connectionOptions).map((syntax) => syntax.replace(/ .*/, ''));
   const given = flags.flatMap((flag) => {
-    // etcdctl's --user may contain the password.
+    // Drop the password, which etcdctl allows in --user as NAME:PASSWORD.
     const value = flag === '--user' ? optionValue(line, flag)?.replace(/:.*/s, '') : optionValue(line, flag);
     return value === undefined || command.includes(flag) ? [] : [flag, value];
   });
   return { ...suggested, command: [...command, ...given] };
 }
 
-/** @param keys of the table; the first that exists is used @param name the words before the arguments */
+/**
+ * Looks up advice for a command line, and returns its steps.
+ * @param keys - The keys to try in `adviceTable`; the first that exists is used.
+ * @param name - The command words that precede the arguments.
+ */
 async function advise({ line, dir, interactive }: Attempt, keys: readonly string[], name: string): Promise<NextStep[]> {
   const [advice] = keys.flatMap((key) => adviceTable.get(key) ?? []);
   if (advice === undefined) return [];
@@ -104,7 +114,7 @@ async function explainAmbiguous(attempt: Attempt): Promise<readonly NextStep[]> 
 
 const maxMentions = 3;
 
-/** The commands whose name or summary has this word. */
+/** Suggests the help of commands whose name or summary contains this word, unless there are too many. */
 function findMentioning(word: string): NextStep[] {
   const mentions = ({ name, summary }: CliCommand): boolean =>
     `${name} ${summary}`.toLowerCase().split(/\W+/).includes(word);
@@ -132,11 +142,14 @@ export async function explainCommand(attempt: Attempt): Promise<readonly NextSte
   return [all, ...findMentioning(isGroup ? second : first)];
 }
 
-/** `apply --days 90` is `apply --set pki.certDays=90`. Undefined unless `init` reads this option as a field. */
+/**
+ * Suggests `--set` for an option that `init` accepts as an alias, such as `apply --set pki.certDays=90` for
+ * `apply --days 90`. Undefined for any other option.
+ */
 async function asAssignments(apply: CliCommand, { rest }: Line, flag: string): Promise<NextStep | undefined> {
   const args = (await import('../init-aliases.js')).expandAliases(apply, rest);
   if (args.some((arg) => flagOf(arg) === flag)) return undefined;
-  // The hint gets its own --dir.
+  // Drop --dir, because it is added again when the hint is printed.
   const others = args.filter((arg, at) => flagOf(arg) !== '--dir' && args[at - 1] !== '--dir');
   const words = others.flatMap((arg) => (arg.startsWith('--set=') ? ['--set', arg.slice('--set='.length)] : arg));
   return { text: 'apply takes it as a field of the plan', command: ['apply', ...words] };
@@ -155,7 +168,7 @@ export async function explainOption(
   if (flags.has(flag)) return [{ text: `${flag} takes no value` }];
   const assignments = name === 'apply' ? await asAssignments(command, attempt.line, typed) : undefined;
   if (assignments !== undefined) return [assignments];
-  // Without the dashes, which would make all short names similar.
+  // Compare the names without their dashes, which would make all short names look similar.
   const names = [...flags.keys()].filter((each) => each.startsWith('--')).map((each) => each.slice(2));
   const meant = findMistyped(flag.replace(/^-+/, ''), names);
   if (meant !== undefined) return [{ text: `did you mean --${meant}?` }];
@@ -166,7 +179,7 @@ export async function explainOption(
 export const explainArguments = (attempt: Attempt, { name }: CliCommand): Promise<readonly NextStep[]> =>
   advise(attempt, [`${name} …`], name);
 
-/** For a command that exists, but does not apply to these members. */
+/** Returns advice for a command that exists, but does not apply to the way these members are run. */
 export const adviseInstead = (
   wish: 'stop' | 'destroy',
   members: readonly string[],

@@ -14,7 +14,7 @@ export interface Line {
 /** Whether each flag takes a value. */
 type Flags = ReadonlyMap<string, boolean>;
 
-/** @param options in commander's syntax */
+/** Extracts the flags from options in commander's syntax, such as `-y, --yes` or `--out <file>`. */
 const flagsIn = (options: readonly string[]): Flags =>
   new Map(
     options.flatMap((syntax) =>
@@ -38,13 +38,15 @@ const globalFlags = flagsIn(Object.keys(globalOptions));
 export const flagsOf = (command: CliCommand): Flags =>
   new Map([...ownFlagsOf(command), ...globalFlags, ...flagsIn([...Object.keys(yesOption), '--help', '--version'])]);
 
-/** etcdctl takes these before the command. */
+/** The options that may precede the command, as they can with etcdctl. */
 const leadingFlags = flagsIn([
   ...Object.keys({ ...globalOptions, ...connectionOptions, ...jsonOption }),
   ...formatOptions.map((flag) => `${flag} <format>`),
 ]);
 
-/** Separates the words from options before and between them. */
+/**
+ * Splits a command line into its leading words and the rest. Known options before or between the words move to `rest`.
+ */
 export function splitLine(args: readonly string[]): Line {
   const rest = [...args];
   const words: string[] = [];
@@ -66,7 +68,7 @@ export const firstWords: readonly string[] = [...new Set(commands.map(({ name })
 export const subcommandsOf = (group: string): readonly string[] =>
   commands.flatMap(({ name }) => (name.startsWith(`${group} `) ? name.slice(group.length + 1) : []));
 
-/** Undefined for a group without one of its commands. */
+/** Finds the command that the words name. Undefined if there is none, as for a group without a subcommand. */
 export function findCommand(words: readonly string[]): CliCommand | undefined {
   const [first] = words;
   if (first === undefined) return commands.find((command) => command.kind !== 'passed' && command.isDefault);

@@ -10,7 +10,10 @@ import { commonLayout } from '../../runtime/host-layout.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { type Advice, editPlanStep, type Situation, step } from './situation.js';
 
-/** @param advise is called only for a cluster whose members' files Quorate writes */
+/**
+ * Wraps advice so that it is given only if Quorate writes the members' files. Without a plan, or for members that
+ * another tool runs, it returns an explanation instead.
+ */
 const forOwnMembers =
   (advise: (situation: Situation, plan: Plan) => readonly NextStep[]): Advice =>
   (situation) => {
@@ -32,7 +35,7 @@ const manifestMoves = {
   stop: "move the member's manifest out of /etc/kubernetes/manifests",
 };
 
-/** How to do it with systemd, the kubelet or kubectl. */
+/** Explains how to start or stop members with systemd, the kubelet or kubectl. */
 function manually(action: keyof typeof manifestMoves, situation: Situation, plan: Plan): NextStep {
   const { name, run } = plan.cluster;
   if (run === 'statefulset') {

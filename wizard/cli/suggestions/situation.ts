@@ -9,20 +9,23 @@ import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 
-/** `deployed`: Quorate installed the members over SSH. `systemd`, `static-pod`: it has only written their files. */
+/**
+ * The cluster in DIR. The mode `deployed` means that Quorate installed the members over SSH; `systemd` and `static-pod`
+ * mean that it only wrote their files.
+ */
 export type Cluster =
   | { readonly mode: 'none'; readonly plan?: undefined }
   | {
       readonly mode: Plan['cluster']['run'] | 'deployed';
       readonly plan: Plan;
-      /** Of local members that run, by name. */
+      /** The process ids of running local members, by member name. */
       readonly pids: ReadonlyMap<string, number | undefined>;
     };
 
 export interface Situation {
   readonly cluster: Cluster;
   readonly dir: string;
-  /** The arguments after the words that chose the advice. */
+  /** The arguments that follow the command words. */
   readonly operands: readonly string[];
   /** The command that puts an edit of the plan into effect. */
   readonly apply: string;
@@ -37,11 +40,17 @@ export const step = (text: string, words: string, ...values: readonly string[]):
   command: [...words.split(' '), ...values],
 });
 
-/** @param change such as `set pki.certDays` */
+/**
+ * Creates a step that says to edit the plan and then apply it.
+ * @param change - The edit in words, such as `set pki.certDays`.
+ */
 export const editPlanStep = ({ dir, apply }: Situation, change: string): NextStep =>
   step(`${change} in ${join(dir, planFile)}, then run`, apply);
 
-/** A missing or invalid plan is reported by the command that the advice names. */
+/**
+ * Reads how the cluster in DIR is run. A missing or invalid plan gives the mode `none` rather than an error, because
+ * the suggested command will report it.
+ */
 export async function readCluster(dir: string): Promise<Cluster> {
   const path = join(dir, planFile);
   const plan = await readText(path)

@@ -1,11 +1,12 @@
-// Words of etcdctl, kubectl, terraform, step and systemctl that mean exactly the same as Quorate's, and therefore run.
-// Anything that is only similar belongs in advice.ts. A result that is no command, such as `destroy`, is looked up there.
+// Words of etcdctl, kubectl, terraform, step and systemctl that mean exactly the same as Quorate's, so the translated
+// command is run. Words that are only similar belong in advice.ts. A translation that is not a command, such as
+// `destroy`, is looked up there.
 
 /** Turns `{ remove: 'delete, rm' }` into a map from each synonym to its meaning. */
 const bySynonym = (table: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
   new Map(Object.entries(table).flatMap(([meant, all]) => all.split(', ').map((typed) => [typed, meant] as const)));
 
-/** What a command acts on. It may follow the verb, as in `delete user`. */
+/** Synonyms of the nouns that commands act on. A noun may also follow the verb, as in `delete user`. */
 export const nouns = bySynonym({
   user: 'user, users',
   role: 'role, roles',
@@ -21,7 +22,7 @@ export const nouns = bySynonym({
   cluster: 'cluster',
 });
 
-/** The word after a noun. */
+/** Synonyms of the verbs that follow a noun, as in `user create`. */
 export const verbs = bySynonym({
   add: 'create, new',
   remove: 'delete, del, rm',
@@ -29,7 +30,7 @@ export const verbs = bySynonym({
   show: 'get, describe, inspect, info, view',
 });
 
-/** The first words of a command line. `$` means that no other word follows. */
+/** Synonyms of the first words of a command line. `$` means that no other word follows. */
 export const phrases = bySynonym({
   'kv get': 'get, kv show',
   'kv put': 'put, kv set',
@@ -70,16 +71,19 @@ export const phrases = bySynonym({
   '': 'cluster',
 });
 
-/** These mean the same only for members on this machine. */
+/** Synonyms that apply only if the members run on this machine. */
 export const localPhrases = bySynonym({ down: 'stop, shutdown' });
 
 /** Options that choose an output format in other tools. */
 export const formatOptions: readonly string[] = ['-o', '--output', '-w', '--write-out', '--format'];
 
-/** Their values for what Quorate prints by default. */
+/** The values of `formatOptions` that correspond to Quorate's default text output. */
 export const textFormats: readonly string[] = ['table', 'wide', 'simple', 'text'];
 
-/** Options, after their command unless they apply to every command that has the result. An empty result is the default. */
+/**
+ * Synonyms of options. One that begins with a command applies only to that command; the others apply to every command
+ * that has the translated option. An empty translation drops the option, because it is Quorate's default.
+ */
 export const options = bySynonym({
   // Without --live, this would only write files.
   '--live --yes': 'apply --auto-approve',

@@ -8,8 +8,9 @@ import { formatOptions, nouns, options, phrases, textFormats, verbs } from './sy
 const wordsOf = (phrase: string): string[] => phrase.split(' ').filter((word) => word !== '' && word !== '$');
 
 /**
- * `get users` reads a key in etcdctl, and lists users in kubectl. Neither runs: the wrong choice would succeed with no
- * output, and `del role shop` would delete every key from "role" to "shop".
+ * Whether the words mean different things in etcdctl and kubectl: `get users` reads a key in one, and lists users in
+ * the other. Such a line is not run. The wrong guess would succeed with no output, and `del role shop` would delete
+ * every key from "role" to "shop".
  */
 export const isAmbiguous = ([verb = '', what = '']: readonly string[]): boolean =>
   ['get', 'del', 'watch'].includes(verb) && isCommandWord(what);
@@ -22,7 +23,7 @@ function replacePhrase(words: readonly string[]): readonly string[] | undefined 
   return [...wordsOf(meant), ...words.slice(wordsOf(typed).length)];
 }
 
-/** One step towards Quorate's own words; undefined if there is none. */
+/** Applies one rewrite towards Quorate's own words. Returns undefined if none applies. */
 function rewrite(words: readonly string[]): readonly string[] | undefined {
   const [first = '', second = '', ...more] = words;
   const noun = nouns.get(first);
@@ -53,7 +54,10 @@ function translateFormat(command: CliCommand, format: string): readonly string[]
   return textFormats.includes(format) ? [] : undefined;
 }
 
-/** Translates the option at the start of `args`. @returns all of `args`; undefined if the option has no synonym */
+/**
+ * Translates the option at the start of the arguments.
+ * @returns All arguments with that option replaced, or undefined if it has no synonym.
+ */
 function translateOption(command: CliCommand, [typed = '', ...after]: readonly string[]): string[] | undefined {
   const flags = flagsOf(command);
   const arg = typed.replace(/^(-[ow])(json|table|wide)$/, '$1=$2');
@@ -63,7 +67,7 @@ function translateOption(command: CliCommand, [typed = '', ...after]: readonly s
     const [format = '', ...others] = [...attached, ...after];
     const meant = translateFormat(command, format);
     if (meant !== undefined) return [...meant, ...others];
-    // Only a path is the value of --out: `-o yaml` must not write to ./yaml.
+    // Treat it as --out only if the value looks like a path: `-o yaml` must not write to ./yaml.
     if (!/^[^=]*[./]/.test(format)) return undefined;
   }
   const meant = flags.has(flag) ? flag : (options.get(`${command.name} ${flag}`) ?? options.get(flag));
@@ -85,7 +89,9 @@ function translateOptions(command: CliCommand, args: readonly string[]): readonl
   return [...done, ...rest];
 }
 
-/** Separates the arguments of a `kv` command from its options, of which none takes several values. */
+/**
+ * Moves the arguments of a `kv` command from `rest` to `words`. This relies on no `kv` option taking several values.
+ */
 function separateArguments(command: CliCommand, { words, rest }: Line): Line {
   const flags = flagsOf(command);
   const isArgument = (arg: string, at: number): boolean => !isOption(arg) && flags.get(rest[at - 1] ?? '') !== true;
@@ -93,8 +99,8 @@ function separateArguments(command: CliCommand, { words, rest }: Line): Line {
 }
 
 /**
- * Turns other spellings of an ambiguous line, such as `kv rm key a` and `del --as root key a`, into its plain form.
- * Two keys are a range only after etcdctl's `del`: `delete keys a b` names two keys.
+ * Rewrites other spellings of an ambiguous line, such as `kv rm key a` and `del --as root key a`, to the form that
+ * `isAmbiguous` recognizes. Two keys form a range only after etcdctl's `del`; `delete keys a b` names two keys.
  */
 function findAmbiguousForm(typed: Line, command: CliCommand, line: Line): Line | undefined {
   const isExplicit = isKnown(typed.words) || ['--', '--prefix', '--from-key'].some((flag) => line.rest.includes(flag));

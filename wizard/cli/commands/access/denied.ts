@@ -8,12 +8,17 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
 
-/** Locks and elections are transactions. One that only reads is rare. */
+/**
+ * Matches the gRPC methods that need write access. Locks and elections are transactions, and every transaction counts
+ * as a write, because read-only ones are rare.
+ */
 const writingMethods = /\/(Put|DeleteRange|Txn|Lock|Unlock|Campaign|Proclaim|Resign)$/;
 
 const methodName = ({ method }: Pick<DeniedRequest, 'method'>): string => quoteIfNeeded(method.replace(/^.*\//, ''));
 
-/** These services check permissions on keys. Compaction and all others are reserved to the role root. */
+/**
+ * Whether the request is authorized by permissions on keys. Compaction and all other services require the role root.
+ */
 const usesKeys = ({ method }: DeniedRequest): boolean => /\.(KV|Watch|Lease|Lock|Election)\/(?!Compact$)/.test(method);
 
 function sayRemedies({ terminal }: Context, requests: readonly DeniedRequest[]): void {

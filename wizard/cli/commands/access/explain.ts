@@ -25,7 +25,7 @@ import type { Terminal } from '../../terminal.js';
 import { findPlan } from '../plan-file.js';
 import { withStore } from '../store-connection.js';
 
-/** `quorate access export`: exit code 1 if a part can't be expressed in the file. */
+/** Runs `quorate access export`. Exits with 1 if the file can't express all users, roles and permissions. */
 export async function exportAccess(context: Context, given: Options<'access export'>): Promise<ExitCode> {
   const { terminal, signal } = context;
   const access = await withStore(context, given, ({ client }) => readAccess(client, signal));
@@ -40,7 +40,10 @@ export async function exportAccess(context: Context, given: Options<'access expo
   return isRead && leftOut.length === 0 ? exitCodes.done : exitCodes.failed;
 }
 
-/** Checks that `access plan` accepts the file: the store may have names that a plan does not allow. */
+/**
+ * Whether `access plan` would accept the exported file; prints the errors if not. The store may have names that a plan
+ * does not allow.
+ */
 function isReadAgain(terminal: Terminal, text: string): boolean {
   try {
     parseAccessDeclaration(text, 'export');

@@ -21,7 +21,10 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readPlan } from '../plan-file.js';
 
-/** The whole day in UTC, or one moment. @throws WizardError `usage` */
+/**
+ * Returns the period that `--at` selects, in epoch milliseconds: a whole day in UTC, or a single moment. Without
+ * `--at`, the period is unbounded.
+ */
 function periodOf(given: Options<'access history'>, now: Date): readonly [start: number, end: number] {
   const at = given.at === 'today' ? now.toISOString().slice(0, 10) : given.at;
   if (at === undefined) return [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
@@ -71,7 +74,10 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
     );
 }
 
-/** Changes that were made with etcdctl reach the history only with the next apply or upkeep. */
+/**
+ * Warns if the store's users or roles differ from the history. Changes that were made with etcdctl are recorded only by
+ * the next apply or upkeep.
+ */
 async function warnOfUnrecordedChanges(context: Context, plan: Plan, history: AccessHistory): Promise<void> {
   const observed = await observeStore(openWorkspace(context, plan), {});
   if ('unknown' in observed) return;

@@ -1,4 +1,4 @@
-// Before auth is enabled on an adopted cluster: which of its clients get a user, and the confirmation.
+// Reviews an adopted cluster's clients before auth is enabled: decides which get a user, and asks for confirmation.
 
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
@@ -38,7 +38,7 @@ import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
 import { askForClientRole, askWhetherHttp } from '../../prompts/role-choice.js';
 
-/** A plan has no user with the name of a member. */
+/** Whether the plan can have a user with this name. It has to be valid, and differ from every member's name. */
 const canBeUser = ({ members }: Plan, name: string): boolean =>
   userNameRule(name) === undefined && !members.some((member) => member.name === name);
 
@@ -47,7 +47,10 @@ interface Situation {
   readonly hasKubernetes: boolean;
 }
 
-/** Changes nothing. @returns undefined if the client gets no user */
+/**
+ * Asks which role an existing client should get. Changes nothing.
+ * @returns Undefined if the client should get no user.
+ */
 async function askForUser(
   context: Context,
   plan: Plan,
@@ -56,7 +59,7 @@ async function askForUser(
 ): Promise<ClientUser | undefined> {
   const { name } = client;
   const isMember = client.isPresented && evidenceOfUse(client, clientCount) === undefined;
-  // Any client may be the API server.
+  // If Kubernetes uses the store, any client other than a member may be the API server, which needs root.
   const chosen = await askForClientRole(plan, { ...client, isMember, needsRoot: hasKubernetes && !isMember });
   if (chosen === undefined) return undefined;
   const decision = new AccessDecision(await readAccessState(openWorkspace(context, plan), []));
@@ -82,7 +85,7 @@ function printProspect(
     );
 }
 
-/** @throws WizardError `usage` unless each name is that of a client without a role */
+/** Checks that each name in `--lock-out` is a known client that has no role. */
 function requireLockable(names: readonly string[], withoutRole: readonly ExistingClient[]): void {
   const known = [...withoutRole.map(({ name }) => name), kubernetesClient];
   const wrong = names.find((name) => !known.includes(name));
@@ -93,7 +96,7 @@ function requireLockable(names: readonly string[], withoutRole: readonly Existin
     );
 }
 
-/** @throws WizardError `answer-refused` if there are any */
+/** Fails if there are any lockouts, with hints on how to keep the client's access or to proceed anyway. */
 function refuseLockouts(plan: Plan, lockouts: readonly Lockout[], given: Options<'bootstrap'>): void {
   const [first] = lockouts;
   if (first === undefined) return;
@@ -115,7 +118,7 @@ function refuseLockouts(plan: Plan, lockouts: readonly Lockout[], given: Options
   });
 }
 
-/** @throws WizardError `answer-refused` without a terminal, `cancelled` */
+/** Asks whether to enable auth. Fails if the user declines, or there is no terminal. */
 async function requireConsent({ terminal }: Context): Promise<void> {
   const hint = `${command('user add NAME --role ROLE')} gives a client access (API servers and backup jobs need the role root); ${command('bootstrap --yes')} enables auth`;
   if (!terminal.interactive) {
@@ -137,9 +140,10 @@ async function prepareHttpClient(context: Context, name: string, isPrepared: boo
 }
 
 /**
- * Lists the known clients, and requires confirmation, because the store can't tell which other clients it has. At a
- * terminal it asks for their roles first. Users are added to the plan only after the confirmation.
- * @throws WizardError `answer-refused` without a terminal and `--yes` or for a lockout that was not named, `cancelled`, `usage`
+ * Lists the known clients and requires confirmation to enable auth, because the store can't report which other clients
+ * it has. At a terminal, it first asks for the clients' roles. Users are added to the plan only after the confirmation.
+ * @throws {@link WizardError} `answer-refused` if there is neither a terminal nor `--yes`, or if a client would be
+ *   locked out without the user's decision.
  */
 export async function reviewLockout(
   context: Context,

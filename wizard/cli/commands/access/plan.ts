@@ -83,7 +83,7 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
   });
 }
 
-/** The history gets new end dates last. */
+/** Rereads the access history into `facts`, because new end dates are written to the history last. */
 const withCurrentLog = async (site: AccessSite, facts: AccessFacts): Promise<AccessFacts> => ({
   ...facts,
   ...(await site.read()),
@@ -91,7 +91,7 @@ const withCurrentLog = async (site: AccessSite, facts: AccessFacts): Promise<Acc
 
 interface Declaration {
   readonly declared: DeclaredAccess;
-  /** The plan in DIR. With --file its cluster is still the one that is changed, but not with --endpoints. */
+  /** The plan in DIR, whose cluster is the target even with --file. Undefined with --endpoints. */
   readonly own: Plan | undefined;
 }
 
@@ -134,7 +134,7 @@ const comparisonOf = async (
   isOfDir: given.file === undefined && given.endpoints === undefined,
 });
 
-/** Reads users and roles from --file, or else from the plan in DIR. @throws WizardError `usage`, `files-refused`, `plan-missing`, `plan-refused` */
+/** Reads users and roles from --file, or else from the plan in DIR. */
 async function readDeclaration(
   context: Context,
   { file, endpoints }: Options<'access plan' | 'access apply'>,
@@ -156,7 +156,7 @@ async function readDeclaration(
   throw usageError('--endpoints needs --file', hint);
 }
 
-/** Says how to enable auth. For a cluster without a plan in DIR, etcdctl does it. */
+/** Returns a message that says how to enable auth: with `bootstrap`, or with etcdctl if `--endpoints` was given. */
 async function authOff(
   client: EtcdClient,
   given: Options<'access plan' | 'access apply'>,

@@ -18,7 +18,9 @@ export function showChanges(terminal: Terminal, changes: readonly AccessChange[]
 
 const pastWords = { create: 'created', change: 'changed', remove: 'removed' } as const;
 
-/** `2 to create, 1 to change, 12 unchanged`; once done `2 created, 1 changed, 12 unchanged` */
+/**
+ * Formats counts such as `2 to create, 1 to change, 12 unchanged`. With `isDone`: `2 created, 1 changed, 12 unchanged`.
+ */
 export function formatChangeCounts(changes: readonly AccessChange[], isDone = false): string {
   const count = (action: AccessChange['action']): number => changes.filter((change) => change.action === action).length;
   const parts = (['create', 'change', 'remove'] as const)

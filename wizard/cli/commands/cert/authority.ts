@@ -1,4 +1,4 @@
-// The commands for CAs that were created elsewhere, or whose root is kept there.
+// The commands that import a CA, have it signed by an external root CA, or change its passphrase.
 
 import { join } from 'node:path';
 import {
@@ -32,7 +32,6 @@ import { printResult } from '../../result.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
 import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.js';
 
-/** `quorate cert ca-import` */
 export async function caImportCommand(context: Context, given: Options<'cert ca-import'>): Promise<void> {
   const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
@@ -48,7 +47,8 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   if (await isAdopted(dir)) await recordClientsNear(dir, [given.certificate], { ca: pemOf(certificates) });
   const history = checks.plan === undefined ? [] : await importCaHistory(context, checks.plan, given.certificate);
   if (plan !== undefined && (await isAdopted(dir))) await tryImportedRevocations(openWorkspace(context, plan));
-  // A takeover imports the list that the members use.
+  // Omit the note about an empty revocation list if the ledger has revocations, or if the first deployment will import
+  // the list that the adopted members use.
   const keepsCrl =
     (checks.plan?.cluster.run === 'systemd' && (await isAdopted(dir))) ||
     (await withDirLedger(context, (ledger) => ledger.revocations().size > 0));
@@ -63,7 +63,6 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   });
 }
 
-/** `quorate cert ca-request` */
 export async function caRequestCommand(context: Context, { json }: Options<'cert ca-request'>): Promise<void> {
   const { terminal, dir } = context;
   const plan = await readPlanOrStandalone(context, false);
@@ -74,7 +73,6 @@ export async function caRequestCommand(context: Context, { json }: Options<'cert
   terminal.next('have it signed as a CA certificate; then', command('cert ca-install CERTIFICATE --root ROOT'));
 }
 
-/** `quorate cert ca-install` */
 export async function caInstallCommand(context: Context, given: Options<'cert ca-install'>): Promise<void> {
   const { terminal, dir } = context;
   const certificates = await readChain(given.certificate, given);

@@ -1,4 +1,4 @@
-// `quorate cert renew --check`
+// Implements `quorate cert renew --check`.
 
 import { daysLeft, replaceFile } from '#pki';
 import { type InventoryEntry, needsRenewal } from '../../../certificates/due.js';
@@ -46,7 +46,7 @@ export async function checkCertificates(
         certificate === undefined ? reason : `${pluralize(daysLeft(certificate, at), 'day')} left`,
       ]),
     );
-    // An hourly cron job that writes metrics would mail these.
+    // Omit the hints when writing metrics, because an hourly cron job would mail them every time.
     if (metricsFile === undefined)
       for (const next of new Set(entries.filter(needsRenewal).map((each) => each.next))) terminal.hint(next);
   }

@@ -31,7 +31,7 @@ import { readSecret } from '../../secret-input.js';
 import type { Terminal } from '../../terminal.js';
 import { readPlan, readPlanOrStandalone } from '../plan-file.js';
 
-/** `quorate cert export` */
+/** Runs `quorate cert export`. */
 export async function exportCertificate(context: Context, given: Options<'cert export'>): Promise<void> {
   const { terminal, dir } = context;
   const what = given.what;
@@ -60,7 +60,7 @@ export async function exportCertificate(context: Context, given: Options<'cert e
 
 const folderFor = (what: string, format: ExportFormat): string => (format === 'kubeadm' ? `${what}-pki` : '.');
 
-/** A file, or an existing folder for it. */
+/** Returns the output path. `usual` is the default file name, which is used if `--out` is absent or names a folder. */
 async function fileFor(out: string | undefined, usual: string): Promise<string> {
   if (out === undefined) return resolve(usual);
   return (await isFolder(out)) ? resolve(out, usual) : resolve(out);
@@ -78,7 +78,7 @@ async function filesOf(
   const { name, paths } = looksLikePath(what)
     ? await resolveSourceByPath(what, dir, others)
     : await resolveSourceByName(what, await readPlanOrStandalone(context), dir, others);
-  // Checked before asking for a password.
+  // Validate the Secret's name before asking for a password.
   const names = format === 'k8s-secret' ? secretNames(name, given) : undefined;
   const bundle = await readBundle(paths);
   const ask = (file: string) => (): Promise<string> => readSecret(passwordInput(file, given), terminal);
@@ -95,7 +95,7 @@ async function filesOf(
   return [await pkcs12File(bundle, name, given.legacy === true, ask(name))];
 }
 
-/** What an application needs besides its certificate; nothing if this is not a user. */
+/** Returns a user's endpoints and password login, if any, for a Kubernetes Secret. Empty if `name` is not a user. */
 async function connectionOf(context: Context, name: string): Promise<Record<string, string>> {
   const plan = await readPlanOrStandalone(context);
   const user = kitUsersOf(plan).find((each) => each.name === name);
@@ -136,7 +136,7 @@ const optionsOf: Readonly<Record<string, readonly ExportFormat[]>> = {
 
 const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 
-/** Checks the options against the format. @throws WizardError `usage` listing all problems */
+/** Returns the format, after checking that the other options apply to it. All mistakes are reported in one error. */
 function formatOf(given: Options<'cert export'>, terminal: Terminal): ExportFormat {
   const format = exportFormats.find((each) => each === given.format);
   if (given.format === undefined) throw usageError('--format is missing', `one of ${exportFormats.join(', ')}`);
@@ -158,7 +158,9 @@ function formatOf(given: Options<'cert export'>, terminal: Terminal): ExportForm
   return format;
 }
 
-/** The name of a Secret: as given, or that of the certificate. @throws WizardError `usage` listing all problems */
+/**
+ * Returns the validated options of the Kubernetes Secret. Its name defaults to one derived from the certificate's name.
+ */
 function secretNames(certificate: string, given: Options<'cert export'>): KubernetesSecretOptions {
   const name =
     given.secretName ??

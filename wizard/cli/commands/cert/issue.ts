@@ -37,8 +37,8 @@ const normalized = (text: string): string | undefined => {
 };
 
 /**
- * Includes the additional names of a CSR if the user confirms them. --yes does not confirm: the CSR's author chose
- * them.
+ * Adds the extra names that a CSR asks for if the user confirms them, and fails otherwise. --yes does not count as
+ * confirmation, because the CSR's author chose the names.
  */
 async function withNamesOf(
   csr: CertificateRequest,
@@ -92,7 +92,7 @@ export async function certIssueCommand(
     given.csr === undefined ? undefined : parseCertificateRequest(await readBytes(given.csr, maxCsrBytes), given.csr);
   const typed = checked ?? parse(csr && subjectValues(csr, 'CN')[0]);
   const request = csr === undefined ? typed : await withNamesOf(csr, typed, context, given);
-  // As for a cluster on this machine, no passphrase is asked for: `cert passphrase` sets one at any time.
+  // A new standalone CA gets no passphrase prompt, like a local cluster's CA. `cert passphrase` can set one later.
   const passphrases = hasCluster(plan)
     ? context.passphrases
     : new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });

@@ -32,7 +32,7 @@ async function filesIn(path: string): Promise<readonly string[]> {
   return found.map((file) => file.path);
 }
 
-/** `quorate cert lint`: exit code 1 for violations and unreadable files. */
+/** Runs `quorate cert lint`. Exits with 1 for violations and unreadable files. */
 export async function certLintCommand({ terminal }: Context, given: Options<'cert lint'>): Promise<ExitCode> {
   const files: LintedFile[] = [];
   // Sequential, because a revocation list may have a million entries.
@@ -47,7 +47,7 @@ export async function certLintCommand({ terminal }: Context, given: Options<'cer
   return reportFindingTotals(terminal, given, linted.length, errors, warnings);
 }
 
-/** @returns 1 for errors, with --strict also for warnings */
+/** Prints the totals, and returns exit code 1 if there are errors, or warnings with --strict. */
 export function reportFindingTotals(
   terminal: Terminal,
   { strict }: Options<'cert verify' | 'cert lint'>,

@@ -53,10 +53,13 @@ export async function certListCommand(context: Context, given: Options<'cert lis
   for (const line of formatWarnings(unlisted)) terminal.warn(line);
 }
 
-/** The ledger can be listed with an invalid plan, too. */
+/** Returns undefined for an invalid plan instead of failing, because the ledger can be listed without a plan. */
 const findValidPlan = (context: Context): Promise<Plan | undefined> => findPlan(context).catch(() => undefined);
 
-/** With `--expires-within` as the only filter: the certificates in use that another tool has issued. */
+/**
+ * Finds expiring certificates that are in use but not in the ledger, because another tool issued them. They are listed
+ * only on the first page, and only if `--expires-within` is the only filter.
+ */
 async function findUnlisted(
   context: Context,
   given: Options<'cert list'>,
@@ -134,7 +137,7 @@ interface Listing {
   /** Whether to list serial numbers without a certificate. */
   readonly reserved: 'no' | 'also' | 'only';
   readonly limit: number;
-  /** From 1. */
+  /** The page number, starting at 1. */
   readonly page: number;
 }
 
@@ -142,7 +145,7 @@ const states = [...certificateStates, 'reserved'] as const;
 const orders: readonly LedgerSortOrder[] = ['expiry', 'issue', 'subject'];
 const memberProfiles: readonly string[] = ['server', 'peer'];
 
-/** @throws WizardError `usage` listing all problems */
+/** Parses the options of `cert list`. All mistakes are reported in one error. */
 function parseListing(given: Options<'cert list'>, now: Date): Listing {
   const mistakes = mistakesIn(given);
   if (mistakes.length > 0) throw usageErrorFromFindings(mistakes, 'quorate cert list --help has examples');

@@ -37,7 +37,10 @@ export async function certRenewCommand(context: Context, given: Options<'cert re
   return code;
 }
 
-/** @returns the exit code, and the certificates whose copies are outdated now */
+/**
+ * Renews certificates and prints the result.
+ * @returns The exit code, and the renewed certificates, whose copies elsewhere are now outdated.
+ */
 export async function renewAndReport(
   context: Context,
   given: Options<'cert renew'>,
@@ -70,7 +73,6 @@ export async function renewAndReport(
   return { code: renewal.onHosts === undefined ? exitCodes.pending : code, renewed: dryRun ? [] : planned.files };
 }
 
-/** @throws WizardError `usage` */
 function parseRequest({ names = [], all, newKey, metricsFile }: Options<'cert renew'>): RenewalRequest {
   if (metricsFile !== undefined) throw usageError('--metrics-file needs --check');
   if (names.length > 0 && all === true) throw usageError('--all and names exclude each other', 'use only one of them');
@@ -124,7 +126,6 @@ function summary({ files: chosen, hosts, remaining, onlyDue }: PlannedRenewal, p
   return `${what} renewed; members reload them automatically${runtimeFor(plan).texts.whenUploaded}`;
 }
 
-/** @throws WizardError `usage` */
 function daysOf({ days }: Options<'cert renew'>): number | undefined {
   if (days === undefined) return undefined;
   const finding = certificateDaysRule(Number(days));

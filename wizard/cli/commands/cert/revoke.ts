@@ -28,7 +28,6 @@ import { readPlanOrStandalone } from '../plan-file.js';
 const title = (entry: LedgerEntry): string =>
   `${entry.serial}, ${entry.profile} certificate of ${ledgerEntryName(entry)}`;
 
-/** @throws WizardError `usage` */
 function parseReason({ reason = 'unspecified' }: Options<'cert revoke'>): RevocationReason {
   const known = revocationReasons.find((each) => each === reason);
   if (known !== undefined) return known;
@@ -45,7 +44,7 @@ export async function certRevokeCommand(context: Context, given: Options<'cert r
   const ended = await endCredentials(workspace, planned.selection);
   if (given.json !== true) for (const serial of ended.result) terminal.resultForScripts(serial);
   return concludeRevocation(context, given, workspace.plan, ended, async ({ stillWorks, verifications }) => {
-    // Such as the certificate of a member, of the portal's CA, or for the gateway.
+    // Some certificates belong to no user, such as those of a member, the portal's CA or the gateway.
     const hasOthers = planned.valid.some(({ subject }) => !ended.names.includes(subject));
     if (hasOthers && !workspace.engine.closesRevokedConnections) terminal.warnOnce(unobservedConnectionsWarning());
     if (given.json === true)
@@ -106,7 +105,6 @@ async function notesOf(
   ];
 }
 
-/** @throws WizardError `usage` */
 function parseDays({ days, renew }: Options<'cert crl'>): number | undefined {
   const hint = command('cert crl --renew --days 30');
   if (days !== undefined && renew !== true) throw usageError('--days needs --renew', hint);

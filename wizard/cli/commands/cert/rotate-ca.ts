@@ -41,7 +41,7 @@ const words: Readonly<Record<RotationStage, string>> = {
   'old-dropped': 'the old CA is being removed: run --finish again to continue',
 };
 
-/** `quorate cert rotate-ca` */
+/** Runs `quorate cert rotate-ca`. */
 export async function rotateCa(context: Context, given: Options<'cert rotate-ca'>): Promise<ExitCode> {
   const { terminal, dir, now } = context;
   if (given.cert === undefined && (given.key ?? given.root ?? given.passwordFd ?? given.passwordEnv) !== undefined)
@@ -54,7 +54,7 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
   const plan = await readPlan(context);
   if (given.status === true) return showStatus(context, given, plan);
   const workspace = openWorkspace(context, plan);
-  // They would get no certificate from the new CA, and lose their access.
+  // Users who are missing from the plan would get no certificate from the new CA, and lose their access.
   await requireNoMissingUsers(workspace);
   throwRefusals(await findRefusedEdits(workspace));
   await refusePendingMoves(workspace);
@@ -137,7 +137,7 @@ async function showStatus(context: Context, given: Options<'cert rotate-ca'>, pl
   return exitCodes.done;
 }
 
-/** Names the clients that will be locked out, and asks at a terminal. @throws WizardError `cancelled` */
+/** Lists the clients that `--finish` will lock out and returns them, after asking for confirmation at a terminal. */
 async function confirmFinish(
   context: Context,
   given: Options<'cert rotate-ca'>,

@@ -16,7 +16,7 @@ import { quoteIfNeeded } from '../../../util/format.js';
 import type { Context } from '../../command.js';
 import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../kit-notes.js';
 
-// What `cert rotate-ca` tells the operator about clients.
+// The instructions and warnings about clients that `cert rotate-ca` prints.
 
 type Place = Pick<Context, 'dir' | 'now'>;
 
@@ -76,7 +76,7 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
   ];
 }
 
-/** The certificates whose keys a rotation to another key type does not replace. */
+/** The certificates that keep their old key type when the CA is rotated to another key type. */
 interface OldKeys {
   readonly type: string | undefined;
   readonly names: readonly string[];
@@ -97,7 +97,7 @@ async function findOldKeys(plan: Plan, dir: string, held: readonly ManagedCertif
   return { type: oldType, names: namesOf(kept) };
 }
 
-/** What a rotation to another key type leaves to do. */
+/** Lists the manual steps that remain after a rotation to another key type. */
 async function keyTypeLines(plan: Plan, dir: string, { type, names }: OldKeys): Promise<string[]> {
   const portal = [
     'the renewal also replaces their keys; the scripts in kits of release 0.4.0 or earlier need an update for that',
@@ -133,7 +133,7 @@ async function kubernetesSteps(plan: Plan, dir: string): Promise<string[]> {
   const restart = 'restart its API server, which reads the CA only at startup';
   if (!(await isFolder(folder)))
     return [`Kubernetes: copy the kit of ${apiServerUser} to each control plane host, and ${restart}`];
-  // Hosts of the plan get the files when this command ends.
+  // Hosts that the plan lists in `controlPlane` receive the files automatically at the end of this command.
   if (plan.controlPlane !== undefined) return [];
   await recordControlPlaneCopy(dir, manualCopyHost);
   return [
@@ -186,7 +186,10 @@ export async function findLockouts(plan: Plan, { dir, now }: Place): Promise<Loc
   };
 }
 
-/** @param isDecided whether it is too late for what has to precede `--finish` */
+/**
+ * Formats the list of clients that will be locked out, each with its remedy.
+ * @param isDecided - Whether `--finish` is already going ahead, so that only remedies that work afterwards are shown.
+ */
 export function lockoutLines({ clients, unknown }: Lockouts, isDecided = false): string[] {
   return [
     '--finish locks out:',

@@ -21,7 +21,7 @@ import type { Context } from '../../command.js';
 import type { Terminal } from '../../terminal.js';
 import { certificateStateCell, daysLeftCell, ledgerEntryJson } from './list.js';
 
-/** `quorate cert show`. A word that is both a name in the ledger and a file means the name. */
+/** Runs `quorate cert show`. If the argument is both a name in the ledger and a file, the name takes precedence. */
 export async function certShowCommand(context: Context, given: Options<'cert show'>): Promise<void> {
   const wanted = given.certificate;
   if (looksLikePath(wanted)) return showFiles(context, wanted, given);
@@ -79,7 +79,7 @@ function sayEntry(terminal: Terminal, entry: LedgerEntry, now: Date): void {
   ]);
 }
 
-/** A file, with the other files that belong to it. */
+/** Describes a file, with the paths of its matching key, certificate and CA. */
 function describeFile(file: InventoryFile, inventory: Inventory) {
   const { path, kind, certificates, error } = file;
   return {

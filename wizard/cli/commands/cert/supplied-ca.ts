@@ -24,18 +24,22 @@ const maxFileBytes = 4_194_304;
 const readRoots = async ({ root }: Options<'cert rotate-ca' | 'cert ca-import' | 'cert ca-install'>) =>
   root === undefined ? [] : readCertificates(resolve(root));
 
-/** The CA certificate with its chain, from its own file and that of the root. */
+/** Reads the CA certificate and its chain from `file`, followed by the certificates in `--root`. */
 export const readChain = async (
   file: string,
   given: Options<'cert ca-install'>,
 ): Promise<SuppliedCa['certificates']> => [...(await readCertificates(resolve(file))), ...(await readRoots(given))];
 
 export interface OpenedCa extends SuppliedCa {
-  /** The CA passphrase, if it opened the key. */
+  /** The CA passphrase that decrypted the key. Undefined if none was needed, or if it is not to be reused. */
   readonly passphrase: string | undefined;
 }
 
-/** @param file certificates or PKCS#12 @throws WizardError `usage` · PkiError */
+/**
+ * Reads and decrypts a CA's certificates and key.
+ * @param file - A file with PEM certificates, or a PKCS#12 file.
+ * @throws {@link PkiError} if a file can't be read or decrypted.
+ */
 export async function readSuppliedCa(
   context: Context,
   file: string,
@@ -48,7 +52,7 @@ export async function readSuppliedCa(
 
 type Decrypt = (password?: string) => Promise<SuppliedCa>;
 
-/** Reads each file once, because it may be a pipe. */
+/** Reads the files, and returns a function that decrypts them. Each is read only once, because it may be a pipe. */
 async function readFiles(path: string, key: string | undefined): Promise<Decrypt> {
   const bytes = await readWholeFile(path, maxFileBytes);
   if (isPkcs12(bytes)) {
@@ -87,7 +91,9 @@ async function withPassword(
   return { ...(await decrypt(await readSecret(input, terminal))), passphrase: undefined };
 }
 
-/** Asks only at a terminal. */
+/**
+ * Creates a callback that prints warnings about a CA. It asks whether to continue only at a terminal, without `--yes`.
+ */
 export const confirmWarnings =
   ({ terminal }: Context, { yes }: GlobalOptions): ConfirmWarnings =>
   async (warnings) => {

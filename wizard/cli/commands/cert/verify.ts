@@ -36,7 +36,7 @@ import type { Terminal } from '../../terminal.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
 import { reportFindingTotals } from './lint.js';
 
-/** `quorate cert verify`: exit code 1 for errors. */
+/** Runs `quorate cert verify`. Exits with 1 if it finds errors. */
 export async function certVerifyCommand(context: Context, given: Options<'cert verify'>): Promise<ExitCode> {
   const { terminal, dir, now } = context;
   const options = { dir, now: now() };
@@ -53,13 +53,16 @@ export async function certVerifyCommand(context: Context, given: Options<'cert v
     ...(live ? await verifyEndpoints(context, plan, register, given) : []),
     ...(paths.length === 0 && !live && plan !== undefined ? await verifyDir(plan, register, options) : []),
   ]);
-  // `doctor` has this note for the CA in DIR, with the way to replace it.
+  // Skip the CA in DIR: `doctor` already reports its key type, and says how to replace it.
   const others = [...caFiles].flatMap((path) => (path === undefined || path.startsWith(dir + sep) ? [] : path));
   const notes = (await mapConcurrent(others, caFileKeyTypeFindings)).flat();
   return conclude(terminal, verified, notes, [...verified.flatMap((each) => each.skipped ?? []), ...skipped], given);
 }
 
-/** @param caFiles gets the CA files that belong to these paths */
+/**
+ * Verifies the certificates, CAs and revocation lists at these paths.
+ * @param caFiles - An output parameter, to which the paths of their CA files are added.
+ */
 async function verifyPaths(
   paths: readonly string[],
   plan: Plan | undefined,
@@ -90,7 +93,7 @@ async function verifyPaths(
     }),
   );
   const own = (await verifyCrls(authority.lists, authority.certificate, options)).list;
-  // Serial numbers are only unique within a CA.
+  // Use the revocation list of the certificate's own CA, because serial numbers are unique only within a CA.
   const listOf = (subject: VerifyTarget) =>
     checked.find((each) => each.list !== undefined && (each.ca ?? subject.ca) === subject.ca)?.list ?? own;
   if (authorities.length + checked.length + subjects.length === 0)
@@ -129,7 +132,7 @@ async function verifyEndpoints(
   return asked.length > 0 ? results : skipUnreachablePeers(results, plan?.members ?? []);
 }
 
-/** Reads --cert and --key. @throws WizardError `usage` if one is missing */
+/** Reads --cert and --key. Returns undefined without --cert, and fails if it is given without --key. */
 async function givenCredentials({
   cert,
   key,
@@ -143,7 +146,7 @@ async function givenCredentials({
 
 const colors = { error: 'red', warning: 'yellow', info: 'green' } as const;
 
-/** Prints all findings. */
+/** Prints all findings, and returns the exit code. */
 function conclude(
   terminal: Terminal,
   verified: readonly VerificationResult[],

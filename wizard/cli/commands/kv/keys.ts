@@ -18,7 +18,7 @@ import type { Context, Operands } from '../../command.js';
 import type { Terminal } from '../../terminal.js';
 import { withKvClient } from './connection.js';
 
-/** `quorate kv get`: a key that does not exist is not an error, as in etcdctl. */
+/** Runs `quorate kv get`. As in etcdctl, a key that does not exist is not an error. */
 export async function kvGetCommand(context: Context, given: Options<'kv get'>, operands: Operands): Promise<void> {
   const { terminal, signal } = context;
   const { keysOnly, printValueOnly, json } = given;
@@ -59,7 +59,7 @@ export async function kvDelCommand(context: Context, given: Options<'kv del'>, o
   else terminal.result(String(deleted));
 }
 
-/** `quorate kv watch`: until Ctrl-C. */
+/** Runs `quorate kv watch`, until Ctrl-C. */
 export async function kvWatchCommand(
   context: Context,
   given: Options<'kv watch'>,
@@ -78,7 +78,7 @@ export async function kvWatchCommand(
   return exitCodes.cancelled;
 }
 
-/** The keys that the arguments name, as etcdctl reads them. @throws WizardError `usage` */
+/** Parses the arguments into a key range, as etcdctl does. */
 function rangeOf([key = '', end]: Operands, { prefix, fromKey }: Options<'kv get' | 'kv del' | 'kv watch'>): KeyRange {
   const ways = [prefix === true && '--prefix', fromKey === true && '--from-key', end !== undefined && '[end]'];
   const given = ways.filter((way) => way !== false);
@@ -89,7 +89,7 @@ function rangeOf([key = '', end]: Operands, { prefix, fromKey }: Options<'kv get
   return end === undefined ? { key: first } : { key: first, end: Buffer.from(end) };
 }
 
-/** Parses a numeric option; undefined if it is absent. @throws WizardError `usage` */
+/** Parses a whole-number option. Returns undefined if it is absent. */
 function numberOf(flag: string, text: string | undefined): number | undefined {
   if (typeof text !== 'string') return undefined;
   const number = Number(text);
@@ -102,7 +102,10 @@ function revisionOf({ rev }: Options<'kv get' | 'kv watch'>): Revision | undefin
   return number === undefined ? undefined : revision(number);
 }
 
-/** Far above the store's default limit of 1.5 MiB, so that the store itself reports oversized values. */
+/**
+ * The most bytes to read from stdin. It is far above the store's default limit of 1.5 MiB, so that the store itself
+ * reports oversized values.
+ */
 const valueBytesMax = 64 * 1024 * 1024;
 
 async function readValue({ terminal }: Context): Promise<Buffer> {

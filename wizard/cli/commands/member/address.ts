@@ -1,4 +1,4 @@
-// A member's address, as it is typed on the command line.
+// Parses and checks a member's address from the command line.
 
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
@@ -13,7 +13,7 @@ import type { Context } from '../../command.js';
 import { parseMemberLine } from '../../prompts/member-line.js';
 import { canDeployOverSsh } from '../../prompts/offers.js';
 
-/** Logs in to USER@HOST, and chooses the member's address as the wizard does. @throws WizardError `host-failed`, `usage` */
+/** Logs in to USER@HOST over SSH, and chooses the new member's address as the wizard does. */
 async function memberOnServer(context: Context, plan: Plan, name: string, login: string): Promise<NewMember> {
   if (!canDeployOverSsh(plan))
     throw usageError(`members with run: ${plan.cluster.run} have no SSH login`, 'give only the address');
@@ -29,13 +29,13 @@ async function memberOnServer(context: Context, plan: Plan, name: string, login:
   };
 }
 
-/** `ADDRESS,PEERHOST`. Digits after the comma are a peer port. */
+/** Splits `ADDRESS,PEERHOST`. If only digits follow the comma, they are a peer port and stay part of the address. */
 function splitPeerHost(typed: string): { readonly address: string; readonly peerHost: string | undefined } {
   const [, address, peerHost] = /^(.+),(?!\d+$)\[?([^,\]]+)\]?$/.exec(typed) ?? [];
   return { address: address ?? typed, peerHost };
 }
 
-/** A member on this machine needs no second address if its peers use loopback. */
+/** Returns the loopback peer address of a local cluster that uses one, so that a new member need not specify it. */
 function loopbackPeerHost({ cluster, members }: Plan, { host }: NewMember): string | undefined {
   const peerHost = members[0]?.peerHost;
   return cluster.run === 'local' && peerHost !== undefined && isLoopback(peerHost) && peerHost !== host
@@ -43,7 +43,10 @@ function loopbackPeerHost({ cluster, members }: Plan, { host }: NewMember): stri
     : undefined;
 }
 
-/** Keeps the `peerHost` of a member of the plan that stays on its host. @throws WizardError `usage`, `host-failed` */
+/**
+ * Parses a new member's address, and logs in to it if it is USER@HOST. A member of the plan that stays on the same host
+ * keeps its `peerHost`.
+ */
 export async function readNewMember(context: Context, plan: Plan, name: string, typed: string): Promise<NewMember> {
   const { address, peerHost: given } = splitPeerHost(typed);
   const member = isLogin(address)
@@ -61,7 +64,10 @@ export async function readNewMember(context: Context, plan: Plan, name: string, 
   return added;
 }
 
-/** A new member on this machine listens like the first one, on free ports. A repeated command keeps its choice. */
+/**
+ * Chooses an address for a new local member: the first member's host, with free ports. A member that is already in the
+ * plan keeps its address, so that the command can be repeated.
+ */
 export async function chooseAddress({ cluster, members }: Plan, name: string): Promise<NewMember> {
   const existing = members.find((member) => member.name === name);
   if (existing !== undefined) return existing;
@@ -75,7 +81,10 @@ export async function chooseAddress({ cluster, members }: Plan, name: string): P
   return { ...member, ...(peerHost && { peerHost }), ...(listen && { listen }) };
 }
 
-/** The plan's rules would report this as a mistake in the file. @throws WizardError `plan-refused` */
+/**
+ * Rejects a local member if only some peer addresses would be loopback. Validating the plan would also catch this, but
+ * would report it as a mistake in the file.
+ */
 function refuseOtherNetwork({ cluster, members }: Plan, member: NewMember): void {
   const other = members.find(({ name }) => name !== member.name);
   if (cluster.run !== 'local' || other === undefined || isUnspecified(peerHostOf(member))) return;
@@ -89,14 +98,17 @@ function refuseOtherNetwork({ cluster, members }: Plan, member: NewMember): void
   );
 }
 
-/** Names that several members all have, as from `init --san`, belong to the cluster. */
+/**
+ * Gives a new member the extra names that all existing members share, for example from `init --san`. With at least two
+ * members, such names are taken to belong to the cluster.
+ */
 export function withClusterAddresses({ members: [first, ...others] }: Plan, member: NewMember): NewMember {
   if (first === undefined || others.length === 0) return member;
   const shared = first.addresses.filter((name) => others.every(({ addresses }) => addresses.includes(name)));
   return { ...member, addresses: [...new Set([...(member.addresses ?? []), ...shared])] };
 }
 
-/** The plan's member, with its new address if one is given. @throws WizardError `usage`, `host-failed` */
+/** Returns the member that replaces `name`: its entry in the plan, moved to `address` if that is given. */
 export async function readReplacement(
   context: Context,
   plan: Plan,
@@ -114,18 +126,18 @@ export async function readReplacement(
   }
   const typed = await readNewMember(context, plan, name, address);
   if (existing?.host === typed.host) return { ...existing, ...typed };
-  // Keep the settings that do not depend on the address, and the user that logs in.
+  // Keep the SSH user, and the settings that do not depend on the address.
   const { keyType, dataDir, settings, ssh } = existing ?? {};
   const [, user] = /^(?:ssh:\/\/)?(.+)@/.exec(ssh ?? '') ?? [];
   const kept = { ...(keyType && { keyType }), ...(dataDir && { dataDir }), ...(settings && { settings }) };
-  // An address that other members have too belongs to the cluster, like that of a load balancer.
+  // Keep the addresses that other members have too. They belong to the cluster, like a load balancer's address.
   const ofOthers = plan.members.flatMap((each) => (each === existing ? [] : each.addresses));
   const shared = existing?.addresses.filter((each) => ofOthers.includes(each)) ?? [];
   const addresses = [...new Set([...(typed.addresses ?? []), ...shared])];
   return { ...kept, ...(user && { ssh: `${user}@${typed.host}` }), ...typed, addresses };
 }
 
-/** @throws WizardError `answer-refused` */
+/** Fails if another member has the same host and client port. */
 export function refuseUsedAddress({ name, host, clientPort }: Member, others: readonly Member[]): void {
   const owner = others.find((each) => each.name !== name && each.host === host && each.clientPort === clientPort);
   if (owner !== undefined)

@@ -26,7 +26,10 @@ import { readPlan } from '../plan-file.js';
 
 const waitMs = 10 * 60_000;
 
-/** `quorate portal check`: signs in with the plan's settings, whether or not they are applied. It changes nothing. */
+/**
+ * Runs `quorate portal check`, which signs in with the plan's SSO settings even if they are not applied yet. It changes
+ * nothing.
+ */
 export async function checkSsoCommand(context: Context, given: Options<'portal check'>): Promise<void> {
   const plan = await readPlan(context);
   const settings = plan.portal?.signIn;
@@ -36,7 +39,7 @@ export async function checkSsoCommand(context: Context, given: Options<'portal c
       `${manualPath('how-to/single-sign-on')} has recipes for the usual providers`,
     );
   const callback = portalUrl(plan.portal) + callbackPath;
-  // The originals may have been deleted after they were copied.
+  // Falls back to the copy in the portal's folder, because the original may have been deleted after it was copied.
   const read = async (path: string | undefined, copy: string): Promise<string | undefined> => {
     if (path === undefined) return undefined;
     const original = resolve(context.dir, path);
@@ -74,7 +77,7 @@ export async function checkSsoCommand(context: Context, given: Options<'portal c
       account.needsConsent ? await signIn(context, provider, lines, true) : account,
     );
   } catch (error) {
-    // The reasons that the portal only logs are what this command is for.
+    // Show the detailed reason, which the portal itself would only log.
     if (!(error instanceof WizardError) || error.details.reason === undefined) throw error;
     throw new WizardError(error.code, String(error.details.reason), {
       hint,

@@ -37,7 +37,7 @@ async function readPending({ dir, now }: Context, plan: Plan) {
   };
 }
 
-/** @throws WizardError `answer-refused` */
+/** Returns the user's request that awaits approval, preferring one with a key. Fails if there is none. */
 function waitingOf(pending: readonly InvitationWithId[], name: string): InvitationWithId {
   const own = pending.filter((each) => each.name === name && each.state === 'waiting');
   const found = own.find(({ key }) => key !== undefined) ?? own[0];
@@ -46,7 +46,7 @@ function waitingOf(pending: readonly InvitationWithId[], name: string): Invitati
   throw new WizardError('answer-refused', `no request or key of ${quoteValue(name)} waits for approval`, { hint });
 }
 
-/** `quorate access requests` */
+/** Runs `quorate access requests`. */
 export async function listAccessRequests(context: Context, given: Options<'access requests'>): Promise<void> {
   const { terminal } = context;
   const plan = await readPlan(context);
@@ -88,7 +88,10 @@ export async function listAccessRequests(context: Context, given: Options<'acces
   terminal.say(`to answer: ${command('user approve NAME')}, or ${command('user reject NAME')}`);
 }
 
-/** Shows the user's present access, and what the approval would add. @returns the end date of the new role */
+/**
+ * Shows the user's present access, and what the approval would add.
+ * @returns The end date of the new role.
+ */
 async function reviewRequest(
   context: Context,
   plan: Plan,
@@ -111,7 +114,7 @@ async function reviewRequest(
   return request.until;
 }
 
-/** `quorate user approve`, for an access request or the key of a user who was invited with `--approve`. */
+/** Runs `quorate user approve` for an access request, or for the key of a user who was invited with `--approve`. */
 export async function approvePendingRequest(
   context: Context,
   plan: Plan,
@@ -165,11 +168,11 @@ interface Approval {
   readonly waiting: InvitationWithId;
   readonly roles: readonly string[];
   readonly until: string | undefined;
-  /** Undefined if a user who has a certificate asks for another role. */
+  /** The key to approve. Undefined if a user who already has a certificate requests another role. */
   readonly publicKey: KeyObject | undefined;
 }
 
-/** The role that replaces the requested one. @throws WizardError `usage`, `answer-refused` */
+/** Returns the role that `--role` grants instead of the requested role, if any. Rejects options that don't apply. */
 function parseApprovedRole(
   plan: Plan,
   given: Options<'user approve'>,
@@ -219,7 +222,7 @@ function describeApproval(approval: Approval): string {
   return `approved: ${name} has ${describeGrant(approval)}${key === undefined ? '' : ', and now gets a certificate'}`;
 }
 
-/** `quorate user reject` */
+/** Runs `quorate user reject`. */
 export async function rejectAccessRequest(context: Context, given: Options<'user reject'>): Promise<void> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
@@ -229,7 +232,7 @@ export async function rejectAccessRequest(context: Context, given: Options<'user
   terminal.done(`rejected the ${waiting.request === undefined ? 'key' : 'request'} of ${waiting.name}`);
 }
 
-/** `quorate invite --withdraw` */
+/** Runs `quorate invite --withdraw`. */
 export async function withdrawInvitations(context: Context, given: Options<'invite'>): Promise<void> {
   const { terminal, dir } = context;
   const { name, role, from, until } = given;
@@ -246,7 +249,7 @@ export async function withdrawInvitations(context: Context, given: Options<'invi
     for (const each of own) await withdrawInvitation(at, each);
   });
   if (given.json === true) return terminal.json({ name, withdrawn: own.length });
-  // Removal is not suggested for a user with a kit: the invitation may have been meant for a namesake.
+  // Don't suggest removing a user who has a kit: the invitation may have been for another person with the same name.
   const hasKit =
     devices.some(({ user }) => user === name) ||
     plan.access.users.some((user) => user.name === name && user.key !== 'portal');

@@ -64,7 +64,7 @@ export async function deviceListCommand(context: Context, given: Options<'device
   terminal.sayCommands(scriptUpgradeCommand(contact));
 }
 
-/** @throws WizardError `no-such-certificate`, `usage` unless exactly one matches */
+/** Finds the device by id, device name or user name, in that order. Fails unless exactly one device matches. */
 function chooseDevice(devices: readonly Device[], { device: wanted, user }: Options<'device revoke'>): Device {
   const id = wanted.replaceAll(' ', '').toLowerCase();
   const own = devices.filter((each) => user === undefined || each.user === user);

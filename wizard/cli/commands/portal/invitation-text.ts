@@ -12,19 +12,22 @@ import { formatGrantExpiry } from '../until.js';
 interface Invitation {
   readonly name: string;
   readonly roles: readonly string[];
-  /** When the last of them ends. */
+  /** When the last of the roles expires. */
   readonly until: string | undefined;
   readonly link: string;
   readonly code: string;
   readonly ends: string;
-  /** The command for users without Quorate. */
+  /** The shell command that joins the cluster on a machine without Quorate. */
   readonly terminal: string;
 }
 
-/** Half of a SHA-256 fingerprint, with its colons. */
+/** Splits a colon-separated SHA-256 fingerprint into two lines. */
 const fingerprintLine = /.{1,48}/g;
 
-/** @param access undefined if the store could not be read */
+/**
+ * Prints an invitation's link and code, with instructions for sending them.
+ * @param access - The user's resulting access, or undefined if the store could not be read.
+ */
 export function printInvitation(
   terminal: Terminal,
   invitation: Invitation,
@@ -60,7 +63,7 @@ export function printInvitation(
   terminal.snippet([code]);
 }
 
-/** Says so if others may be unable to reach the portal. */
+/** Warns if the portal was reachable only through an SSH tunnel, because the invited user may be unable to reach it. */
 export async function explainReach(terminal: Terminal, { url }: PortalEndpoint, isRunning: boolean): Promise<void> {
   const host = hostOfUrl(new URL(url));
   const port = httpsPortOf(new URL(url));

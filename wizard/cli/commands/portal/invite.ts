@@ -32,7 +32,7 @@ import { explainReach, printInvitation } from './invitation-text.js';
 import { chooseInvitees } from './invitees.js';
 import { checkReach } from './reach.js';
 
-/** What each user is sent. It is also the JSON of the command. */
+/** Builds the link, code and other details to send to each user. This is also the command's JSON output. */
 const linksOf = (contact: PortalEndpoint, { invited, ends, authIsOn }: Invitations, approve: boolean) =>
   invited.map(({ id, name, roles, until, code }) => ({
     name,
@@ -49,7 +49,10 @@ const linksOf = (contact: PortalEndpoint, { invited, ends, authIsOn }: Invitatio
 
 type Links = ReturnType<typeof linksOf>;
 
-/** An invitation with roles looks like that of a new user, but adds a device to an existing one. */
+/**
+ * Warns if the invited name already belongs to a user with a kit or a device. An invitation with roles looks as if it
+ * created a user, but it would add a device to the existing user.
+ */
 function warnOfNamesake({ terminal }: Context, before: Plan, { name, devices }: CreatedInvitation): void {
   const hasKitInDir = before.access.users.some((user) => user.name === name && user.key !== 'portal');
   if (devices.length === 0 && !hasKitInDir) return;
@@ -59,7 +62,7 @@ function warnOfNamesake({ terminal }: Context, before: Plan, { name, devices }: 
   terminal.hint(`if this is another person, choose another name, and run ${command('invite', name, '--withdraw')}`);
 }
 
-/** Users with the same roles and end dates are listed together. */
+/** Prints the invited users' roles, grouping users who have the same roles and end dates. */
 function printInvitedAccess(context: Context, users: readonly UserAccess[]): void {
   const groups = new Map<string, string[]>();
   for (const { name, roles } of users) {
@@ -118,7 +121,10 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   if (failure !== undefined) throw failure;
 }
 
-/** Warns where an invitation with roles gives more access than it seems to. @returns what the invited users can do */
+/**
+ * Warns where an invitation with roles gives more access than it seems to.
+ * @returns What the invited users can do.
+ */
 function checkResultingAccess(
   context: Context,
   before: Plan,

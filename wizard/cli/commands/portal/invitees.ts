@@ -1,4 +1,4 @@
-// Whom `quorate invite` invites, and with which roles.
+// Determines which users `quorate invite` invites, and with which roles.
 
 import { resolve } from 'node:path';
 import { pathExists } from '#pki';
@@ -29,7 +29,7 @@ async function isUser({ dir, now }: Context, plan: Plan, name: string): Promise<
   return ownersOutsidePlan(plan, await synchronizePortal(plan, dir, now())).has(name);
 }
 
-/** @throws WizardError `cancelled` */
+/** Prompts for the new user's name and access, and returns them as options of `invite`. */
 async function askForOptions({ terminal }: Context, plan: Plan, given: Options<'invite'>): Promise<Options<'invite'>> {
   const { askForCommand } = await import('../../prompts/dialogue.js');
   const { invitationDialogue, invitationOptions } = await import('../../prompts/new-user.js');
@@ -44,7 +44,10 @@ async function askForOptions({ terminal }: Context, plan: Plan, given: Options<'
   return { ...others, name: textAnswer(answers, 'name'), ...invitationOptions(plan, answers) };
 }
 
-/** A new user can't be invited without access. */
+/**
+ * Prompts for the missing access if the options invite a new user without any. Also rejects a name that looks like a
+ * subcommand, as in `invite list`.
+ */
 async function completeOptions(
   context: Context,
   given: Options<'invite'>,
@@ -65,7 +68,7 @@ async function completeOptions(
   ]);
 }
 
-/** Changes nothing. @throws WizardError `usage`, `files-refused`, `cancelled` */
+/** Returns the users to invite, from the options, the prompts or a CSV file. Changes nothing. */
 export async function chooseInvitees(
   context: Context,
   typed: Options<'invite'>,

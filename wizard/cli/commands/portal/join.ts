@@ -31,7 +31,7 @@ import {
   warnOfMissingTools,
 } from './joined.js';
 
-/** Certificates are backdated by this much, to allow for clock skew. */
+/** The clock skew at which `join` warns. Certificates are backdated by this much to tolerate smaller differences. */
 const maxClockMinutes = 5;
 
 const isWindows = process.platform === 'win32';
@@ -70,7 +70,6 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
   else terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
 }
 
-/** @throws WizardError `usage` */
 function parseLink(link: string): PortalAddress {
   const target = parseInvitationLink(link) ?? parsePortalAddress(link);
   if (target !== undefined) return target;
@@ -95,7 +94,9 @@ function warnOfWrongClock({ terminal, now }: Context, { at }: EnrolmentOffer): v
     );
 }
 
-/** Writes the kit to `folder`, and says what becomes of an earlier one there. */
+/**
+ * Fetches the kit into `folder`. If it replaces an earlier kit, reports that and whether copies of that kit still work.
+ */
 async function fetchKit(
   { terminal, signal }: Context,
   { device = hostname() }: Options<'join'>,
@@ -116,7 +117,10 @@ async function fetchKit(
   return kit;
 }
 
-/** Scripts expect the folder ./NAME and no questions, also if they are started at a terminal. */
+/**
+ * Whether `join` may ask questions and choose a folder name. Options such as `--code-env` indicate a script, which
+ * expects the folder ./NAME and no questions even at a terminal.
+ */
 const isRunByPerson = ({ terminal }: Context, { yes, json, codeEnv, codeFd }: Options<'join'>): boolean =>
   terminal.interactive && terminal.isOnScreen && (yes ?? json ?? codeEnv ?? codeFd) === undefined;
 
@@ -152,7 +156,7 @@ async function joinWithToken(
   terminal.sayCommands(await firstCommands(kit, folder));
 }
 
-/** Asks again for a code that was mistyped at the prompt. */
+/** Submits the invitation's code, and returns the portal's offer. Asks again if the code was mistyped at the prompt. */
 async function openInvitation(
   context: Context,
   given: Options<'join'>,
@@ -172,7 +176,7 @@ async function openInvitation(
   }
 }
 
-/** Reads the code of an invitation, or signs in at the address of a portal. */
+/** Returns an invitation's id and code. For an invitation link it reads the code; otherwise it uses single sign-on. */
 async function invitationOf(
   { terminal, signal }: Context,
   given: Options<'join'>,

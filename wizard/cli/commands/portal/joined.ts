@@ -16,7 +16,7 @@ import type { Terminal } from '../../terminal.js';
 const isWindows = process.platform === 'win32';
 const shell = isWindows ? 'powershell' : 'sh';
 
-/** Only a warning, because `quorate user renew` works without them. */
+/** Warns if curl or openssl is missing. Only automatic renewal needs them; `quorate user renew` works without them. */
 export async function warnOfMissingTools(terminal: Terminal): Promise<void> {
   const missing: string[] = [];
   for (const tool of isWindows ? ['curl.exe'] : ['curl', 'openssl'])
@@ -25,7 +25,10 @@ export async function warnOfMissingTools(terminal: Terminal): Promise<void> {
     terminal.warn(`this machine lacks ${missing.join(' and ')}; install that for automatic renewal`);
 }
 
-/** A failure is only a warning: the kit is complete, and may be meant for another network. */
+/**
+ * Tests that the new kit can sign in. A failure is only a warning, because the kit is complete and may be meant for
+ * another network.
+ */
 export async function testConnection({ terminal, signal }: Context, folder: string, cluster: string): Promise<boolean> {
   const { name, endpoints, ca, certificate, key } = await findKit(folder);
   const client = EtcdClient.connect({ endpoints, tls: await readClientFiles({ ca, certificate, key }) });
@@ -67,7 +70,7 @@ export async function explainMissingClient(terminal: Terminal): Promise<void> {
   terminal.say(`etcdctl is not installed; to get it: ${packaged ?? releases}`);
 }
 
-/** After a failure, the script has said what to do. */
+/** Explains how to renew the kit. If scheduling failed, the kit's renewal script has already said what to do. */
 export function explainRenewal(terminal: Terminal, folder: string, scheduling: Scheduling): void {
   if (scheduling === 'not-tried') {
     terminal.say('to renew it automatically, run this once:');

@@ -1,4 +1,4 @@
-// Offers a portal to commands that need one.
+// Offers to set up and start a portal, for commands that need one.
 
 import { isPortalRunning } from '../../../access/records/synchronize.js';
 import { startPortal } from '../../../operations/portal/start.js';
@@ -16,7 +16,10 @@ import type { Context } from '../../command.js';
 
 const portsTried = 20;
 
-/** Where a first portal can be started: beside a member, or else on a free port of this machine. */
+/**
+ * Chooses where a cluster's first portal runs: on a member's host if possible, which gives an empty result, or else on
+ * a free port of this machine.
+ */
 export async function placeNewPortal(plan: Plan, dir: string): Promise<PortalPlacement> {
   if (canRunPortal(plan.cluster) && !(await awaitsTakeover(plan, dir))) return {};
   const host = runtimeFor(plan).layout.sharesAddresses ? undefined : ownPortalHost(plan);
@@ -25,7 +28,7 @@ export async function placeNewPortal(plan: Plan, dir: string): Promise<PortalPla
   return { host };
 }
 
-/** Does nothing if it is running, or runs on a machine that Quorate does not manage. */
+/** Offers to start the portal, unless it is running or belongs on a machine that Quorate does not manage. */
 export async function offerToStartPortal(context: Context, plan: Plan, portal: PortalSettings): Promise<void> {
   const { member, host } = portal;
   if (await isPortalRunning(plan, context)) return;

@@ -11,7 +11,7 @@ import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { abortOnSignals, untilAborted } from '../end-signal.js';
 
-/** `quorate portal`: runs until it receives a signal. */
+/** Runs `quorate portal`, which serves until it receives a signal unless `--detach` or `--prepare` is given. */
 export async function runPortalCommand(context: Context, given: Options<'portal'>): Promise<void> {
   const { terminal, now } = context;
   if (given.detach === true) return detach(context, given);
@@ -23,7 +23,7 @@ export async function runPortalCommand(context: Context, given: Options<'portal'
   // A line of JSON for each event, for the journal.
   const log = (event: string, details: Readonly<Record<string, unknown>>): void =>
     terminal.result(JSON.stringify({ at: now().toISOString(), event, ...details }));
-  // systemd sets the variable for a unit with StateDirectory=.
+  // systemd sets STATE_DIRECTORY for a unit with StateDirectory=.
   const journalFolder =
     given.folder === undefined
       ? journalFolderIn(context.dir)

@@ -1,4 +1,4 @@
-// Before an invitation: whether other machines can reach the cluster.
+// Checks that other machines can reach the cluster before an invitation is created.
 
 import { command } from '../../../errors/hints.js';
 import type { Invitee } from '../../../operations/users/invitees.js';
@@ -9,7 +9,10 @@ import { reopenWorkspace } from '../../../workspace.js';
 import type { Context } from '../../command.js';
 import { runsLocally } from '../../prompts/offers.js';
 
-/** The user has agreed only to this change, so `apply` lists and asks if others are pending. */
+/**
+ * Makes the members and the portal listen at this address. The user has agreed only to that, so if other changes are
+ * pending, `apply` lists them and asks.
+ */
 async function listenAt(context: Context, listen: string): Promise<void> {
   const { applyChanges, planApply } = await import('../../../operations/apply/apply.js');
   const { readApplyTarget } = await import('../apply-edits.js');
@@ -28,7 +31,7 @@ interface ReachOptions {
   readonly isList: boolean;
 }
 
-/** Says so if an invitation would work only on this machine. A guided user is offered to change that. */
+/** Reports if an invitation would work only on this machine. In a guided run, offers to listen on a network address. */
 export async function checkReach(
   context: Context,
   invitees: readonly Invitee[],
@@ -43,7 +46,7 @@ export async function checkReach(
   const problem = `other machines can't reach the ${isPrivate ? 'cluster' : 'portal'}, so an invitation works on this machine only`;
   const mayListen = isPrivate && runsLocally(plan);
   const offers = isGuided && mayListen && address !== undefined;
-  // A refused invitation must not change the cluster.
+  // Validate the invitations first, so that the cluster is not changed for an invitation that is then rejected.
   if (offers) await planInvitations(workspace, invitees, isList);
   terminal.say(problem);
   if (offers && (await context.confirm(`Restart it to listen at ${address} too, with a portal for invitations?`)))

@@ -31,7 +31,7 @@ import { readPlan, readWorkspace } from '../plan-file.js';
 import { printRecovery, sayRevision, warnOfStaleTokens } from '../recovery-review.js';
 import { readReplacements } from './replacements.js';
 
-/** `quorate recover`: exit code 2 if a dry run finds a problem. */
+/** Runs `quorate recover`. Exits with 2 if a dry run finds a problem. */
 export async function recoverCommand(context: Context, given: Options<'recover'>): Promise<ExitCode> {
   const { terminal, dir } = context;
   await refuseOnHost(context);
@@ -69,11 +69,14 @@ export async function recoverCommand(context: Context, given: Options<'recover'>
 interface ReviewedRecovery extends Pick<RecoveryRequest, 'replacements' | 'restores' | 'findBackup' | 'onRestored'> {
   /** Shows a repair, and asks for confirmation. Reject to abort. */
   review(recovery: PlannedRecovery): Promise<void>;
-  /** @param state what was observed of the cluster afterwards */
+  /**
+   * Builds the command's result.
+   * @param state - A sentence about the cluster's health after the recovery.
+   */
   describe(state: string): Result;
 }
 
-/** Takes each repair after its review, then verifies the cluster. */
+/** Runs each repair once it has been reviewed, and then verifies the cluster. Returns the repairs. */
 export async function recoverWithReview(
   context: Context,
   given: Options<'recover'>,
@@ -106,12 +109,12 @@ export async function recoverWithReview(
   if (!dryRun)
     await verify().catch(async (error: unknown) => {
       if (!isStoreFull(error) || repairs.some(({ problem }) => problem === 'full')) explainQuota(error);
-      // A store at its quota raises the alarm only at the next write, which was this one.
+      // A full store raises its alarm only at the next write, which was the verification. It can be repaired now.
       repairs.push(...(await repair(plan, { ...request, replacements: new Map(), restores: false })));
       await verify().catch(explainQuota);
     });
   if (!dryRun && (await runtimeFor(plan).driver.manager(dir)) !== 'user') {
-    // A repair is confirmed as a whole.
+    // Confirming a repair also covers the following steps, so don't ask again.
     const agreed = repairs.length === 0 ? workspace : { ...workspace, confirm: async () => true };
     if (repairs.length > 0) await resumePortal(workspace);
     await reconcileUsersAndReport(agreed);
@@ -128,7 +131,9 @@ export async function recoverWithReview(
   return repairs;
 }
 
-/** Invitations are kept in the store, so a restore ends those that are newer than its snapshot. */
+/**
+ * Suggests reissuing lost invitations. They are kept in the store, so a restore loses those newer than its snapshot.
+ */
 async function suggestNewInvitations({ terminal, dir, now }: Context, plan: Plan): Promise<void> {
   if (plan.portal === undefined) return;
   const names = findLostInvitations(await synchronizePortal(plan, dir, now()), now());
@@ -138,7 +143,10 @@ async function suggestNewInvitations({ terminal, dir, now }: Context, plan: Plan
   terminal.next(what, command('invite', others.length === 0 ? first : 'NAME'));
 }
 
-/** etcd serves again for a while after a crash on a full disk, because it frees its spare log file. */
+/**
+ * Warns of hosts with little disk space. After crashing on a full disk, etcd frees its spare log file and serves again
+ * for a while, so the cluster can look healthy.
+ */
 async function warnOfLowDisks(workspace: Workspace): Promise<void> {
   const disks = await workspace.runtime.driver.openHostDisks?.(workspace);
   for (const [member, free] of (await disks?.freeBytes()) ?? [])

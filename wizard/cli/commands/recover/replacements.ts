@@ -12,7 +12,10 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readReplacement, refuseUsedAddress } from '../member/address.js';
 
-/** An interrupted command may have dropped them already, after it retired their keys. */
+/**
+ * Filters out members that are already dropped: absent from the plan, with retired keys. This lets the user repeat an
+ * interrupted command.
+ */
 async function withoutDropped(
   { dir }: Context,
   { members }: Plan,
@@ -22,7 +25,7 @@ async function withoutDropped(
   return names.filter((name) => members.some((member) => member.name === name) || !retired.includes(name));
 }
 
-/** @throws WizardError `usage`, `host-failed` */
+/** Maps the name of each lost member to its replacement, or to undefined if it is dropped. */
 export async function readReplacements(
   context: Context,
   written: Plan,
@@ -40,7 +43,8 @@ export async function readReplacements(
   const replacements = new Map<string, Member | undefined>();
   for (const [name, address] of replaced) {
     const member = await readReplacement(context, plan, name, address);
-    // The same command is repeated after an interruption. By then the host may have the only good copy of the data.
+    // If the plan already has this address, the command is being repeated after an interruption. Don't replace the
+    // member again, because its host may now have the only good copy of the data.
     const isRecorded =
       address !== undefined &&
       written.members.some(

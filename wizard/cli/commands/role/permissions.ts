@@ -7,7 +7,7 @@ import { accessTypes } from '../../../plan/values.js';
 import { quoteValue } from '../../../util/format.js';
 import type { Context } from '../../command.js';
 
-/** Reads `--read`, `--write` and `--readwrite`. @throws WizardError `usage` */
+/** Parses `--read`, `--write` and `--readwrite`. Rejects wildcards, and warns of prefixes that look like mistakes. */
 export function parsePrefixOptions(
   { report }: Context,
   given: Partial<Record<Access, readonly string[] | undefined>>,

@@ -25,7 +25,7 @@ import { readPlan, readWorkspace } from '../plan-file.js';
 import { hasChanged, resultWithoutChange } from '../resulting-access.js';
 import { parsePrefixOptions } from './permissions.js';
 
-/** @throws WizardError `usage` */
+/** Builds a role from its name, `--preset` and the prefix options. Fails if they give no permission. */
 function roleFrom(context: Context, given: Options<'role add' | 'role grant' | 'role revoke'>): Role {
   const { name, preset } = given;
   if (preset !== undefined && !Object.hasOwn(rolePresets, preset))
@@ -39,7 +39,10 @@ function roleFrom(context: Context, given: Options<'role add' | 'role grant' | '
   return { name, permissions };
 }
 
-/** @param kind undefined for a new role, which has no user yet */
+/**
+ * Verifies the role's permissions at the members, and prints the result.
+ * @param kind - Undefined for a new role, which is not verified because it has no users yet.
+ */
 async function verifyAndPrint(
   context: Context,
   { name, json }: Options<'role add' | 'role grant' | 'role revoke'>,
@@ -60,7 +63,7 @@ async function verifyAndPrint(
   return printResult(terminal, { headline, notes: describeDifference(difference), verifications });
 }
 
-/** Reads the plan, after which messages wait for the result. */
+/** Opens the workspace, and holds back later messages until the result is printed. */
 async function beginChange(context: Context): Promise<Workspace> {
   const workspace = await readWorkspace(context);
   context.terminal.holdMessages();
@@ -70,7 +73,7 @@ async function beginChange(context: Context): Promise<Workspace> {
 export async function roleAddCommand(context: Context, given: Options<'role add'>): Promise<void> {
   const role = roleFrom(context, given);
   const result = await addRole(await beginChange(context), role);
-  // Such a folder is prepared before its cluster exists.
+  // With `filesOnly`, DIR is prepared before the cluster exists, so an unreachable store is not an error.
   if (result.after.unreachable !== undefined && isFilesOnly(result.workspace.plan) && given.json !== true) {
     printResult(context.terminal, {
       headline: `added the role ${quoteIfNeeded(given.name)} to the plan`,

@@ -1,4 +1,4 @@
-// `quorate snapshot restore FILE --prefix P`
+// Implements `quorate snapshot restore FILE --prefix P`, which restores missing keys into the running store.
 
 import { basename, resolve } from 'node:path';
 import { withRootClient } from '../../../client/client.js';
@@ -43,7 +43,10 @@ function sayCounts(
   if (skipped.internal > 0) terminal.say(`  ${skipped.internal} skipped, because they are Quorate's own records`);
 }
 
-/** `--yes` does not cover it, because the user has not seen the warning. @throws WizardError `files-refused` */
+/**
+ * Warns that the backup is from another cluster. Fails with `--yes` or without a terminal, because the user could not
+ * have seen the warning before confirming.
+ */
 function announceForeignBackup(terminal: Terminal, given: Options<'snapshot restore'>, cluster: string): void {
   const what = describeForeignBackup(cluster, basename(given.file));
   if (given.yes === true || !terminal.interactive)

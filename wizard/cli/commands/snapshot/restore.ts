@@ -74,7 +74,7 @@ async function restoreOneMember(
   ]);
 }
 
-/** For restored data on which no member runs yet. */
+/** Prints the folders with the restored data, on which no member has been started yet. */
 function printPrepared(terminal: Terminal, file: string, result: RestoreResult, notes: readonly string[] = []): void {
   const facts = result.targets.map(({ name, dataDir }): Fact => [name, terminal.path(dataDir)]);
   printResult(terminal, { headline: `restored ${basename(file)} into these folders`, facts, notes });
@@ -109,7 +109,7 @@ async function restorePlannedMembers(
   warnOfStaleTokens(terminal, restored);
 }
 
-/** A snapshot does not record its time, so this is the one in its name, or else that of the file. */
+/** Formats a snapshot's date. Snapshots do not record one, so it comes from the file name or the modification time. */
 async function dateOf(cluster: string, file: string): Promise<string> {
   const time = snapshotTime(cluster, basename(file)) ?? (await stat(file)).mtimeMs;
   return `${formatTimestamp(new Date(time).toISOString())} UTC`;
@@ -154,7 +154,7 @@ async function replaceData(
   });
 }
 
-/** Data outside DIR stays on its own disk. */
+/** Says where the replaced data was moved. Data folders outside DIR are moved aside on their own disk. */
 function describePreviousData({ terminal, dir }: Context, { plan, runtime }: Workspace): string {
   const isInDir = runtime.layout.dataFolders().length > plan.members.length;
   return isInDir ? terminal.path(join(dir, 'retired', dataFolder)) : "moved aside, on each member's disk";
@@ -212,7 +212,7 @@ const memberFlags = {
   initialAdvertisePeerUrls: 'initial-advertise-peer-urls',
 } as const;
 
-/** Restores a single member. Its flags are parsed and checked as by `serve`. */
+/** Builds the layout for restoring a single member. Its flags are parsed and checked as they are by `serve`. */
 function memberLayout(given: Options<'snapshot restore'>): RestoreLayout {
   const flags = Object.entries(memberFlags).flatMap(([option, flag]) => {
     const value = given[option as keyof typeof memberFlags];
@@ -229,7 +229,8 @@ function memberLayout(given: Options<'snapshot restore'>): RestoreLayout {
 }
 
 /**
- * The revision bump; undefined if it depends on the snapshot's contents. The first two options are named as in etcdutl.
+ * Returns how much to raise the revision, or undefined if that depends on the snapshot's contents. `--bump-revision`
+ * and `--mark-compacted` are named as in etcdutl.
  */
 function bumpOf({ bumpRevision, markCompacted, keepRevision }: Options<'snapshot restore'>): number | undefined {
   if (bumpRevision === undefined && markCompacted !== true) return keepRevision === true ? 0 : undefined;

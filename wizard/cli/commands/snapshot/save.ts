@@ -42,7 +42,7 @@ type Target = Parameters<typeof saveSnapshotFromDataDir>[1];
 async function serves(context: Context, installation: HostInstallation): Promise<boolean> {
   const url = new URL(installation.endpoint);
   if ((await tryConnect({ host: hostOfUrl(url), port: httpsPortOf(url) }, responseTimeoutMs)) !== 'open') return false;
-  // etcd accepts connections while it waits for a quorum, but does not respond.
+  // An open port is not enough: etcd accepts connections while it waits for a quorum, but does not respond.
   const { client } = await openStore(context, hostConnectionOptions(installation));
   return (await respondingMembers(client, context.signal).finally(() => client.close())).length > 0;
 }
@@ -81,7 +81,7 @@ function checkEndpoint(endpoint: string, known: readonly string[]): void {
   throw usageError(`the plan has no member at --endpoint ${endpoint}`, `endpoints of the plan: ${known.join(', ')}`);
 }
 
-/** Uses the field names of etcdutl. */
+/** Converts a snapshot's status to JSON, with the field names that etcdutl uses. */
 const statusJson = ({ hash, revision, keys, rows, size, version, hasDigest }: SnapshotStatus) => ({
   hash,
   revision,

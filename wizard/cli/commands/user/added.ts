@@ -21,7 +21,7 @@ import { printResult, type Result } from '../../result.js';
 import { accessFact, changesOfExistingUsers, hasChanged, warnOfKeptRoles } from '../resulting-access.js';
 import { formatGrantExpiry } from '../until.js';
 
-/** Undefined if the store does not respond. */
+/** Returns an added user's resulting access, or undefined if the store did not respond. */
 const accessOf = ({ after }: AddedUsers, name: string): UserAccess | undefined =>
   after.unreachable === undefined ? resultingAccess(after.facts, name) : undefined;
 

@@ -18,7 +18,7 @@ import { accessFact, chooseEndDate, hasChanged, resultWithoutChange } from '../r
 import { parsePrefixOptions } from '../role/permissions.js';
 import { explainGrantExpiry } from '../until.js';
 
-/** @throws WizardError `usage` unless a role or a prefix is given */
+/** Parses the roles and prefixes to grant or revoke. Fails if there are none. */
 function parseRequest(context: Context, given: Options<'user grant' | 'user revoke'>, verb: string): GrantRequest {
   const { name: user, roles = [] } = given;
   const permissions = parsePrefixOptions(context, given);
@@ -41,7 +41,10 @@ function printJson({ terminal }: Context, { user, until }: GrantRequest, result:
   });
 }
 
-/** The headline is what the user gains or loses. If that is nothing, the user's roles show why. */
+/**
+ * Builds the result, whose headline says what the user gains or loses. If that is nothing, the user's roles are listed
+ * to show why.
+ */
 function describeResult(user: string, result: GrantResult): Result {
   const { after, steps, difference, verifications } = result;
   const facts = [accessFact(resultingAccess(after.facts, user).roles)];
@@ -74,7 +77,7 @@ export async function userGrantCommand(context: Context, given: Options<'user gr
 
 export async function userRevokeCommand(context: Context, given: Options<'user revoke'>): Promise<ExitCode> {
   const request = parseRequest(context, given, 'revoke');
-  // Which roles a prefix affects would depend on the order.
+  // Revoking both at once is ambiguous: which roles a prefix affects would depend on the order.
   if (request.permissions.length > 0 && request.roles.length > 0)
     throw usageError('roles and prefixes are revoked separately', 'run the command once for each');
   const workspace = await readWorkspace(context);

@@ -26,7 +26,7 @@ import { connectWithKit, printKitChecks } from '../kit-checks.js';
 
 const archiveBytesMax = 1024 * 1024;
 
-/** `quorate user kit`: exit code 1 if a test fails. */
+/** Runs `quorate user kit`. Exits with 1 if a test fails. */
 export async function userKitCommand(context: Context, given: Options<'user kit'>): Promise<ExitCode> {
   const { terminal, signal } = context;
   const givenPath = await kitPathOf(context, given.kit ?? '.');
@@ -42,7 +42,7 @@ export async function userKitCommand(context: Context, given: Options<'user kit'
   return exitCodes.done;
 }
 
-/** An argument that is not an existing path may be the name of a user in DIR. */
+/** Resolves the kit argument to a path. If no such path exists, the argument may be the name of a user in DIR. */
 async function kitPathOf({ dir }: Context, named: string): Promise<string> {
   const own = join(dir, kitFolder(basename(named)));
   return !(await pathExists(resolve(named))) && basename(named) === named && (await isFolder(own))

@@ -77,7 +77,10 @@ export async function userListCommand(context: Context, given: Options<'user lis
     );
 }
 
-/** The store does not reveal who has a password, so it is known only of the users whose credentials Quorate provides. */
+/**
+ * Whether it is unknown if the user has a password. The store does not reveal that, so it is known only for users whose
+ * credentials Quorate provides.
+ */
 const isPasswordUnknown = ({ name, key, password }: ListedUser, adopted: ReadonlySet<string>): boolean =>
   !password && (key === 'unknown' || key === 'existing' || adopted.has(name));
 
@@ -89,7 +92,7 @@ export interface ListedUser extends UserReport {
   readonly password: boolean;
 }
 
-/** The users of the plan first, in its order. */
+/** Builds the entries of the user list. The plan's users come first, in the plan's order. */
 export function listedUsers(
   plan: Plan,
   users: readonly UserReport[],
@@ -119,7 +122,11 @@ export function listedUsers(
     });
 }
 
-/** @param isObserved false if the store could not be read, which the caller says once instead of marking every role */
+/**
+ * Formats a user's roles, each with remarks about its state.
+ * @param isObserved - False if the store could not be read; the caller then says so once, instead of marking every
+ *   role.
+ */
 export function rolesText(user: ListedUser, isObserved: boolean): string {
   const textOf = (grant: RoleReport): string => {
     const remarks = roleRemarks(user, isObserved ? grant : { ...grant, state: 'active' });
@@ -128,7 +135,10 @@ export function rolesText(user: ListedUser, isObserved: boolean): string {
   return user.grants.map(textOf).join(', ');
 }
 
-/** @returns what tells until when a user's certificate is valid, given the latest one that the portal issued to them */
+/**
+ * Returns a function that determines when a user's certificate expires, or whether it is revoked. Its `issued` argument
+ * is the latest certificate that the portal issued to that user.
+ */
 function certifications(ledger: Ledger, now: Date) {
   const portalCaRevokedAt = [...ledger.select({ now, profiles: ['intermediate'], states: ['revoked'] })]
     .map(({ revocation }) => revocation?.at ?? '')
@@ -146,13 +156,14 @@ function certifications(ledger: Ledger, now: Date) {
   };
 }
 
-/** The user's current certificate. */
+/** The user's most recently issued certificate that is not revoked. */
 function latestCertificate(ledger: Ledger, { name, key }: ListedUser, now: Date): LedgerEntry | undefined {
-  // The hosts also have certificates for root.
+  // Skip the certificates of the hosts, which also have root as their subject.
   const isUsable = ({ revocation, names }: LedgerEntry): boolean =>
     revocation === undefined && !names.some((each) => each.startsWith(hostAdminUri('')));
   const entries = ledger.select({ now, subject: name, profiles: ['client'], order: 'issue', reverse: true });
-  // Imported serial numbers are not in the order of time. The portal's are, and it issues hundreds for each user.
+  // Imported serial numbers are not chronological, so these entries are sorted by time. The portal's are chronological,
+  // and it issues hundreds for each user, so there the first usable entry is taken.
   if (key === 'here' || key === 'elsewhere' || key === 'existing')
     return [...entries].filter(isUsable).sort((a, b) => b.at.localeCompare(a.at))[0];
   for (const entry of entries) if (isUsable(entry)) return entry;
@@ -181,12 +192,15 @@ function invitationOf(found: InvitationWithId | undefined, now: Date): Invitatio
 interface Certification {
   readonly validUntil: string | undefined;
   readonly revoked?: boolean;
-  /** The user's kit has missed a CA rotation. */
+  /** Whether the user's kit has missed a CA rotation, so that the user needs a new invitation. */
   readonly needsInvitation?: boolean;
   readonly invitation: Invitation | undefined;
 }
 
-/** @param unrecorded the word for a user of whom the ledger has no certificate */
+/**
+ * Returns the text for the CERTIFICATE column.
+ * @param unrecorded - The text to show if the ledger has no certificate for the user.
+ */
 function certificateWords(
   { validUntil, revoked, invitation, needsInvitation }: Certification,
   now: Date,
@@ -202,7 +216,7 @@ function certificateWords(
 
 const daysWords = (left: number): string => (left < 0 ? 'expired' : `${pluralize(left, 'day')} left`);
 
-/** The latest expiry time to list; undefined without `--expiring`. @throws WizardError `usage` */
+/** Returns the cut-off time for `--expiring` in ISO 8601, or undefined without that option. */
 function expiringOf({ expiring }: Options<'user list'>, now: Date): string | undefined {
   if (expiring === undefined) return undefined;
   const days = expiring === true ? expiringDays : Number(expiring);

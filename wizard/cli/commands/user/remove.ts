@@ -48,7 +48,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   if (!complete && !hadOnlyKit(workspace.plan, view, name)) terminal.warn(portalUnreachableWarning());
   const code = printResult(terminal, describeRemoval(name, removal));
 
-  // A restart is no use without the revocation list, so it is not offered then.
+  // A restart is useless if the revocation list was not uploaded. Setting `yes` suppresses the offer.
   const asking = uploadFailure === undefined ? given : { ...given, yes: true };
   if (stillWorks.some(isOpenConnection)) await offerToCloseConnections(context, asking, removal.plan, [name]);
   if (typeof store !== 'string') {
@@ -60,7 +60,10 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   return code;
 }
 
-/** The access to keys has ended, but the certificate connects until the member reads the revocation list. */
+/**
+ * Explains how to make a member load the revocation list. Until it does, the removed user's certificate can still
+ * connect, although it has no access to keys.
+ */
 async function sayHowToReject(workspace: Workspace, { verifications }: UserRemoval): Promise<void> {
   if (verifications.some(isRefuted)) return;
   const [member] = membersOf(verifications.filter(({ claim }) => claim === 'certificate-unusable'));
@@ -95,7 +98,9 @@ async function countRevocableCertificates(workspace: Workspace, name: string): P
   return withoutMemberCertificates(valid, await certificatesSharedWithMembers(workspace, name)).length;
 }
 
-/** Such a user has no certificate that only the portal knows. */
+/**
+ * Whether the user has a kit in DIR and was never invited. Such a user has no certificate that only the portal knows.
+ */
 const hadOnlyKit = (plan: Plan, { history }: PortalView, name: string): boolean =>
   kitUsersOf(plan).some((user) => user.name === name) &&
   !history.some(({ user, kind }) => user === name && kind === 'invited');
@@ -136,7 +141,7 @@ function describeRemoval(name: string, removal: UserRemoval): Result {
     headline: headlineOf(name, removal),
     isDone: store === 'removed' || (store === 'not-there' && revoked.length > 0),
     notes: [...describeDifference(difference), ...remainsOf(name, removal), ...leaseLines(name, removal)],
-    // The error that follows says that the store did not respond.
+    // Omit the verifications if the store did not respond, because the error that follows reports that.
     verifications: typeof store === 'string' ? verifications : [],
   };
 }
@@ -153,7 +158,7 @@ function detailsOf(name: string, { revoked, store, watchesEnded, kit }: UserRemo
 function remainsOf(name: string, { store, watchesEnded, stillWorks }: UserRemoval): readonly string[] {
   const works = (wanted: Credential['kind']): boolean => stillWorks.some(({ kind }) => kind === wanted);
   const notes: string[] = [];
-  // Connections that were observed get a warning instead.
+  // If open connections were actually observed, the user gets a warning instead of this note.
   if (store === 'removed' && !watchesEnded && !stillWorks.some(isOpenConnection))
     notes.push(`any open watches continue until their connection closes; to close them: ${command('restart')}`);
   if (works('password')) notes.push(`the password of ${name} works until the store is reached`);

@@ -17,7 +17,7 @@ import { runGuarded } from '../../guard.js';
 import { renewAndReport } from '../cert/renew.js';
 import { readPlan } from '../plan-file.js';
 
-/** `quorate user renew`: of a user in DIR, or of the kit in a folder that came from a portal. */
+/** Runs `quorate user renew`. The argument is a user in DIR, or the folder of a kit that came from a portal. */
 export async function userRenewCommand(context: Context, given: Options<'user renew'>): Promise<ExitCode> {
   const { terminal, dir } = context;
   const folder = resolve(given.name);
@@ -49,7 +49,7 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   if (request !== undefined) await verifyKeyPossession(dir, name, request);
   const keyFile = join(dir, kitFiles(name).key);
   const oldKey = await readTextIfPresent(keyFile);
-  // Only this form of the command changes DIR.
+  // Only this form of the command changes DIR, so it calls the guard here instead of declaring `changesDir`.
   const renew = async (): Promise<ExitCode> =>
     (await renewAndReport(context, { names: [name], days: given.days })).code;
   const code = await runGuarded({ name: 'user renew', changesDir: true }, context, given, renew);
@@ -71,7 +71,7 @@ async function renewOnce({ terminal }: Context, folder: string, portal: PortalAd
 
 const hourMs = 3_600_000;
 
-/** Renews whenever it is due, until a signal is received. */
+/** Checks every hour whether the kit is due and renews it, until a signal is received. */
 async function keepRenewed(context: Context, folder: string, portal: PortalAddress): Promise<void> {
   const { signal } = context;
   do {
@@ -85,7 +85,10 @@ async function renewIfDue(context: Context, folder: string, portal: PortalAddres
   else if (await isReloadDue(folder)) await runReloadCommand(folder);
 }
 
-/** A portal that is down, or a reload command that fails, may recover. Other errors are thrown, as for a removed user. */
+/**
+ * Reports a retry for errors that may be temporary: the portal is down, or the reload command failed. Other errors,
+ * such as a removed user, are rethrown.
+ */
 function announceRetry({ terminal }: Context, error: unknown): void {
   if (!(error instanceof WizardError) || !['not-running', 'unverified'].includes(error.code)) throw error;
   terminal.say(`${error.message}; trying again in an hour`);

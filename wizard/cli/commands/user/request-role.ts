@@ -8,7 +8,7 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { formatGrantExpiry, parseUntilOption } from '../until.js';
 
-/** `quorate user request KIT --role ROLE` */
+/** Runs `quorate user request KIT --role ROLE`. */
 export async function requestRoleCommand(
   { terminal, signal, now }: Context,
   given: Options<'user request'>,

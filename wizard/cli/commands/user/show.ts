@@ -73,7 +73,7 @@ const readCertificatesJson = (dir: string, name: string, now: Date): Promise<rea
     })),
   );
 
-/** For a user without roles: when the last one ended. */
+/** Says when the user's last role ended. Empty if the user still has a role. */
 function endedRoleLines({ name, roles }: ListedUser, { history }: PortalView): readonly string[] {
   const lost = accessLog(history).users.get(name)?.lastLost;
   if (roles.length > 0 || lost?.to === undefined) return [];
@@ -81,7 +81,7 @@ function endedRoleLines({ name, roles }: ListedUser, { history }: PortalView): r
   return [`the role ${quoteIfNeeded(lost.role)} ended ${formatEndDate(end)}`];
 }
 
-/** Who has the key, and whether its renewal is at risk. */
+/** Says who holds the user's private key, and whether failing checks with the OIDC provider endanger renewal. */
 function keyLines({ key, failingSince }: ListedUser): readonly string[] {
   const place = key === 'here' ? 'in the client kit' : 'kept by the user';
   const lines = [key === 'unknown' ? 'not in the plan' : `private key: ${place}`];
@@ -90,7 +90,9 @@ function keyLines({ key, failingSince }: ListedUser): readonly string[] {
   return lines;
 }
 
-/** @throws WizardError `answer-refused` */
+/**
+ * Throws the error for a name that is not a current user. The message distinguishes former users from unknown names.
+ */
 function refuseUnknown(plan: Plan, { history }: PortalView, name: string): never {
   if (!history.some(({ user }) => user === name)) requireUser(plan, name);
   throw invalidAnswerError(
@@ -99,7 +101,7 @@ function refuseUnknown(plan: Plan, { history }: PortalView, name: string): never
   );
 }
 
-/** Those of these roles whose permissions in the store are not the plan's. */
+/** Returns the roles among `roles` whose permissions in the store differ from the plan. */
 const findEditedRoles = (planned: UsersAndRoles, stored: UsersAndRoles, roles: readonly string[]): readonly string[] =>
   roles
     .filter((role) => planned.roles.has(role))
