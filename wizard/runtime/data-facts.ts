@@ -1,24 +1,29 @@
-// What a driver can tell about the data of a member that does not serve.
+// What a driver can find out about the data of a member that is not serving.
 
 import { formatMegabytes } from '../util/format.js';
 
 export interface DataFacts {
-  /** `lost`: it had data, which is gone. `damaged`: it has files, but exits because of them. */
+  /**
+   * `lost` means that the member had data, which is gone. `damaged` means that it has files, but exits because of them.
+   */
   readonly state: 'present' | 'damaged' | 'lost' | 'never-started' | 'unreachable';
   readonly why?: string | undefined;
   /** How to make an unreachable host usable again. */
   readonly hint?: string | undefined;
-  /** Whether it is unreachable because its SSH host key has changed. */
+  /** Whether the host is unreachable because its SSH host key has changed. */
   readonly hasChangedKey?: boolean;
   readonly isDiskFull?: boolean;
-  /** The peer URL in the settings on its host, which differs from the plan's if the host has a new address. */
+  /** The peer URL in the settings on the member's host. It differs from the plan's if the host has a new address. */
   readonly installedPeerUrl?: string | undefined;
 }
 
-/** etcd allocates two log files of 64 MB when it starts. */
+/** Below this, a disk counts as full, because etcd allocates two log files of 64 MB when it starts. */
 const minFreeBytes = 128_000_000;
 
-/** On a full disk, errors about the data say nothing about its state. */
+/**
+ * Marks the facts if the disk is full. The data then no longer counts as damaged, because errors on a full disk say
+ * nothing about its state.
+ */
 export function withFreeSpace(facts: DataFacts, folder: string, freeBytes: number): DataFacts {
   if (!(freeBytes < minFreeBytes)) return facts;
   const why = `only ${formatMegabytes(freeBytes)} are free in ${folder}${facts.why === undefined ? '' : `; ${facts.why}`}`;

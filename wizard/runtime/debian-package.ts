@@ -1,6 +1,7 @@
-// Debian's and Ubuntu's etcd-server package uses the same data folder and user as a member, and deletes both at a purge.
+// Debian's and Ubuntu's etcd-server package uses the same data folder and user as a member, and deletes both when the
+// package is purged.
 
-/** It stays after `apt-get remove`. */
+/** The package's script that deletes them. It remains on the host after `apt-get remove`. */
 export const purgeScript = '/var/lib/dpkg/info/etcd-server.postrm';
 
 export const isDeletedByPurge = (folder: string): boolean => `${folder}/`.startsWith('/var/lib/etcd/');

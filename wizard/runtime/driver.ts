@@ -16,21 +16,23 @@ export interface RolloutRequest {
   readonly members: readonly Member[];
   readonly scopes: ReadonlySet<ChangeScope>;
   readonly release?: ReleaseOptions;
-  /** Forces a restart of unchanged members, attributed to this scope. */
+  /** If set, unchanged members are restarted too, and those restarts count as changes of this scope. */
   readonly restart?: ChangeScope | undefined;
   /** Whether `restart` also starts the members that are not running. */
   readonly startsStopped?: boolean;
-  /** Leaves out the members that are not running, instead of starting them. Only for local members. */
+  /** Whether to skip members that are not running, instead of starting them. Only local members support this. */
   readonly skipsStopped?: boolean;
   /** Replaces the members' data with what `snapshot restore` has created. */
   readonly restore?: boolean;
-  /** The member list for a member that joins, if the plan has others that have not joined yet. */
+  /** The value of ETCD_INITIAL_CLUSTER for a joining member, if the plan has other members that have not joined yet. */
   readonly initialCluster?: string;
   /** For a dry run: compares the hosts with the plan's settings, even if DIR does not have them yet. */
   readonly usesPlannedFiles?: boolean;
-  /** Accepts hosts that trust another CA. */
+  /** Whether to accept hosts that trust a different CA, which is then replaced. */
   readonly replaceCa?: boolean;
-  /** A deployment checks all hosts first, and ends only when all these members are healthy. */
+  /**
+   * Whether this is a deployment, which checks all hosts first and finishes only when all these members are healthy.
+   */
   readonly isDeployment?: boolean;
 }
 
@@ -38,33 +40,35 @@ export interface FileChange {
   readonly path: string;
   readonly scope: ChangeScope;
   /**
-   * `live`: it takes effect without a restart of the member. `restart`: it is uploaded at once, and takes effect at a restart.
-   * `turn`: it is uploaded just before the restart, so that a crash or reboot can't apply it to all members at once.
-   * `optional`: it matters only at a first start, and is never pending.
+   * When the change takes effect. A `live` change needs no restart. A `restart` change is uploaded immediately, and
+   * takes effect at the next restart. A `turn` change is uploaded just before the member's own restart, so that a crash
+   * or reboot can't apply it to all members at once. An `optional` change matters only at a first start, and never
+   * counts as pending.
    */
   readonly effect: 'live' | 'restart' | 'turn' | 'optional';
   /** What is wrong with the file on the host apart from its content: `is missing`, `is not enabled`. */
   readonly defect?: string;
 }
 
-/** The defect of a file that a host lacks. */
+/** The value of `FileChange.defect` for a file that the host lacks. */
 export const missingFile = 'is missing';
 
 export const hostObstacleKinds = ['override', 'untried', 'disabled'] as const;
 
 /**
- * Something on a host that is not Quorate's to change. `override`: a drop-in that replaces settings of the plan. `untried`: a
- * drop-in that is newer than its unit's last start. `disabled`: another unit, which the member needs at boot.
+ * A problem on a host that Quorate must not change itself. `override` is a systemd drop-in that replaces settings of
+ * the plan. `untried` is a drop-in that is newer than its unit's last start. `disabled` is another unit that the member
+ * needs at boot, but that is disabled.
  */
 export interface HostObstacle {
   readonly kind: (typeof hostObstacleKinds)[number];
   /** The unit that it affects. */
   readonly unit: string;
-  /** A path, or the name of a unit. */
+  /** The path of the drop-in, or the name of the disabled unit. */
   readonly subject: string;
 }
 
-/** A member's host, as far as the planner needs to know it. */
+/** The state of a member's host, as the rollout planner needs it. */
 export interface HostState {
   readonly isInstalled: boolean;
   readonly isRunning: boolean;
@@ -72,11 +76,11 @@ export interface HostState {
   readonly changes: readonly FileChange[];
   readonly obstacles?: readonly HostObstacle[];
   readonly release: ReleaseName | undefined;
-  /** The scopes of the changes that its next start will apply. */
+  /** The scopes of the changes that take effect when the member next starts. */
   readonly pendingRestart: readonly ChangeScope[];
-  /** Whether its release was switched, and it has not been seen healthy since. */
+  /** Whether the member's release was switched, and it has not been seen healthy since. */
   readonly isUpgrading: boolean;
-  /** Whether it runs at another address than the plan's. */
+  /** Whether the member runs at a different address than the plan specifies. */
   readonly isMoved: boolean;
   /** Whether it is an adopted member that has not been taken over yet. */
   readonly isForeign: boolean;
@@ -84,17 +88,17 @@ export interface HostState {
 
 export interface MemberFacts {
   readonly member: Member;
-  /** The member with the address at which it runs now. */
+  /** The same member, with the address at which it currently runs. */
   readonly present: Member;
   /** Undefined if the host can't be used, which `failure` explains. */
   readonly host: HostState | undefined;
   readonly failure?: WizardError;
-  /** Undefined if it keeps its current release. */
+  /** The release to install. Undefined if the member keeps its current release. */
   readonly wantedRelease?: ReleaseName | undefined;
   readonly hasRestoredData?: boolean;
-  /** Whether it is known to reject this client until it is restarted. */
+  /** Whether the member is known to reject Quorate's client certificate until it is restarted. */
   readonly rejectsClient?: boolean;
-  /** For output: where it runs, and what was measured there. */
+  /** Where the member runs, such as its SSH destination. This and `measurements` are used only for output. */
   readonly destination: string;
   readonly measurements?: object | undefined;
 }
@@ -109,7 +113,9 @@ export type HostAction =
       readonly canRollBack: boolean;
     }
   | { readonly kind: 'upload'; readonly paths: readonly string[]; readonly restartFor: readonly ChangeScope[] }
-  /** `initialCluster` replaces the plan's member list, for a member that joins while others are missing. */
+  /**
+   * Starts the member. `initialCluster` replaces the plan's member list if it joins while others have not joined yet.
+   */
   | { readonly kind: 'start'; readonly initialCluster?: string | undefined }
   | { readonly kind: 'force-new-cluster'; readonly patch: LogPatch | undefined }
   | {
@@ -139,11 +145,11 @@ export interface PreflightContext {
   readonly versions: readonly string[];
 }
 
-/** The data of members that the driver has inspected. */
+/** Access to the data of the members that the driver has inspected. */
 export interface MemberDataAccess {
   readonly canForceNewCluster: boolean;
   inspect(member: string): Promise<DataFacts>;
-  /** Copies it to a new folder on this machine. */
+  /** Copies the member's data to a new folder on this machine. */
   copy(member: string, folder: string): Promise<void>;
 }
 
@@ -152,12 +158,16 @@ export interface RolloutDriver {
   readonly data?: MemberDataAccess;
   /**
    * Inspects the requested members without changing anything.
-   * @throws WizardError `stale-dir`, and in a deployment `host-unfit`
+   * @throws {@link WizardError} `stale-dir` if DIR is an outdated copy, or `host-unfit` if a deployment can't use a
+   *   host.
    */
   inspect(): Promise<readonly MemberFacts[]>;
   /** Whether Quorate has never started a member of this cluster. */
   isNewCluster(): Promise<boolean>;
-  /** Changes nothing. @throws WizardError `host-unfit`, `port-in-use`, `member-failed` */
+  /**
+   * Checks that the members can run, without changing anything.
+   * @throws {@link WizardError} `host-unfit`, `port-in-use` or `member-failed` if a check fails.
+   */
   preflight(context: PreflightContext): Promise<void>;
   /** Called before the first step that changes a member. */
   begin(): Promise<void>;
@@ -165,16 +175,22 @@ export interface RolloutDriver {
   perform(steps: readonly HostStep[]): Promise<void>;
   /** Rejects if the member exits instead of becoming healthy, or when the signal is aborted. */
   watchForFailure(member: string, signal: AbortSignal): Promise<never>;
-  /** Rejects if the service manager does not finish starting a member that is healthy. */
+  /** Waits until the service manager also considers a healthy member started, and rejects if it does not. */
   awaitStarted?(member: string): Promise<void>;
-  /** Whether the member does not start with changed settings, which `rollBack` can undo. */
+  /** Whether the member fails to start because of changed settings, which `rollBack` can undo. */
   hasBadSettings?(member: string): Promise<boolean>;
   /** Called when the member is healthy. */
   confirm(member: string): Promise<void>;
   /** Restarts the member with its previous release and settings. */
   rollBack(member: string): Promise<void>;
-  /** Prints why these members may not serve. @returns a hint, if the cause is clear */
+  /**
+   * Prints the likely reasons why these members are not serving.
+   * @returns A hint, if the cause is clear.
+   */
   explain(members: readonly string[]): Promise<string | undefined>;
-  /** Records the outcome, also after a failure. @param remaining the steps that were deferred or not reached */
+  /**
+   * Records the outcome, also after a failure.
+   * @param remaining - The steps that were deferred or not reached.
+   */
   finish(done: readonly RolloutStep[], remaining: readonly RolloutStep[]): Promise<void>;
 }

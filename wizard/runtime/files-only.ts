@@ -60,8 +60,8 @@ function textsOf(plan: Plan, layout: HostLayout, texts: RuntimeTexts): RuntimeTe
 }
 
 /**
- * Only `quorate deploy` logs in, even if it has installed these hosts before. Every other command sees members that
- * Quorate does not manage.
+ * Wraps the SSH driver so that only `quorate deploy` logs in to the hosts, even if it has installed them before. All
+ * other commands treat the members as unmanaged.
  */
 function driverOf(plan: Plan, driver: MemberDriver, hint: string): MemberDriver {
   const { startTimeoutMs, openRollout, startedMembers, forgetMembers } = driver;
@@ -75,12 +75,15 @@ function driverOf(plan: Plan, driver: MemberDriver, hint: string): MemberDriver 
     forgetMembers,
     requireOwnMembers,
     foreignMembers,
-    // The probe of the revocation names the members that lack the list.
+    // No instructions are needed: verifying the revocation already names the members that lack the list.
     describeCrlCopies: async () => [],
   };
 }
 
-/** @param overSsh the runtime of the same plan without `filesOnly` */
+/**
+ * Creates the runtime for a plan with `filesOnly`.
+ * @param overSsh - The runtime that the same plan would have without `filesOnly`.
+ */
 export function filesOnlyRuntime(plan: Plan, overSsh: Runtime): Runtime {
   const layout = overSsh.layout.hostLayout();
   const texts = textsOf(plan, layout, overSsh.texts);

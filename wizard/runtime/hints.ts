@@ -10,7 +10,7 @@ export const newFingerprintHint = (): string =>
 
 export const upCommandLine = (): string => command('up --detach');
 
-/** The kubelet has no command that restarts a static pod. */
+/** Explains how to restart a static pod by moving its manifest, because the kubelet has no command for that. */
 export const podRestartStep = ({ name, host }: Member, manifest: string): NextStep => ({
   text: `restart ${name}: on ${host}, move ${manifest} to another folder, and back once the pod has stopped`,
 });

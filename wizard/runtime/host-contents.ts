@@ -1,4 +1,4 @@
-// What an installer puts on a host, in the words of the generated README.
+// The parts of the generated README that describe what an installer puts on a host.
 
 import { basename } from 'node:path';
 import { type InstalledFile, type InstallSteps, markdownCode, quoteShellIfNeeded } from '#templates';
@@ -106,7 +106,10 @@ const toolsRow = ({ toolsLink }: HostLayout): InstalledFile =>
     toolsLink,
   );
 
-/** The folders of a tree have the same names for every instance. */
+/**
+ * Explains where to copy the files of a named instance. The folders in a member's tree have the same names for every
+ * instance, but the folders on the host do not.
+ */
 function renamingLines({ suffix, crlFolder, hostPath }: HostLayout): readonly string[] {
   if (suffix === '') return [];
   const folders = [...new Set(['etc/quorate', crlFolder])];
@@ -119,7 +122,7 @@ function renamingLines({ suffix, crlFolder, hostPath }: HostLayout): readonly st
   ];
 }
 
-/** What templates/host/data.sh does for installers. */
+/** Explains how to create the link to the data by hand. Installers create it with templates/host/data.sh. */
 function dataLinkLines(plan: Plan, { dataLink, dataFolder }: HostLayout): readonly string[] {
   const [folder = '', ...others] = new Set(plan.members.map(dataFolder));
   const raftLog = `${others.length === 0 ? folder : 'DATA-FOLDER'}/${engineFor(plan).raftLogFolder}`;

@@ -4,27 +4,27 @@ import { formatMegabytes } from '../util/format.js';
 
 export interface HostBackup {
   readonly name: string;
-  /** In ms since 1970, from its name. */
+  /** When the backup was saved, in epoch milliseconds. The time is parsed from its file name. */
   readonly savedAt: number;
   readonly bytes: number;
-  /** As the host recorded it after saving the file. */
+  /** The store's revision in the backup, as the host recorded it after saving the file. */
   readonly revision: number | undefined;
   /** The key ID of its cluster's CA, as the host recorded it. */
   readonly authority: string | undefined;
 }
 
-/** A result for each member by name, or why its host could not be asked. */
+/** Maps each member's name to a result, or to the error that prevented querying its host. */
 export type ByMember<Result> = ReadonlyMap<string, Result | WizardError>;
 
 /** Reads from the disks of the members' hosts, whether or not the members run. */
 export interface HostDisks {
   listBackups(): Promise<ByMember<readonly HostBackup[]>>;
   downloadBackup(member: Member, name: string, file: string): Promise<void>;
-  /** In the data folder. */
+  /** Returns the free space on the file system of each member's data folder. */
   freeBytes(): Promise<ByMember<number>>;
 }
 
-/** A member needs room for new log files, and stops when it can't write them. */
+/** The free space below which a data disk counts as low. A member stops when it can't write new log files. */
 export const lowDiskBytes = 500_000_000;
 
 export const describeLowDisk = (freeBytes: number): string =>

@@ -6,16 +6,16 @@ import { splitUrls } from '../plan/listeners.js';
 import { type Member, type Plan, serviceName } from '../plan/plan.js';
 import type { RuntimeFile } from './runtime-file.js';
 
-/** Lower ports need a capability: ip(7), ip_unprivileged_port_start. */
+/** The lowest unprivileged port. Lower ports need CAP_NET_BIND_SERVICE: see ip(7), ip_unprivileged_port_start. */
 export const unprivilegedPortMin = 1024;
 
-/** Whether a member with these settings needs that capability. */
+/** Whether a member with these settings listens on a privileged port. */
 export const listensOnLowPort = (settings: Variables): boolean =>
   Object.entries(settings)
     .flatMap(([name, urls]) => (name.startsWith('ETCD_LISTEN_') ? splitUrls(urls) : []))
     .some((url) => Number(/:(\d+)$/.exec(url)?.[1]) < unprivilegedPortMin);
 
-/** In a member's folder: the script that its unit calls. */
+/** The name of the script in a member's folder that its systemd unit calls when it starts. */
 export const startChecksFile = 'start-checks.sh';
 
 export const unitFolder = '/etc/systemd/system';
@@ -30,19 +30,22 @@ interface CommonLayout {
   readonly prefix: string;
   /** The folder with the member's certificates and keys. */
   readonly etc: string;
-  /** The host scripts link it to the member's data, once there is any. */
+  /** A symbolic link to the member's data. The host scripts create it once the member has data. */
   readonly dataLink: string;
-  /** Says whose member the host has. */
+  /** The file that records which cluster and member the host belongs to. */
   readonly recordFile: string;
   /** The path of the portal's unit. */
   readonly portalUnit: string;
   readonly upkeepTimer: string;
-  /** Has the copy of DIR, and by default the backups. */
+  /** The folder that holds the host's copy of DIR and, by default, the backups. */
   readonly backupFolder: string;
-  /** The link to the release for the portal and for upkeep, if the member's does not contain Quorate. */
+  /** The link to a separate Quorate release for the portal and upkeep, used if the member's release lacks Quorate. */
   readonly toolsLink: string;
   dataFolder(member: Member): string;
-  /** Where a file is uploaded to. @param path relative to the member's tree, whose folders do not have the instance's name */
+  /**
+   * Returns the path on the host to which a file is uploaded.
+   * @param path - A path relative to the member's tree, whose folder names do not include the instance.
+   */
   hostPath(path: string): string;
 }
 
@@ -52,27 +55,27 @@ export interface HostLayout extends CommonLayout {
   /** The folder of the revocation list, relative to a member's tree. */
   readonly crlFolder: string;
   readonly startTimeoutMs: number;
-  /** Absent for a pod, which runs as root. */
+  /** The account that runs the member. Absent for a pod, which runs as root. */
   readonly account?: ServiceAccount;
-  /** Where the commands of releases are linked; absent for a pod. */
+  /** The folder in which a release's executables are linked. Absent for a pod. */
   readonly commandFolder?: string;
-  /** For an installer's header: how the member is started. */
+  /** Describes how the member is started, for the header of an installer. */
   startSummary(member: Member): string;
-  /** What the portal's unit runs. */
+  /** The Quorate executable that the portal's unit runs. */
   readonly portalCommand: string;
-  /** The release at `toolsLink`; absent if no host needs one. */
+  /** Builds the release for `toolsLink`. Absent if no host needs one. */
   readonly toolsRelease?: (request: Omit<ReleaseRequest, 'service'>) => Promise<Release | undefined>;
   settings(member: Member): Variables;
   files(member: Member): readonly RuntimeFile[];
   /** The files on the host that are read only when the member starts. */
   startFiles(member: Member): readonly string[];
-  /** Undefined if hosts keep the release that they have. */
+  /** Returns the release to install for the member, or undefined if hosts keep their current release. */
   release(request: Omit<ReleaseRequest, 'service'>): Promise<Release | undefined>;
   /** The commands to run on the host when the member is down. */
   readonly restartLine: string;
   /** How the user restarts a healthy member on its host. */
   manualRestart(member: Member): NextStep;
-  /** For the README of a files-only cluster. */
+  /** Returns the installation instructions for the README of a files-only cluster. */
   installSteps(): InstallSteps;
   startedText(member: Member): string;
 }

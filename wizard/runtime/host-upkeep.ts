@@ -8,7 +8,7 @@ export const hostUpkeepSchema = z.object({
   version: z.literal(1),
   backups: z.object({
     folder: z.string(),
-    /** A folder that the plan names may be a disk that is not mounted, so it is not created. */
+    /** Whether to create `folder`. A folder that the plan names is not created, since it may be an unmounted disk. */
     createsFolder: z.boolean(),
     keep: z.int().positive(),
     everyHours: z.int().positive(),
@@ -19,7 +19,7 @@ export const hostUpkeepSchema = z.object({
   /** The path of the copy of DIR. */
   dirCopy: z.string(),
   stateFolder: z.string(),
-  /** Its name in the node exporter's folder. */
+  /** The name of the metrics file in the folder of Prometheus' node exporter. */
   metricsFile: z.string(),
 });
 
@@ -45,11 +45,14 @@ export function hostUpkeepSettings(plan: Plan): HostUpkeepSettings {
   };
 }
 
-/** A section of the state of a host's upkeep: the revision of each backup, by file name. */
+/** The section of a host's upkeep state that maps each backup's file name to its revision. */
 export const backupRevisionsSchema = z.record(z.string(), z.number());
 
-/** The key ID of the CA in each backup's stamp, by file name. */
+/** The backup index, which maps each backup's file name to the key ID of the CA that is recorded in the backup. */
 export const backupIndexSchema = z.record(z.string(), z.string());
 
-/** It is beside the backups, because they outlast the host's state when a cluster is removed. */
+/**
+ * The path of the backup index. It is stored with the backups, which outlast the host's state when a cluster is
+ * removed.
+ */
 export const backupIndexPath = (folder: string, cluster: string): string => `${folder}/.${cluster}.json`;

@@ -1,4 +1,4 @@
-// The cluster as it runs while edits of the plan wait for `quorate apply`.
+// Reconstructs the plan as it is in effect, without the edits that still wait for `quorate apply`.
 
 import { join } from 'node:path';
 import { listSubfolders } from '#pki';
@@ -31,7 +31,10 @@ async function readWrittenMembers(dir: string): Promise<ReadonlyMap<string, Writ
   return new Map(found.flat());
 }
 
-/** `up` moves a member without rewriting its files, so their address counts only while it accepts connections. */
+/**
+ * Returns the member with the client address from its files if that accepts connections, or else unchanged. The files
+ * may be outdated, because `up` moves a member without rewriting them.
+ */
 async function withAddressInEffect(plan: Plan, dir: string, member: Member): Promise<Member> {
   const previous = await withWrittenAddress(dir, member);
   if (clientUrl(previous) === clientUrl(member)) return member;
@@ -52,7 +55,7 @@ async function clusterInEffect(plan: Plan, dir: string, written: WrittenMember):
   return instance ? { ...cluster, instance } : cluster;
 }
 
-/** The member at the addresses in its files, unless it responds only at the plan's. */
+/** Returns the member with the addresses from its files, unless it responds only at the plan's address. */
 async function withoutPendingMove(plan: Plan, dir: string, member: Member, written?: WrittenMember): Promise<Member> {
   const addresses = written && writtenAddresses(written);
   if (addresses === undefined) return member;
@@ -65,7 +68,10 @@ async function withoutPendingMove(plan: Plan, dir: string, member: Member, writt
   return hasMoved ? member : previous;
 }
 
-/** A member that was removed with etcdctl still has its files. A cluster that does not respond may have them all. */
+/**
+ * Keeps the members that the cluster lists, since one that was removed with etcdctl still has its files. If the cluster
+ * does not respond, all are kept.
+ */
 async function filterListed(plan: Plan, dir: string, members: readonly Member[]): Promise<readonly Member[]> {
   if (members.length === 0) return [];
   allowTunnels(plan, dir);
@@ -74,7 +80,7 @@ async function filterListed(plan: Plan, dir: string, members: readonly Member[])
   return members.filter((member) => list?.some(({ name }) => name === member.name) ?? true);
 }
 
-/** Kits list the members in this order. */
+/** Sorts members in the order of the written ETCD_INITIAL_CLUSTER, which is also their order in the kits. */
 function inWrittenOrder(members: readonly Member[], { variables }: WrittenMember): readonly Member[] {
   const names = (variables.get('ETCD_INITIAL_CLUSTER') ?? '').split(',').map((entry) => entry.split('=')[0]);
   const positionOf = ({ name }: Member): number => (names.includes(name) ? names.indexOf(name) : names.length);
@@ -82,11 +88,11 @@ function inWrittenOrder(members: readonly Member[], { variables }: WrittenMember
 }
 
 /**
- * The plan without the edits that would mislead a command about where the members are and how they run: the cluster's
- * identity, added, deleted and renamed members, and their addresses.
+ * Returns the plan without pending edits that would mislead a command about where the members are and how they run.
+ * These are edits to the cluster's identity and to addresses, and added, deleted or renamed members.
  */
 export async function planInEffect(plan: Plan, dir: string): Promise<Plan> {
-  // A command that needs these files reports what is wrong with them.
+  // Ignore unreadable files here. A command that needs them reports the error itself.
   const written = await readWrittenMembers(dir).catch(() => new Map<string, WrittenMember>());
   const [first] = written.values();
   if (first === undefined) return plan;

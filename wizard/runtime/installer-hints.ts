@@ -5,11 +5,14 @@ import { membersFolder } from '../dir/layout.js';
 import { command } from '../errors/hints.js';
 import type { Member } from '../plan/plan.js';
 
-/** The same for all members, so that it is printed once. */
+/** Says how to write and run the installers. It names no member, so that identical hints are printed only once. */
 export const installerHint = (dir: string): string =>
   `${command('deploy --script', join(dir, membersFolder))}, then run each installer as root on its host, one host at a time`;
 
-/** A line for the shell. @param isReplaced whether an earlier member may have left its data on that host */
+/**
+ * Returns the shell command that writes one member's installer, with a comment on how to run it.
+ * @param isReplaced - Whether an earlier member may have left its data on that host.
+ */
 export function installerLine({ name, host }: Member, dir: string, isReplaced: boolean, etcdVersion?: string): string {
   const emptied = isReplaced ? ', after you have stopped any old member there and emptied its data folder' : '';
   const release = etcdVersion === undefined ? [] : ['--etcd', etcdVersion];

@@ -4,15 +4,15 @@ import type { ClusterError } from '#cluster';
 
 export interface ExitReason {
   readonly text: string;
-  /** Not an error, but the end of the log. */
+  /** Set if no error was found, and `text` is only the end of the log. */
   readonly isTail?: true;
   /** The hint that the member printed. */
   readonly hint?: string;
-  /** From `errorCodeLine`. etcd and earlier releases log none. */
+  /** The error code that the member logged with `errorCodeLine`. etcd and earlier releases log none. */
   readonly code?: string;
 }
 
-/** The last line of etcd; a stack trace may follow. */
+/** Matches the last line that etcd logs before a fatal exit. A stack trace may follow it. */
 const fatalLinePattern = /^\{"level":"(fatal|panic|dpanic)"|^\d{4}-\d\d-\d\d [\d:.]+ C \| |^panic: |^fatal error: /;
 
 const lostDataPattern =
@@ -24,7 +24,10 @@ const diskFailed = 'disk-failed';
 
 const lostDataCodes: readonly string[] = [dataUnusable, 'member-removed'];
 
-/** Members log these codes both for lost data and for other failures. "Bootstrapped" is etcd's wording. */
+/**
+ * Codes that members log both for lost data and for other failures, each with the pattern that indicates lost data.
+ * "Bootstrapped" is etcd's wording.
+ */
 const ambiguousCodes: Readonly<Record<string, RegExp>> = {
   'flag-refused': /already been bootstrapped/,
   'data-dir-refused': lostDataPattern,
@@ -33,10 +36,13 @@ const ambiguousCodes: Readonly<Record<string, RegExp>> = {
   'snapshot-damaged': lostDataPattern,
 };
 
-/** The wording of releases that log no code. */
+/** Phrases from the hints of earlier releases, which log no error code. */
 const releasedHints = { replace: 'member replace', restart: 'start the member again' };
 
-/** Causes outside the data. The engines report some of them in the same words as damage: `cannot open database …`. */
+/**
+ * Failures of the host rather than the data, each with its remedy. The engines report some of them in the same words as
+ * damage, such as `cannot open database …`.
+ */
 const hostProblems: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [/no space left|disk quota exceeded|ENOSPC/i, 'free some space on its disk'],
   [
@@ -48,7 +54,7 @@ const hostProblems: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [/cannot allocate memory|out of memory|ENOMEM/i, 'give the member more memory'],
 ];
 
-/** What to do on the member's machine; undefined if the cause is not known to be there. */
+/** Returns the remedy for a problem of the member's machine, such as a full disk. Undefined for any other cause. */
 export const hostRemedy = ({ text }: ExitReason): string | undefined =>
   hostProblems.find(([pattern]) => pattern.test(text))?.[1];
 
@@ -65,8 +71,8 @@ export const meansDiskFailure = ({ hint, code }: ExitReason): boolean =>
   code === undefined ? hint?.includes(releasedHints.restart) === true : code === diskFailed;
 
 /**
- * Both sides log this, so it does not show which of them has the wrong data.
- * A member that has lost its data after a restore also meets another cluster, and then says that its data is lost.
+ * Whether the log reports a cluster ID mismatch. Both sides log that, so it does not show which has the wrong data. A
+ * member that lost its data after a restore logs it too, but is excluded because it also says that its data is lost.
  */
 export const suggestsForeignData = (log: string): boolean =>
   /cluster ID mismatch|(belongs to|the data of) another cluster/i.test(log) && !/the data of \S+ is lost/.test(log);
@@ -75,7 +81,7 @@ const errorStart = 'error: ';
 const hintStart = 'hint: ';
 const codeStart = 'code: ';
 
-/** The line with which `quorate serve` ends after an error and its hint. */
+/** Formats the `code:` line that `quorate serve` prints last, after an error and its hint. */
 export function errorCodeLine({ code, details }: ClusterError): string {
   if (details.needsReplacement === true) return codeStart + dataUnusable;
   return codeStart + (code === 'disk-full' || 'errno' in details ? diskFailed : code);
@@ -90,7 +96,8 @@ const fieldValue = (lines: readonly string[], start: string): string | undefined
 const ordinary = /^\{"level":"(debug|info|warn|error)"|^\d{4}-\d\d-\d\d [\d:.]+ [DINWE] \| /;
 
 /**
- * The error that a member exited with: what `quorate serve` prints as `error: …`, `hint: …` and `code: …`, or etcd's last fatal line.
+ * The error that a member exited with: what `quorate serve` prints as `error: …`, `hint: …` and `code: …`, or etcd's
+ * last fatal line.
  */
 export function finalError(lines: readonly string[]): ExitReason | undefined {
   const said = lines.slice(lines.findLastIndex((line) => ordinary.test(line)) + 1);
@@ -106,7 +113,10 @@ export function finalError(lines: readonly string[]): ExitReason | undefined {
   return { text: text.slice(errorStart.length), ...(hint && { hint }), ...(code && { code }) };
 }
 
-/** bbolt has no checksums, and crashes on a bad page with any message. Only the top of the stack trace identifies it. */
+/**
+ * Builds the exit reason from etcd's fatal line and stack trace. bbolt has no checksums and can crash with any message
+ * on a bad page, so database damage is recognized by the top stack frame.
+ */
 function etcdExitReason([fatal = '', ...trace]: readonly string[]): ExitReason {
   const text = fatalText(fatal);
   const frame = trace.find((line) => /^[\w.-]+\/\S+\(.*\)$/.test(line));
@@ -114,7 +124,9 @@ function etcdExitReason([fatal = '', ...trace]: readonly string[]): ExitReason {
   return { text: isDamage ? `its database is damaged (${text})` : text };
 }
 
-/** @example `cannot open database at …/member/snap/db (invalid database)` */
+/**
+ * Extracts the message from a fatal log line, such as `cannot open database at …/member/snap/db (invalid database)`.
+ */
 function fatalText(line: string): string {
   try {
     const { msg, error }: Record<string, unknown> = JSON.parse(line);
@@ -124,7 +136,10 @@ function fatalText(line: string): string {
   }
 }
 
-/** etcd 3.4 writes to the journal without levels, so its error is just the last line before systemd reports the exit. */
+/**
+ * Returns the index of the line with the last exit error, or -1. etcd 3.4 writes to the journal without levels, so its
+ * error is the last line before systemd reports the exit.
+ */
 function findExitLine(lines: readonly string[]): number {
   const marked = lines.findLastIndex((line) => line.startsWith(errorStart) || fatalLinePattern.test(line));
   const exit = lines.findLastIndex((line) => line.endsWith('Main process exited, code=exited, status=1/FAILURE'));
@@ -133,7 +148,10 @@ function findExitLine(lines: readonly string[]): number {
   return start > marked ? before.findLastIndex((line) => line !== '') : marked;
 }
 
-/** For the log of a service that is restarted after each exit, so that other lines follow the error. */
+/**
+ * Finds the last exit error in the log of a service that restarts automatically, where other lines follow the error.
+ * Undefined if the member has served since.
+ */
 export function lastExitReason(lines: readonly string[]): ExitReason | undefined {
   const at = findExitLine(lines);
   if (at === -1 || lines.slice(at).some((line) => line.includes('ready to serve'))) return undefined;
@@ -141,7 +159,7 @@ export function lastExitReason(lines: readonly string[]): ExitReason | undefined
   return finalError([lines[at] ?? '', ...lines.slice(at + 1, at + 5).filter(isErrorField)]);
 }
 
-/** @example `12:00:01 warn: lost connection to peer name=m3` */
+/** Converts a JSON log line to text, such as `12:00:01 warn: lost connection to peer name=m3`. */
 export function plainLine(line: string): string {
   try {
     const { level, ts, msg, ...fields }: Record<string, unknown> = JSON.parse(line);
@@ -156,6 +174,6 @@ export function plainLine(line: string): string {
   }
 }
 
-/** Indented, and without JSON. */
+/** Formats log lines for a message: indented, and with JSON converted to text. */
 export const formatLogLines = (lines: readonly string[]): string =>
   lines.map((line) => `  ${plainLine(line)}`).join('\n');

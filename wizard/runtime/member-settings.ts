@@ -19,16 +19,19 @@ import {
 import { isLongLived } from '../plan/validity.js';
 import type { RuntimeFile } from './runtime-file.js';
 
-/** The folders as the member sees them. */
+/** The paths of a member's folders, as the member itself sees them. */
 interface Placement {
   readonly certificates: string;
   readonly revocations: string;
   readonly data: string;
-  /** With a host of its own, it also listens on the loopback address, as kubeadm's etcd does: for clients, metrics and probes. */
+  /**
+   * Whether the member has a host of its own. It then also listens on loopback for clients, metrics and probes, as
+   * kubeadm's etcd does.
+   */
   readonly hasOwnHost: boolean;
 }
 
-/** Where no upkeep is scheduled, the history of keys would fill the store. */
+/** Enables automatic compaction where upkeep may not be scheduled, because the history of keys would fill the store. */
 function compactionDefaults(plan: Plan, member: Member): Variables {
   const isConfigured = effectiveSettings(plan, member)['auto-compaction-mode'] === 'revision';
   const mayLackUpkeep = isFilesOnly(plan) || (isLongLived(plan) && plan.cluster.run === 'static-pod');
@@ -78,7 +81,10 @@ export function memberSettings(
   };
 }
 
-/** With etcd's version, so that `plan` shows a change of it without asking the hosts. */
+/**
+ * Returns the comment at the top of a settings file. It includes etcd's version, so that `plan` shows a version change
+ * without querying the hosts.
+ */
 function settingsComment(plan: Plan, member: string): readonly string[] {
   const version = plannedEtcdVersion(plan);
   return [

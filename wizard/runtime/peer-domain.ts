@@ -1,5 +1,5 @@
-// Guards changes of `pki.peerDomain`. etcd reads the name that it requires of peers at startup, but presents a new
-// certificate at once.
+// Guards changes of `pki.peerDomain`. etcd reads the name that it requires of peers only at startup, but presents a new
+// certificate immediately.
 
 import { join } from 'node:path';
 import { listSubfolders, peerName, peerNameIn, readCertificates } from '#pki';
@@ -9,7 +9,7 @@ import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 
-/** In lowercase. None if the certificate can't be read. */
+/** Returns the names in a member's peer certificate, in lowercase. Empty if the certificate can't be read. */
 async function readPeerCertificateNames(dir: string, member: string): Promise<readonly string[]> {
   const path = join(dir, memberFolder(member), memberFiles.peerCertificate);
   const [certificate] = await readCertificates(path).catch(() => []);
@@ -17,10 +17,10 @@ async function readPeerCertificateNames(dir: string, member: string): Promise<re
 }
 
 /**
- * Refuses peer certificates without the `pki.peerDomain` of the existing ones. Setting the field for the first time is
- * safe, because certificates keep the default name.
- * @param names of the certificates that are about to be issued
- * @throws WizardError `plan-differs`
+ * Rejects new peer certificates that lack the `pki.peerDomain` of the existing ones. Setting the field for the first
+ * time is safe, because certificates keep the default name.
+ * @param names - The names in the certificates that are about to be issued.
+ * @throws {@link WizardError} `plan-differs` if the domain has changed.
  */
 export async function requirePeerNameKept(dir: string, names: readonly string[]): Promise<void> {
   if (!names.includes(peerName)) return;
@@ -34,8 +34,9 @@ export async function requirePeerNameKept(dir: string, names: readonly string[])
 }
 
 /**
- * Local members start with the plan's `pki.peerDomain` even if it was not applied, and would then reject their peers.
- * @throws WizardError `plan-differs`
+ * Checks that the peer certificates match `pki.peerDomain`. Local members start with the plan's value even if it was
+ * not applied, and would then reject their peers.
+ * @throws {@link WizardError} `plan-differs` if a certificate lacks the domain.
  */
 export async function requirePeerDomainApplied(plan: Plan, dir: string): Promise<void> {
   if (!engineFor(plan).needsPeerName) return;

@@ -7,14 +7,20 @@ import { usageError } from '../errors/usage.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
 import { type Plan, plannedEtcdVersion } from '../plan/plan.js';
 
-/** @param repository of an image that Quorate builds */
+/**
+ * Returns the container image that the members' pods run.
+ * @param repository - The repository name to use if Quorate builds the image.
+ */
 export function podImage(plan: Plan, repository: string): string {
   const { image, engine, etcdVersion } = plan.cluster;
   if (engine === 'etcd' && etcdVersion !== undefined) return etcdImage(etcdVersion);
   return image ?? engineFor(plan).defaultImage(repository);
 }
 
-/** @throws WizardError `usage` if `--etcd` contradicts the plan, to whose version the next rollout would return */
+/**
+ * Returns the release to install on hosts. Fails if `--etcd` contradicts `cluster.etcdVersion`, because the next
+ * rollout would return to the plan's version.
+ */
 export async function hostRelease(plan: Plan, request: ReleaseRequest): Promise<Release | undefined> {
   const planned = plannedEtcdVersion(plan);
   const release = await engineFor(plan).release({ ...request, etcd: request.etcd ?? planned });
@@ -25,7 +31,7 @@ export async function hostRelease(plan: Plan, request: ReleaseRequest): Promise<
   );
 }
 
-/** The part of a request for a release that every route takes from its session. */
+/** Returns the abort signal and the reporting callbacks of a `ReleaseRequest`, taken from the session. */
 export const releaseCallbacks = ({
   signal,
   report,

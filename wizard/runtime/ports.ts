@@ -12,7 +12,7 @@ import type { MemberFault } from './runtime.js';
 
 // Whether ports of this machine are free for its members. Checked before anything is written.
 
-/** Listens on a port for a moment. */
+/** Tests a port by listening on it briefly. Resolves to the problem, or to undefined if the port is free. */
 export type PortProbe = (host: string, port: number) => Promise<Finding | undefined>;
 
 const explanations: Readonly<Record<string, readonly [what: string, hint: string]>> = {
@@ -28,7 +28,7 @@ const explanations: Readonly<Record<string, readonly [what: string, hint: string
 /** Names the process that holds a port. Loads the cluster module on demand. */
 const holderOf = async (port: number): Promise<string | undefined> => (await import('#cluster')).findPortOwner(port);
 
-/** The command that stops the process, if it is a member of another local cluster. */
+/** Returns a hint to stop the port's holder, if that is a member of another local cluster. */
 function otherCluster(holder: string | undefined): string | undefined {
   const [, pid] = /\(pid (\d+)\)$/.exec(holder ?? '') ?? [];
   const dir = pid === undefined ? undefined : dirOfProcess(Number(pid));
@@ -92,7 +92,7 @@ export async function findFreePorts(
 
 /**
  * Gives members whose ports are in use the next free ones.
- * @param say reports each port in use and its replacement
+ * @param say - Reports each port in use and its replacement.
  */
 export async function withFreePorts(plan: Plan, probe: PortProbe, say: (text: string) => void): Promise<Plan> {
   const members: Member[] = [];
@@ -107,7 +107,11 @@ export async function withFreePorts(plan: Plan, probe: PortProbe, say: (text: st
   return { ...plan, members };
 }
 
-/** @throws WizardError `port-in-use` with every port that can't be used, and the process that uses it if it is visible */
+/**
+ * Checks that the members' ports are free.
+ * @throws {@link WizardError} `port-in-use` if any can't be used. The message names each such port, and the process
+ *   that holds it if that is visible.
+ */
 export async function checkPorts(members: readonly Member[]): Promise<void> {
   const faults = (await Promise.all(members.map(portFault))).filter((fault) => fault !== undefined);
   const [first] = faults;

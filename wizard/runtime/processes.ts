@@ -6,7 +6,7 @@ import type { Owner } from '../dir/ownership.js';
 import { mayBeAlive, type ProcessIdentity } from '../dir/process-identity.js';
 import { WizardError } from '../errors/errors.js';
 
-/** The program of a member. Its settings are in the environment, which holds no secrets. */
+/** The command that starts a member. Its settings are in the environment, which holds no secrets. */
 export interface LaunchCommand {
   readonly file: string;
   readonly args: readonly string[];
@@ -38,7 +38,7 @@ const askedMs = 10_000;
 const killedMs = 5_000;
 const pollMs = 20;
 
-/** False when the process has already exited. */
+/** Sends a signal to a process. Returns false if it has already exited. */
 function sendSignal(name: string, pid: number, signal: NodeJS.Signals): boolean {
   try {
     process.kill(pid, signal);
@@ -65,7 +65,11 @@ async function hasEnded(identity: ProcessIdentity, withinMs: number): Promise<bo
   return true;
 }
 
-/** Stops a process with SIGTERM, and after 10 s with SIGKILL. @param name for messages @throws WizardError `member-failed` */
+/**
+ * Stops a process with SIGTERM, and after 10 s with SIGKILL.
+ * @param name - What to call the process in error messages.
+ * @throws {@link WizardError} `member-failed` if it can't be stopped.
+ */
 export async function stopProcess(name: string, identity: ProcessIdentity): Promise<void> {
   const { pid } = identity;
   if (!sendSignal(name, pid, 'SIGTERM') || (await hasEnded(identity, askedMs))) return;

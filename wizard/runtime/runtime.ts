@@ -12,7 +12,7 @@ import type { RuntimeFile } from './runtime-file.js';
 /** Why a member is unavailable. */
 export interface MemberFault {
   readonly name: string;
-  /** In one line. */
+  /** The reason, in one line. */
   readonly why: string;
   /** The next step: a command, most of the time. */
   readonly next: string;
@@ -22,7 +22,7 @@ export interface MemberFault {
   readonly hasLostData?: boolean;
 }
 
-/** What a member's host lacks, as far as DIR knows. */
+/** A kind of change that a member's host has not received yet, according to DIR's records. */
 export interface PendingChange {
   readonly member: string;
   readonly scope: 'certificates' | 'settings';
@@ -30,23 +30,29 @@ export interface PendingChange {
 
 export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
   /**
-   * `check`: hosts are checked first, and record DIR's generation afterwards. `read`: they are only checked. `deploy`:
-   * the command itself deploys over SSH. `none`: it needs no host, or has to work although DIR is outdated.
+   * How the command uses the hosts. With `check`, they are checked for a newer copy of DIR first, and record DIR's
+   * generation afterwards. With `read`, they are only checked. With `deploy`, the command itself deploys over SSH. With
+   * `none`, it needs no host, or has to work even if DIR is outdated.
    */
   readonly hosts: 'check' | 'read' | 'deploy' | 'none';
   readonly replaceCa: boolean;
   readonly warn: (text: string) => void;
-  /** The plan after the command; undefined if it is invalid. */
+  /** Rereads the plan after the command has run. Resolves to undefined if it is invalid. */
   readonly readPlan: () => Promise<Plan | undefined>;
 }
 
 /** The hosts that keep the copy of DIR for the plan's `admins`. */
 export interface SharedHosts {
-  /** Keeps other administrators from changing the cluster meanwhile. @throws WizardError `busy` */
+  /**
+   * Runs `work` while holding a lease on the hosts, which keeps other administrators from changing the cluster.
+   * @throws {@link WizardError} `busy` if another administrator holds the lease for too long.
+   */
   withLease<Result>(who: string, work: () => Promise<Result>): Promise<Result>;
-  /** For each member whose host answers: the header of its copy, if it has one. */
+  /**
+   * Returns the header of each reachable host's copy of DIR, by member name. It is undefined if the host has no copy.
+   */
   readHeaders(): Promise<ReadonlyMap<string, DirCopyHeader | undefined>>;
-  /** @returns why that failed on some of these members' hosts */
+  /** Uploads a copy of DIR to these members' hosts, and returns the errors of the uploads that failed. */
   storeCopy(copy: Buffer, members: readonly string[]): Promise<readonly Error[]>;
 }
 
@@ -71,22 +77,28 @@ export interface RuntimeTexts {
   manualRestart(member: Member): NextStep;
   /** The hint for members that do not reload new certificates. */
   readonly reloadHint: string;
-  /** How a user who was added while the cluster was down gets into the store. */
+  /** Says how to add a user to the store, after they were added to the plan while the cluster was down. */
   addToStore(reason: string): string;
   /**
    * The command that uploads changed files of DIR to the members; undefined if there is none.
-   * @param unmanaged a member that Quorate did not install, which may have no SSH
+   * @param unmanaged - A member that Quorate did not install, which may have no SSH.
    */
   deliver(dir: string, unmanaged?: Member): string | undefined;
-  /** The suffix of the message `members reload them automatically`. */
+  /** Text to append to the message `members reload them automatically`, such as " once they are on their hosts". */
   readonly whenUploaded: string;
   /** Warnings about where a Kubernetes control plane can reach the members from. */
   readonly reachability: readonly string[];
-  /** The commands that start a new cluster. @param deployOptions select the release */
+  /**
+   * Returns the commands that start a new cluster.
+   * @param deployOptions - The options of `quorate deploy` that select the release.
+   */
   firstStart(dir: string, deployOptions: readonly string[]): StartInstructions;
-  /** How to hand over the members of an adopted cluster. */
+  /** Returns instructions for letting Quorate take over the members of an adopted cluster. */
   adoption(dir: string): readonly string[];
-  /** How to install and start a member without `quorate deploy`. @param isReplaced whether an earlier member has left its data */
+  /**
+   * Returns the shell command that installs and starts a member without SSH.
+   * @param isReplaced - Whether an earlier member may have left its data.
+   */
   installLine(member: Member, dir: string, isReplaced: boolean, etcdVersion?: string): string;
 }
 
@@ -100,23 +112,28 @@ export interface MemberLayout {
   readonly machines: readonly string[];
   /** Whether DIR has the members' certificates and settings. It does not if another tool runs them. */
   readonly hasMemberFiles: boolean;
-  /** The folder on each host in which Quorate renews kubeadm's certificates. With it, `deploy --restore` works too. */
+  /**
+   * The folder on each host in which Quorate renews kubeadm's certificates. If it is set, `deploy --restore` works too.
+   */
   readonly kubeadmPki?: string;
-  /** The files for all members together, whose content follows from the plan. */
+  /** Returns the generated files that belong to the whole cluster rather than to one member. */
   clusterFiles?(): readonly RuntimeFile[];
-  /** The next member to add, if its address follows from the plan. Its name is absent if any will do. */
+  /** Proposes the next member to add, if the plan determines its address. The name is absent if any name will do. */
   nextMember?(): { readonly name?: string; readonly address: string };
   /** Further names at which clients reach a member. */
   otherNames?(member: Member): readonly string[];
   /** The member's ETCD_* variables, which both engines read. */
   settings(member: Member, dir: string): Variables;
-  /** Its settings file, units or manifest. */
+  /** The member's generated files: its settings file, units or manifest. */
   files(member: Member, dir: string): readonly RuntimeFile[];
   /** The private folders that DIR needs for the members' data, relative to it. */
   dataFolders(): readonly string[];
   /** The member's copy of the revocation list, relative to DIR. */
   crlPath(member: string): string;
-  /** @throws WizardError `usage` if the members do not run on hosts */
+  /**
+   * Returns the names and paths on the members' hosts.
+   * @throws {@link WizardError} `usage` if the members do not run on hosts.
+   */
   hostLayout(): HostLayout;
 }
 
@@ -131,9 +148,12 @@ export type Manager = 'local' | 'ssh' | 'adopted-local' | 'user';
 
 /** Observes and changes the members. */
 export interface MemberDriver {
-  /** Called before a new DIR is written. @throws WizardError if its files would replace those of an installed cluster */
+  /** Fails if a new DIR's files would replace those of an installed cluster. Called before the DIR is written. */
   requireNoOtherInstallation?(dir: string): Promise<unknown>;
-  /** Refuses settings that would have no effect. Absent if only a host can tell. @throws WizardError `plan-refused` */
+  /**
+   * Rejects settings that would have no effect. Absent if only a host can determine that.
+   * @throws {@link WizardError} `plan-refused` if there is such a setting.
+   */
   checkSettings?(dir: string): Promise<void>;
   /** How Quorate can start members: as processes on this machine, over SSH, or not at all. */
   readonly control: 'processes' | 'ssh' | 'none';
@@ -143,11 +163,17 @@ export interface MemberDriver {
   readonly startTimeoutMs: number;
   /** Packs the members' certificates in DIR into the file that is delivered to them. */
   updateBundle?(dir: string): Promise<void>;
-  /** @throws WizardError `not-local` if they do not run on this machine */
+  /** Fails with `not-local` unless the members run on this machine. */
   requireLocal(): void;
-  /** @param action for the message: `replace their CA` @throws WizardError `usage` if another tool runs the members */
+  /**
+   * Fails with a usage error if another tool runs the members.
+   * @param action - Completes the message "Quorate can't …", such as `replace their CA`.
+   */
   requireOwnMembers(action: string): void;
-  /** Runs a command that can change the cluster, unless DIR is an outdated copy. @throws WizardError `stale-dir`, `host-unfit` */
+  /**
+   * Runs a command that can change the cluster, unless DIR is an outdated copy.
+   * @throws {@link WizardError} `stale-dir` if DIR is outdated, or `host-unfit` if the hosts trust another CA.
+   */
   guard<Result>(options: GuardOptions, run: () => Promise<Result>): Promise<Result>;
   manager(dir: string): Promise<Manager>;
   pendingChanges(dir: string): Promise<readonly PendingChange[]>;
@@ -156,17 +182,17 @@ export interface MemberDriver {
   /** Says where the user has to copy a new revocation list. */
   describeCrlCopies(dir: string, members: readonly string[]): Promise<readonly string[]>;
   openRollout(session: Session, request: RolloutRequest): Promise<RolloutDriver>;
-  /** Absent if members have no hosts that Quorate reaches. */
+  /** Opens the hosts that keep the shared copy of DIR. Absent if the members have no hosts that Quorate reaches. */
   openSharedHosts?(session: Session): Promise<SharedHosts>;
-  /** Undefined unless Quorate has installed the members over SSH. */
+  /** Gives access to the hosts' backups and free space. Undefined unless Quorate has installed the members over SSH. */
   openHostDisks?(session: Session): Promise<HostDisks | undefined>;
   /** The last lines of a member's log. Absent if something else starts the members. */
   readLog?(session: Session, member: Member, lines: number): Promise<string>;
-  /** Those of these members that stay down because their data is gone. Asks the hosts that need no prompt. */
+  /** Finds which of these members stay down because their data is gone. Skips hosts whose login would prompt. */
   findLostData?(session: Session, members: readonly Member[]): Promise<readonly MemberFault[]>;
-  /** Those of these members whose hosts have Debian's etcd package. Asks the hosts that need no prompt. */
+  /** Finds which of these members have Debian's etcd package on their host. Skips hosts whose login would prompt. */
   findEtcdPackages?(session: Session, members: readonly Member[]): Promise<readonly Member[]>;
-  /** The members that are known to have no process, without asking any. */
+  /** The members that are known to have no process, without contacting any member or host. */
   stoppedMembers(dir: string): Promise<readonly string[]>;
   /** The members of the plan that DIR knows to have run. */
   startedMembers(dir: string): Promise<readonly string[]>;
@@ -178,21 +204,26 @@ export interface MemberDriver {
   diagnose(dir: string, silent: readonly Member[]): Promise<readonly MemberFault[]>;
   /**
    * Checks a member's host and ports before it is added.
-   * @throws WizardError `port-in-use`, `host-failed`, `host-unfit`
+   * @throws {@link WizardError} `port-in-use`, `host-failed` or `host-unfit` if the member can't run there.
    */
   prepareMember(session: Session, member: Member, release: ReleaseOptions): Promise<void>;
-  /** Stops a member that has left the cluster, where nothing else does. @returns where its data was moved */
+  /**
+   * Stops a member that has left the cluster, if this driver runs its process directly.
+   * @returns The path to which its data was moved, if any.
+   */
   stopRemoved(session: Session, member: string): Promise<string | undefined>;
   /** Uninstalls a member that has left the cluster. Its data is kept. */
   uninstall(session: Session, member: Member): Promise<void>;
   /** Present if `snapshot restore` can write to the members' data folders directly. */
   readonly inPlace?: InPlaceRestore;
 
-  /** What the cluster was installed as, according to the first of its hosts that responds. */
+  /**
+   * Returns the cluster's name, engine and run mode as installed, from the first host that responds and has a member.
+   */
   installedAs?(session: Session): Promise<ClusterIdentity | undefined>;
   /** The `cluster.instance` that was deployed; empty for none. */
   deployedInstance?(dir: string): Promise<string | undefined>;
-  /** By member: the version that its host had when it was last reached. */
+  /** Maps each member's name to the version that its host had when it was last reached. */
   releases?(dir: string): Promise<ReadonlyMap<string, string>>;
   /** Why a member that is known to be stopped has no process, if there is no fault. */
   stopReason?(dir: string, member: string): Promise<{ readonly ended: StopReason; readonly reason: string }>;
@@ -214,8 +245,10 @@ export interface InPlaceRestore {
   folder(member: Member, dir: string): string;
   hasData(dir: string): Promise<boolean>;
   memberHasData(member: Member, dir: string): Promise<boolean>;
-  /** @throws WizardError `files-refused` */
+  /** Fails with `files-refused` if a member's data folder is not empty. */
   requireEmpty(dir: string): Promise<void>;
-  /** The restored cluster has the plan's addresses, whatever the previous one had. */
+  /**
+   * Records the plan's addresses for the members, because a restored cluster uses those instead of its previous ones.
+   */
   recordAddresses(dir: string): Promise<void>;
 }

@@ -20,7 +20,9 @@ export function runtimeFor(plan: Plan): Runtime {
   return isFilesOnly(plan) ? filesOnlyRuntime(plan, runtime) : runtime;
 }
 
-/** Whether no member has a process. They then read new files when they start. */
+/**
+ * Whether all members are known to be stopped. They need no reload then, because they read new files when they start.
+ */
 export const isStopped = async (plan: Plan, dir: string): Promise<boolean> =>
   (await runtimeFor(plan).driver.stoppedMembers(dir)).length === plan.members.length;
 

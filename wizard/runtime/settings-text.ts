@@ -1,6 +1,6 @@
-// Leaves out of a member's files what makes no difference to a running member.
+// Strips the parts of a member's files that make no difference to a running member, so that the rest can be compared.
 
-/** Removes from a settings file, a manifest or portal.json what only lists the cluster's members. */
+/** Removes the initial cluster settings and the list of endpoints from a settings file, a manifest or portal.json. */
 export const stripInitialCluster = (text: string): string =>
   text
     .replace(/^ETCD_INITIAL_CLUSTER(_STATE)?=.*\n/gm, '')

@@ -25,7 +25,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
   const image = podImage(plan, prefix);
   const isBuilt = plan.cluster.image === undefined && engine.name === 'included';
   const manifestPath = ({ name }: Member): string => `${manifestFolder}/${name}${suffix}.yaml`;
-  // The host script moves a manifest from there to the kubelet's folder when it starts the member.
+  // Manifests are uploaded to a staging folder. The host script puts one in the kubelet's folder to start the member.
   const hostPath = (path: string): string => common.hostPath(path).replace(manifestFolder, `/etc/kubernetes/${prefix}`);
 
   const settings = (member: Member) =>
@@ -60,7 +60,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
     ...common,
     script: 'static-pod',
     crlFolder: 'etc/quorate',
-    // The kubelet unpacks the image, or even pulls it.
+    // The kubelet has to unpack the image, and may have to pull it.
     startTimeoutMs: 180_000,
     hostPath,
     portalCommand: 'quorate',

@@ -7,7 +7,7 @@ import type { MemberDriver, MemberLayout } from './runtime.js';
 
 /**
  * The runtime code shared by all run modes in which another tool starts the members.
- * @param hint for `quorate up` and `quorate deploy`
+ * @param hint - The hint in the errors with which `quorate up` and `quorate deploy` refuse to run.
  */
 export function unmanagedRuntime(plan: Plan, hint: string) {
   const what = `Quorate does not start the members of ${plan.cluster.name} (run: ${plan.cluster.run})`;

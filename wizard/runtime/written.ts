@@ -1,4 +1,4 @@
-// What the members' files in DIR say: the plan as it was last applied.
+// Reads the members' settings files and manifests in DIR, which reflect the plan as it was last applied.
 
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -37,7 +37,9 @@ async function readEnvironment(dir: string, name: string): Promise<WrittenMember
   return { run: variables.has('ETCD_LISTEN_METRICS_URLS') ? 'systemd' : 'local', variables };
 }
 
-/** Undefined if the member has no settings file, or a damaged one, which an apply replaces. */
+/**
+ * Reads a member's settings from DIR. Undefined if they are missing or damaged, in which case `apply` replaces them.
+ */
 export async function readWrittenMember(dir: string, name: string): Promise<WrittenMember | undefined> {
   try {
     const written = (await readEnvironment(dir, name)) ?? (await readManifest(dir, name));
@@ -64,7 +66,10 @@ export function writtenAddresses({
   return { host, clientPort: httpsPortOf(client), ...(peerHost !== host && { peerHost }), peerPort: httpsPortOf(peer) };
 }
 
-/** The entry of a member that the plan lacks. It has the names of its certificate, so that a renewal keeps them. */
+/**
+ * Reconstructs the plan entry of a member that the plan no longer has. The entry includes the names in the member's
+ * certificate, so that a renewal keeps them.
+ */
 export async function memberFromFiles(dir: string, name: string, written: WrittenMember): Promise<Member | undefined> {
   const advertised = writtenAddresses(written);
   if (advertised === undefined) return undefined;

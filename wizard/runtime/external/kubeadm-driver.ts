@@ -21,7 +21,10 @@ import { inspectKubeadmManifest, type KubeadmPod } from './kubeadm-manifest.js';
 const uploadTimeoutMs = 30 * 60_000;
 const actions: Partial<Record<HostStep['kind'], string>> = { stop: 'stop', 'replace-data': 'use_data', start: 'start' };
 
-/** Restores the etcd that kubeadm runs. It changes no file but the data, and stops a member by moving its manifest. */
+/**
+ * The rollout driver that restores a snapshot into the etcd that kubeadm runs. It changes only the data, and stops a
+ * member by moving its manifest away.
+ */
 export class KubeadmDriver implements RolloutDriver {
   readonly #context: Session & { readonly plan: Plan };
   readonly #manifests: string;
@@ -48,7 +51,10 @@ export class KubeadmDriver implements RolloutDriver {
     });
   }
 
-  /** The members of a cluster with another CA do not respond to DIR, and would pass for a failed cluster. */
+  /**
+   * Fails unless the host has DIR's CA. A cluster with another CA would reject DIR's certificates, and so would be
+   * mistaken for a failed cluster.
+   */
   async #requireOwnCa({ name }: Member, shell: RootShell): Promise<void> {
     const { plan, dir, signal } = this.#context;
     const folder = `${plan.cluster.kubeadm?.pki}/etcd`;
@@ -60,7 +66,7 @@ export class KubeadmDriver implements RolloutDriver {
     await requireSameCa(dir, ca, `${folder}/ca.crt on ${name}`);
   }
 
-  /** Requires all hosts, as a restore does. Sequential, because ssh may prompt. */
+  /** Inspects every host, since a restore needs them all. They are inspected sequentially, because ssh may prompt. */
   async inspect(): Promise<readonly MemberFacts[]> {
     const { plan, dir } = this.#context;
     const facts: MemberFacts[] = [];
@@ -105,7 +111,7 @@ export class KubeadmDriver implements RolloutDriver {
     });
   }
 
-  /** The kubelet restarts a member that fails. */
+  /** Only waits for the abort signal, because the kubelet restarts a member that fails. */
   async watchForFailure(_member: string, signal: AbortSignal): Promise<never> {
     if (!signal.aborted) await once(signal, 'abort');
     throw signal.reason;

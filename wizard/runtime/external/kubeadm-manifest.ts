@@ -29,9 +29,9 @@ type Container = z.infer<typeof containerSchema>;
 type PodSpec = z.infer<typeof podSchema>['spec'];
 
 export interface KubeadmPod {
-  /** On the host. */
+  /** The path of the data folder on the host. */
   readonly dataFolder: string;
-  /** Undefined if the image's tag is not a version. */
+  /** The version of etcd. Undefined if the image's tag is not a version. */
   readonly version: string | undefined;
 }
 
@@ -43,7 +43,7 @@ function parsePod(manifest: string): PodSpec | undefined {
   }
 }
 
-/** The last occurrence of a flag counts, as in etcd. */
+/** Returns a setting from the container's flags, or else from its environment. As in etcd, the last flag wins. */
 function settingOf({ command, args, env }: Container, flag: string): string | undefined {
   const words = [...command, ...args].flatMap((word) => /^(-[\w-]+)=(.*)$/.exec(word)?.slice(1) ?? word);
   const position = words.findLastIndex((word) => word === `--${flag}` || word === `-${flag}`);
@@ -54,7 +54,7 @@ function settingOf({ command, args, env }: Container, flag: string): string | un
 const normalize = (path: string): string => posix.resolve('/', path);
 const isWithin = (path: string, folder: string): boolean => `${normalize(path)}/`.startsWith(`${normalize(folder)}/`);
 
-/** Undefined unless the container's path is on a hostPath volume. */
+/** Translates a path in the container to a path on the host. Undefined unless it is on a hostPath volume. */
 function hostPathOf({ volumes }: PodSpec, { volumeMounts }: Container, path: string): string | undefined {
   const [mount] = volumeMounts
     .filter(({ mountPath }) => isWithin(path, mountPath))
@@ -64,7 +64,10 @@ function hostPathOf({ volumes }: PodSpec, { volumeMounts }: Container, path: str
   return posix.resolve('/', root, mount.subPath, posix.relative(normalize(mount.mountPath), normalize(path)));
 }
 
-/** @throws WizardError `host-unfit` if the pod is not this member, or would not use the restored data */
+/**
+ * Reads the data folder and the version of etcd from kubeadm's manifest.
+ * @throws {@link WizardError} `host-unfit` if the pod is not this member, or would not use the restored data.
+ */
 export function inspectKubeadmManifest(manifest: string, plan: Plan, member: Member): KubeadmPod {
   const unfit = (
     what: string,
@@ -86,7 +89,8 @@ export function inspectKubeadmManifest(manifest: string, plan: Plan, member: Mem
       `is for the member ${name}`,
       `check the member's host and ssh in the plan, or update it with ${command('adopt')}`,
     );
-  // Restored members find each other at the plan's addresses. A host name may be an alias.
+  // Restored members connect to the plan's peer URLs. Only IP addresses are compared, since a host name may be an
+  // alias.
   const peers = setting('initial-advertise-peer-urls')?.split(',');
   if (plan.members.length > 1 && isIpAddress(peerHostOf(member)) && peers?.includes(peerUrl(member)) === false)
     throw unfit(

@@ -35,7 +35,7 @@ const textsOf = (kubeadm: Plan['cluster']['kubeadm']): RuntimeTexts => ({
 export function externalRuntime(plan: Plan): Runtime {
   const { kubeadm } = plan.cluster;
   const crl = join(pkiFolder, authorityFiles.crlDer);
-  // `adopt` can only guess the tool, from the members' certificates.
+  // The hint also explains a takeover, because `adopt` only guesses from the certificates that another tool is in use.
   const planEdit = `set cluster.run to systemd${kubeadm ? ' and delete cluster.kubeadm' : ''}`;
   const hint = `use ${otherTool}. To take over members that run as etcd.service, ${planEdit} in the plan`;
   const { layout, driver } = unmanagedRuntime(plan, hint);

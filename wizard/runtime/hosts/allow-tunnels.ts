@@ -2,7 +2,10 @@ import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { currentSshPool } from '../ssh/ssh-pool.js';
 import { isDeployed } from './deployed.js';
 
-/** Lets this command's requests to the members go through kubectl, or SSH if that is known to be in use, when no other way is open. */
+/**
+ * Lets this command reach the members through `kubectl port-forward` or an SSH tunnel if it can't reach them directly.
+ * SSH is tried only if the cluster is known to use it.
+ */
 export function allowTunnels(plan: Plan, dir: string): void {
   const pool = currentSshPool();
   if (pool === undefined || pool.portForwards.add(plan)) return;

@@ -42,11 +42,14 @@ interface Comparison {
   readonly digests: ReadonlyMap<string, string>;
   readonly texts: ReadonlyMap<string, string>;
   readonly defects: ReadonlyMap<string, string>;
-  /** Whether it runs at an address that its new certificates lack. */
+  /** Whether the member runs at an address that its new certificates lack. */
   readonly isMoved: boolean;
 }
 
-/** Only what a running member would notice needs a restart. */
+/**
+ * Classifies a change to a file that the member reads only at startup. Changes to comments or to the initial member
+ * list need no restart, because a running member would not notice them.
+ */
 function classifyStartFile(wanted: string, present: string | undefined, hasDefect: boolean): Omit<FileChange, 'path'> {
   const [before, after] = [present ?? '', wanted].map((text) => stripComments(stripInitialCluster(text)));
   if (before !== after) return { scope: 'settings', effect: 'turn' };
@@ -61,12 +64,12 @@ function classify(path: string, content: Buffer, comparison: Comparison): Omit<F
   if (layout.startFiles(member).includes(path))
     return classifyStartFile(content.toString(), present, defects.has(path));
   if (path.startsWith(`${layout.etc}/portal/`)) {
-    // Only a deployment installs a portal.
+    // The portal is not installed yet. Its files count as settings, so that only a deployment installs it.
     if (!digests.has(layout.portalUnit)) return { scope: 'settings', effect: 'live' };
     return { scope: portalFileScope(path, content.toString(), present), effect: 'live' };
   }
-  // Keep it current, or a member that restarts without data would recreate a removed user.
-  // Without it, the member's certificates are not copied at boot.
+  // Keep the initial access file current, or a member that restarts without data would recreate a removed user. If the
+  // file is missing, it has to be uploaded, because the member's certificates are not copied at boot without it.
   if (isInitialAccessFile(path)) return { scope: 'certificates', effect: digests.has(path) ? 'optional' : 'live' };
   // Removing an administrator is a revocation, so it must not wait for a deployment.
   const recipients = backupRecipientsIn(path, content);
@@ -75,13 +78,17 @@ function classify(path: string, content: Buffer, comparison: Comparison): Omit<F
   if (!isCertificateFile(path)) return { scope: 'settings', effect: 'live' };
   if (basename(path) === memberFiles.ca)
     return { scope: 'certificates', effect: engine.reloadsCa ? 'live' : 'restart' };
-  // Certificates that also have its present addresses go first, so that its peers accept it at the new ones.
+  // A moving member gets certificates that lack its current address only at its restart. Certificates that also have
+  // that address are uploaded first, so that its peers accept it at the new one.
   return isMoved && !path.endsWith('.der')
     ? { scope: 'settings', effect: 'turn' }
     : { scope: 'certificates', effect: 'live' };
 }
 
-/** Includes the units of a portal or of upkeep that the plan no longer has there: uploading a file that is not wanted removes it. */
+/**
+ * Lists the files that differ on a host. This includes portal and upkeep units that the plan no longer puts there,
+ * because "uploading" an unwanted file removes it.
+ */
 export function fileChanges(comparison: Comparison): readonly FileChange[] {
   const { layout, wanted, digests, defects } = comparison;
   const changes = [...wanted]

@@ -1,10 +1,10 @@
-// Requirements as data, and their comparison with a host's report, whose lines are `KEY VALUE`.
-// templates/host/requirements.sh is the same comparison for installers.
+// Expresses host requirements as data, and evaluates them against a host's report, whose lines are `KEY VALUE`.
+// templates/host/requirements.sh implements the same evaluation for installers.
 
 import type { Finding } from '../../errors/finding.js';
 import { readFactLines } from '../ssh/fact-lines.js';
 
-/** Holds if any value of the key passes the test; if negated, if none does. */
+/** A test of one key in a host's report. It holds if any of the key's values passes or, if negated, if none does. */
 export interface Condition {
   readonly key: string;
   readonly test: 'equals' | 'starts' | 'below' | 'among' | 'outside';
@@ -12,13 +12,16 @@ export interface Condition {
   readonly isNegated: boolean;
 }
 
-/** In `what` and `hint`, `{KEY}` stands for the values of a key, and `{KEY/1000}` for its value in a larger unit. */
+/**
+ * A rule that a host must not violate. In `what` and `hint`, `{KEY}` is replaced with the key's values, and
+ * `{KEY/1000}` with its value divided by 1000.
+ */
 export interface HostRequirement extends Finding {
   /** A warning does not stop the installation. */
   readonly severity: 'error' | 'warning';
-  /** It is violated if all of these hold. */
+  /** The requirement is violated if all of these conditions hold. */
   readonly when: readonly Condition[];
-  /** The field of the plan whose edit has caused the violation, if that is certain. */
+  /** The plan field whose edit caused the violation, if that is certain. */
   readonly field?: string;
   /** Whether it concerns the release, and so is reported once for all hosts. */
   readonly isGeneral?: boolean;
@@ -32,7 +35,7 @@ export const equals = conditionOf('equals');
 export const startsWith = conditionOf('starts');
 /** Compares integers, or versions such as 3.5.9 and 3.5.10. */
 export const below = conditionOf('below');
-/** @param values without spaces */
+/** Creates a condition that holds if the key has one of `values`, which must not contain spaces. */
 export const among = (key: string, values: readonly string[]): Condition => conditionOf('among')(key, values.join(' '));
 export const outside = (key: string, values: readonly string[]): Condition =>
   conditionOf('outside')(key, values.join(' '));
@@ -72,7 +75,10 @@ function testOf({ test, operand }: Condition): (value: string) => boolean {
   }
 }
 
-/** The violated requirements, with the host's values in their texts. A setting's key is its name: `ETCD_NAME`. */
+/**
+ * Returns the requirements that a host's report violates, with the host's values filled into their texts. A member's
+ * setting is tested with its variable name as the key, such as `ETCD_NAME`.
+ */
 export function findViolations<Requirement extends HostRequirement>(
   requirements: readonly Requirement[],
   report: string,
@@ -90,7 +96,10 @@ export function findViolations<Requirement extends HostRequirement>(
     .map((each) => ({ ...each, what: fill(each.what), hint: each.hint && fill(each.hint) }));
 }
 
-/** For requirements.sh: a line for each condition, then one with the severity and the texts. Tabs separate the fields. */
+/**
+ * Serializes requirements for requirements.sh. Each becomes one line per condition, followed by a line with its
+ * severity and texts. Fields are separated by tabs.
+ */
 export const renderRequirements = (requirements: readonly HostRequirement[]): string =>
   requirements
     .flatMap(({ when, severity, what, hint = '' }) => [

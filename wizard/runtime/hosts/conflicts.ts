@@ -1,4 +1,4 @@
-// Compares hosts with the requirements for their owner, and explains the conflicts.
+// Detects and explains hosts that belong to another cluster or member, or were deployed from a newer copy of DIR.
 
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -37,14 +37,19 @@ export type WithConflict<Host> = Host & { readonly conflict: Conflict | undefine
 
 interface ConflictOptions {
   readonly plan: Plan;
-  /** Absolute. */
+  /** The absolute path of DIR. */
   readonly dir: string;
-  /** A removal also deletes data that was replaced, which a deployment leaves alone. */
+  /**
+   * Whether members are being uninstalled. That also deletes archived data, so hosts with only such data are checked
+   * too.
+   */
   readonly isRemoval?: boolean;
   readonly replaceCa?: boolean;
 }
 
-/** Undefined if the host has none, or a damaged one, which a deployment replaces. */
+/**
+ * Reads the revocation list on a host. Undefined if it is missing or damaged, in which case a deployment replaces it.
+ */
 export async function readInstalledCrl({ crl }: Installation): Promise<CrlSummary | undefined> {
   if (crl === undefined) return undefined;
   const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
@@ -56,7 +61,7 @@ export async function readInstalledCrl({ crl }: Installation): Promise<CrlSummar
   }
 }
 
-/** The facts that `identify` prints, with those of the revocation list. */
+/** Rebuilds the report that the host script's `identify` prints, and adds facts about the host's revocation list. */
 function ownerReport(found: Installation, list: CrlSummary | undefined): string {
   const facts = {
     'owner-state': found.state,
@@ -86,7 +91,10 @@ function toConflict({ kind, what }: OwnerRequirement): Conflict {
   return { kind: 'other-ca', what, hint };
 }
 
-/** Inspect the hosts first: DIR is always changed before them, so a concurrent command in DIR can't make it look outdated. */
+/**
+ * Finds each host's first conflict with DIR, if any. Inspect the hosts before calling this: commands always change DIR
+ * before the hosts, so in this order a concurrent command can't make DIR look outdated.
+ */
 export async function detectConflicts<Host extends InspectedHost>(
   hosts: readonly Host[],
   { plan, dir, isRemoval = false }: ConflictOptions,
@@ -125,7 +133,8 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
     case 'other-ca':
       return {
         what: `the hosts of ${plan.cluster.name} trust a CA that ${dir} does not have`,
-        // With shared copies, this CA may be the one that a removed administrator has.
+        // With several administrators, don't suggest --replace-ca: this DIR's CA may be a removed administrator's old
+        // one.
         hint:
           plan.admins === undefined
             ? `use the folder that deployed them. If it is lost: ${command('deploy --replace-ca')} keeps the data, and every client needs a new kit`
@@ -139,7 +148,10 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
   }
 }
 
-/** @throws WizardError `stale-dir`, `host-unfit` for the first of these kinds that a host has */
+/**
+ * Throws an error for the first of `kinds` that any host has.
+ * @throws {@link WizardError} `stale-dir` if DIR is outdated, or `host-unfit` for any other conflict.
+ */
 export function throwConflicts(
   hosts: readonly WithConflict<InspectedHost>[],
   kinds: readonly Conflict['kind'][],
@@ -158,7 +170,10 @@ export function throwConflicts(
   }
 }
 
-/** @throws WizardError `stale-dir`, `host-unfit` unless DIR may change all these hosts */
+/**
+ * Checks that DIR may change all these hosts.
+ * @throws {@link WizardError} `stale-dir` if DIR is outdated, or `host-unfit` for any other conflict.
+ */
 export async function rejectConflicts(hosts: readonly InspectedHost[], options: ConflictOptions): Promise<void> {
   const kinds = [
     'stale',

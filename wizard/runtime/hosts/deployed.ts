@@ -1,4 +1,4 @@
-// What each host had when it was last reached, so that pending changes can be listed without SSH.
+// Records what each host had when it was last reached, so that pending changes can be listed without SSH.
 
 import { basename } from 'node:path';
 import * as z from 'zod';
@@ -11,11 +11,14 @@ import { backupRecipientsIn, isCertificateFile, isInitialAccessFile } from './ch
 import { readLineage, writeLineage } from './lineage.js';
 import { type DeploymentContext, hostFiles, readMemberTree, sha256 } from './tree.js';
 
-/** For each scope, a digest of DIR's files when the host had all of them; empty if it lacked some. */
+/**
+ * A host's record. For each scope it has a digest of the files that the host received, or '' if some were still
+ * pending.
+ */
 const recordSchema = z.object({
   certificates: z.string(),
   settings: z.string(),
-  /** The version of its release. */
+  /** The version of the host's release. */
   release: z.string().exactOptional(),
   /** `-INSTANCE`, or empty. */
   suffix: z.string(),
@@ -24,7 +27,7 @@ const recordSchema = z.object({
 type HostRecord = z.infer<typeof recordSchema>;
 type Digests = Pick<HostRecord, PendingChange['scope']>;
 
-/** A string is the record of an earlier release: see `legacyDigest`. */
+/** The records, by member name. Earlier releases stored a string instead: see `legacyDigest`. */
 const section = new StateSection('hosts', z.record(z.string(), z.union([z.string(), recordSchema])));
 
 const readRecords = async (dir: string) => new Map(Object.entries((await section.read(dir)) ?? {}));
@@ -46,7 +49,7 @@ async function digestsOf(site: DeploymentContext, member: Member, withPortal = t
   return { certificates: digest(true), settings: digest(false) };
 }
 
-/** Earlier releases recorded one digest for all files. */
+/** Computes the single digest of all of a member's files that earlier releases recorded. */
 async function legacyDigest(dir: string, { name }: Member): Promise<string> {
   const parts = [...(await readMemberTree(dir, name))].map(([path, content]) => {
     if (isInitialAccessFile(path)) return '';
@@ -58,12 +61,12 @@ async function legacyDigest(dir: string, { name }: Member): Promise<string> {
 
 export interface HostOutcome {
   readonly member: Member;
-  /** What it still lacks. */
+  /** The scopes in which the host still has pending changes. */
   readonly pending: readonly PendingChange['scope'][];
   readonly release: string | undefined;
 }
 
-/** Needs DIR's lock. */
+/** Records what each host has after a rollout. The caller must hold DIR's lock. */
 export async function recordDeployed(site: DeploymentContext, outcomes: readonly HostOutcome[]): Promise<void> {
   const records: Record<string, HostRecord> = {};
   for (const { member, pending, release } of outcomes) {
@@ -74,13 +77,13 @@ export async function recordDeployed(site: DeploymentContext, outcomes: readonly
   if (outcomes.length > 0) await section.update(site.dir, (known) => ({ ...known, ...records }));
 }
 
-/** For hosts that a recovery has found. Needs DIR's lock. */
+/** Marks members as deployed after a recovery has found them on their hosts. The caller must hold DIR's lock. */
 export async function addDeployedMembers(dir: string, names: readonly string[]): Promise<void> {
   const lineage = await readLineage(dir);
   await writeLineage(dir, { ...lineage, members: [...new Set([...lineage.members, ...names])] });
 }
 
-/** Needs DIR's lock. */
+/** Deletes the deployment records of these members. The caller must hold DIR's lock. */
 export async function forgetDeployedMembers(dir: string, names: readonly string[]): Promise<void> {
   const isKept = (name: string): boolean => !names.includes(name);
   await section.update(
@@ -91,7 +94,7 @@ export async function forgetDeployedMembers(dir: string, names: readonly string[
   if (!lineage.members.every(isKept)) await writeLineage(dir, { ...lineage, members: lineage.members.filter(isKept) });
 }
 
-/** After all members were removed from their hosts. */
+/** Deletes all deployment records, after all members were removed from their hosts. */
 export async function clearDeployedMembers(dir: string): Promise<void> {
   await section.write(dir, undefined);
   await writeLineage(dir, { ...(await readLineage(dir)), members: [] });
@@ -103,13 +106,13 @@ export const deployedMembers = async (dir: string): Promise<ReadonlySet<string>>
 
 export const isDeployed = async (dir: string): Promise<boolean> => (await deployedMembers(dir)).size > 0;
 
-/** The suffix of the instance that was deployed; undefined if none was. */
+/** The suffix of the deployed instance: `-INSTANCE`, or empty. Undefined if nothing was deployed. */
 export async function deployedInstanceSuffix(dir: string): Promise<string | undefined> {
   const [record] = (await readRecords(dir)).values();
   return typeof record === 'string' ? '' : record?.suffix;
 }
 
-/** By member: the version of the release that its host had. */
+/** Maps each member's name to the version of the release that its host last had. */
 export async function deployedReleases(dir: string): Promise<ReadonlyMap<string, string>> {
   const records = [...(await readRecords(dir))];
   return new Map(
@@ -119,11 +122,11 @@ export async function deployedReleases(dir: string): Promise<ReadonlyMap<string,
   );
 }
 
-/** Earlier releases did not record the version. */
+/** Whether any host was last deployed by an earlier release of Quorate, which did not record the version. */
 export const hasUnrecordedRelease = async (dir: string): Promise<boolean> =>
   [...(await readRecords(dir)).values()].some((record) => typeof record === 'string');
 
-/** None if the cluster was installed by other means. */
+/** Lists the changes in DIR that the hosts have not received. Empty if the cluster was not installed by `deploy`. */
 export async function pendingHostChanges(site: DeploymentContext): Promise<readonly PendingChange[]> {
   const { plan, dir } = site;
   const deployed = await deployedMembers(dir);
@@ -135,7 +138,7 @@ export async function pendingHostChanges(site: DeploymentContext): Promise<reado
     if (!deployed.has(member.name)) return [{ member: member.name, scope: 'settings' }];
     const isSame = typeof record === 'string' && record === (await legacyDigest(dir, member));
     const digests = await digestsOf(site, member);
-    // The certificates of a portal that is not installed yet are a part of its settings.
+    // If the portal is not installed yet, its certificates count as settings and not as pending certificates.
     if (
       typeof record === 'object' &&
       member.name === plan.portal?.member &&

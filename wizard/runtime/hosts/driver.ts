@@ -33,7 +33,10 @@ import { checkTakeOver } from './take-over.js';
 const maxCrashes = 3;
 const crashPollMs = 2000;
 
-/** Empty if the host does not respond: whether the member is healthy does not depend on SSH. */
+/**
+ * Reads the state of the member's process. An SSH failure gives empty facts, because it does not mean that the member
+ * is unhealthy.
+ */
 const readProcessFacts = async (host: Host): Promise<HostFacts> =>
   parseHostFacts(await host.run('process').catch(() => ''));
 
@@ -53,7 +56,8 @@ export class HostDriver implements RolloutDriver {
     this.#context = context;
     this.#request = request;
     this.data = {
-      // The kubelet would keep the setting for later restarts, each of which would remove the other members again.
+      // Static pods can't do this. The kubelet would keep the flag, and each later restart would remove the other
+      // members.
       canForceNewCluster: context.layout.script === 'systemd',
       inspect: (name) => inspectHostData(context, this.#target(name)),
       copy: (name, folder) => downloadData(this.#target(name).host, folder),
@@ -134,7 +138,7 @@ export class HostDriver implements RolloutDriver {
     const installations = targets.map(({ member, facts }) => ({ member, installation: facts.installation }));
     // Check conflicts first: another cluster on the host would explain port and data errors.
     await rejectConflicts(installations, { plan, dir, replaceCa: this.#request.replaceCa === true });
-    // An address that a host lacks explains what fails in the network.
+    // If a host lacks its address, omit the network failures, which are only a consequence.
     const isExplained = checks.some(lacksAddress);
     throwFindings([
       ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: check.member.name }))),
@@ -142,7 +146,7 @@ export class HostDriver implements RolloutDriver {
     ]);
     for (const warning of new Set(checks.flatMap(hostWarnings))) report.warnOnce(warning);
     const deployed = await deployedMembers(dir);
-    // During a take-over the data is still in its old folder.
+    // Members that are being taken over are exempt, because their data is still in its old folder.
     const lost = targets.filter(
       ({ member: { name }, facts, state, hasRestoredData }) =>
         (deployed.has(name) || (facts.wasStarted && !state.isForeign)) &&
@@ -159,7 +163,10 @@ export class HostDriver implements RolloutDriver {
     if (this.#request.isDeployment === true) await checkTakeOver(this.#context, this.#targets);
   }
 
-  /** DIR first, then the hosts, then their files: after an interruption no host is ahead of DIR. */
+  /**
+   * Saves a new generation in DIR, and then records it on the hosts, before any of their files change. In this order,
+   * an interruption never leaves a host ahead of DIR.
+   */
   async begin(): Promise<void> {
     const { plan, dir } = this.#context;
     const lineage = await advanceLineage(plan, dir);
@@ -204,7 +211,7 @@ export class HostDriver implements RolloutDriver {
 
   async confirm(name: string): Promise<void> {
     const { host, facts } = this.#target(name);
-    // The deployment that started it may have been interrupted.
+    // Also confirm a member that an earlier, interrupted deployment started.
     if (this.#started.has(name) || !facts.wasStarted || facts.isUnconfirmed) await host.run('confirm');
   }
 
@@ -258,7 +265,10 @@ export class HostDriver implements RolloutDriver {
     await this.#reportRestarts(done);
   }
 
-  /** systemd and the kubelet restart a member that crashes, after which it looks healthy. */
+  /**
+   * Warns of members that restarted unexpectedly. systemd and the kubelet restart a member that crashes, so it would
+   * otherwise look healthy.
+   */
   async #reportRestarts(done: readonly RolloutStep[]): Promise<void> {
     const changed = new Set(done.map(({ member }) => member));
     const kept = this.#targets.filter(
@@ -272,7 +282,7 @@ export class HostDriver implements RolloutDriver {
   }
 }
 
-/** Completes the sentence "its log …". */
+/** Returns text that completes the sentence "its log …": the last lines of the log, or why it can't be read. */
 async function describeLog(host: Host): Promise<string> {
   try {
     const lines = (await host.run('log')).trimEnd().split('\n');

@@ -19,40 +19,42 @@ interface ForeignEtcd {
 }
 
 export interface HostFacts {
-  /** All lines, for `findViolations`. */
+  /** The host's complete report, for `findViolations`. */
   readonly report: string;
-  /** Identifies the member that is installed there, or has left its data. */
+  /** The member that is installed on the host, or whose data is still there. */
   readonly installation: Installation | undefined;
   /** Whether a member was started there before, so that it must have data. */
   readonly wasStarted: boolean;
-  /** Whether its release was switched, and the member has not been seen healthy since. */
+  /** Whether the member's release was switched, and it has not been seen healthy since. */
   readonly isUpgrading: boolean;
-  /** Whether the host has yet to learn that the member was healthy with its data and its present settings. */
+  /** Whether the host has not yet recorded that the member was healthy with its current data and settings. */
   readonly isUnconfirmed: boolean;
-  /** Whether files in its data folder belong to another user. */
+  /** Whether files in the member's data folder belong to another user. */
   readonly hasWrongDataOwner: boolean;
-  /** Changes with each start of the member's process. */
+  /** An id that changes with each start of the member's process. */
   readonly invocation: string;
-  /** How often systemd or the kubelet has restarted it since it was last started on request. */
+  /** How often systemd or the kubelet has restarted the member since it was last started on request. */
   readonly crashes: number;
-  /** Whether it has exited, and systemd does not restart it. */
+  /** Whether the member has exited, and systemd does not restart it. */
   readonly hasFailed: boolean;
-  /** As `uname -m` prints it: `x86_64`. */
+  /** The host's processor, as `uname -m` prints it: `x86_64`. */
   readonly architecture: string;
-  /** Whether the member's unit or pod runs, also if it is another one of the same name. */
+  /** Whether a unit or pod with the member's name is running, even if it belongs to another installation. */
   readonly runs: boolean;
-  /** The entries of its data folder, excluding archived data and what Debian's etcd package created. */
+  /** The entries of the member's data folder, excluding archived data and what Debian's etcd package created. */
   readonly data: readonly string[];
-  /** The scopes of the changes for which it has not been restarted yet. */
+  /** The scopes of the changes for which the member has not been restarted yet. */
   readonly pendingRestart: readonly ChangeScope[];
   readonly ports: ReadonlySet<number>;
-  /** The URLs at which it runs. They differ from its settings if it has not been restarted since these were uploaded. */
+  /** The URLs at which the member runs. They differ from its settings if it was not restarted after an upload. */
   readonly runsAt: { readonly client: string; readonly peer: string } | undefined;
-  /** Its ETCD_* settings. */
+  /** The member's ETCD_* settings on the host. */
   readonly settings: ReadonlyMap<string, string>;
   /** SHA-256 of the files that Quorate uploads, by path. */
   readonly files: ReadonlyMap<string, string>;
-  /** By path: what is wrong with a file apart from its content, such as `is not enabled`. Installing it again repairs that. */
+  /**
+   * Maps a file's path to a problem other than its content, such as `is not enabled`. Reinstalling the file repairs it.
+   */
   readonly defects: ReadonlyMap<string, string>;
   readonly obstacles: readonly HostObstacle[];
   /** The contents of the configuration files. */
@@ -64,16 +66,16 @@ export interface HostFacts {
   /** `release` and `toolsRelease`, if they were deployed with a Node.js whose version is known. */
   readonly installedRelease: InstalledRelease | undefined;
   readonly installedTools: InstalledRelease | undefined;
-  /** The ids of all releases that are there. */
+  /** The ids of all releases that are stored on the host. */
   readonly storedReleases: readonly string[];
   readonly foreign: ForeignEtcd | undefined;
 }
 
-/** What only preflight needs. */
+/** Measurements of a host that only the preflight checks need. */
 export interface HostProbe {
-  /** All lines, for `findViolations`. */
+  /** The probe's complete report, for `findViolations`. */
   readonly report: string;
-  /** How far its clock is ahead of this machine's. */
+  /** How far the host's clock is ahead of this machine's. Negative if it is behind. */
   readonly aheadMs: number;
   readonly freeBytes: number;
   /** The mean latency of a synchronous disk write. */
@@ -90,7 +92,10 @@ function parseObstacle(kind: HostObstacle['kind'], line: string): HostObstacle {
   return { kind, unit, subject };
 }
 
-/** @param id `/opt/NAME/VERSION-HASH`, or `IMAGE:VERSION@HASH` */
+/**
+ * Parses a release id. Returns undefined unless both its version and the Node.js version are known.
+ * @param id - `/opt/NAME/VERSION-HASH`, or `IMAGE:VERSION@HASH`.
+ */
 function parseInstalledRelease(id = '', nodeVersion = ''): InstalledRelease | undefined {
   const [, version] = /[/:]([^/:]+)[-@][0-9a-f]{8}$/.exec(id) ?? [];
   return version !== undefined && /^\d+\.\d+\.\d+$/.test(nodeVersion) ? { id, version, nodeVersion } : undefined;
@@ -124,7 +129,7 @@ export function parseHostFacts(text: string): HostFacts {
     runs: ['active', 'activating', 'reloading'].includes(one('state') ?? ''),
     data: all('data'),
     pendingRestart: changeScopes.filter((scope) => all('restart').includes(scope)),
-    // `0100007F:094B`, as /proc/net/tcp has it, is port 2379.
+    // /proc/net/tcp lists ports in hexadecimal: `0100007F:094B` is port 2379.
     ports: new Set(all('port').map((address) => Number.parseInt(splitAt(':', address)[1], 16))),
     runsAt: client === undefined || peer === undefined ? undefined : { client, peer },
     settings: new Map(all('setting').map((line) => splitAt('=', line.replace(/="(.*)"$/, '=$1')))),
@@ -153,7 +158,10 @@ export function parseHostFacts(text: string): HostFacts {
   };
 }
 
-/** @param asked the times of the request and the response, by this machine's clock */
+/**
+ * Parses the output of the host script's `probe_host`.
+ * @param asked - The times of the request and the response, by this machine's clock.
+ */
 export function parseHostProbe(text: string, asked: { readonly from: number; readonly to: number }): HostProbe {
   const { number } = readFactLines(text);
   const clock = number('clock') ?? asked.from;

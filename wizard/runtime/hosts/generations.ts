@@ -1,4 +1,5 @@
-// Queries all members' hosts for the copy of DIR that deployed them. Skips unreachable hosts.
+// Checks which copy of DIR last deployed each host, and records DIR's current generation on the hosts. Unreachable
+// hosts are skipped.
 
 import { isRefusedEdit, WizardError } from '../../errors/errors.js';
 import { mapConcurrent } from '../../util/concurrent.js';
@@ -18,7 +19,10 @@ interface Identification {
   readonly unreachable: readonly WizardError[];
 }
 
-/** @param mayAsk whether ssh and sudo may prompt */
+/**
+ * Reads which member each reachable host has, and whether that conflicts with DIR.
+ * @param mayAsk - Whether ssh and sudo may prompt.
+ */
 export async function identifyHosts(context: Omit<HostContext, 'report'>, mayAsk: boolean): Promise<Identification> {
   const all = context.plan.members.map((member) => new Host(context, member));
   const failures = await connectAll(all, context.signal, mayAsk);
@@ -36,8 +40,8 @@ export async function identifyHosts(context: Omit<HostContext, 'report'>, mayAsk
 }
 
 /**
- * Records the present generation of DIR on those of its members' hosts that lack it.
- * @returns why that failed on some
+ * Records DIR's current generation on the installed hosts that lack it.
+ * @returns The errors of the hosts on which that failed.
  */
 export async function recordGeneration(
   hosts: readonly IdentifiedHost[],
@@ -59,7 +63,10 @@ export async function recordGeneration(
   return failures.filter((failure) => failure !== undefined);
 }
 
-/** Afterwards the hosts record what the command has changed in DIR, even if none of their files did, so that other copies are refused. */
+/**
+ * Runs a command unless the hosts show that DIR is outdated. With `hosts: 'check'`, the hosts then record DIR's new
+ * generation, even if none of their files changed, so that other copies of DIR are rejected.
+ */
 export async function withHostsChecked<Result>(
   options: GuardOptions & DeploymentContext,
   run: () => Promise<Result>,
@@ -68,9 +75,10 @@ export async function withHostsChecked<Result>(
   const unprompted = await identifyHosts(options, false);
   const { hosts, unreachable } = unprompted.hosts.length > 0 ? unprompted : await identifyHosts(options, true);
   const own = hosts.filter(({ installation, conflict }) => installation !== undefined && conflict === undefined);
-  // A single host that another cluster has reused must not keep its member from being replaced.
+  // A foreign CA is an error only if no host is ours. One host that another cluster reuses must not prevent replacing
+  // its member.
   throwConflicts(hosts, own.length === 0 && !options.replaceCa ? ['stale', 'other-ca'] : ['stale'], options);
-  // A deployment reports unreachable hosts, and records its generation, itself.
+  // A deployment reports unreachable hosts and records the generation itself.
   if (options.hosts !== 'check') return run();
   const [failure] = unreachable;
   if (hosts.length === 0 && failure !== undefined)
@@ -82,7 +90,8 @@ export async function withHostsChecked<Result>(
     wasRefused = isRefusedEdit(error);
     throw error;
   } finally {
-    // Also after a failure, which may have changed the store. A refused plan must not make other copies outdated.
+    // Record the generation even after a failure, which may have changed the store. Skip it for a rejected plan, which
+    // must not make other copies outdated.
     const plan = signal.aborted || wasRefused ? undefined : await options.readPlan();
     const failures =
       plan === undefined ? [] : await recordGeneration(own, { plan, dir }).catch((error: Error) => [error]);

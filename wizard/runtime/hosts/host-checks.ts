@@ -17,7 +17,7 @@ export interface HostCheckInput {
   readonly member: Member;
   readonly facts: HostFacts;
   readonly probe: HostProbe;
-  /** Undefined if the host keeps the release that it has. */
+  /** The release to install. Undefined if the host keeps its current release. */
   readonly release: Release | undefined;
   readonly tools?: Release | undefined;
   /** Whether it is an adopted member that has not been taken over yet. */
@@ -28,14 +28,19 @@ export interface HostCheckInput {
   readonly restored?: { readonly storageVersion: string } | undefined;
 }
 
-/** Adds what the host can't know. */
+/**
+ * Combines the host's reports with facts that it can't know: its clock offset, and the versions that the cluster runs.
+ */
 function reportOf({ facts, probe, versions }: HostCheckInput): string {
   const clock = `${probe.aheadMs > 0 ? 'ahead' : 'behind'} ${Math.round(Math.abs(probe.aheadMs) / 1000)}`;
   const running = versions.map((version) => `running ${minorVersion(version)}`);
   return [facts.report, probe.report, clock, ...running].join('\n');
 }
 
-/** A member that runs there shows that `ssh` still leads to the server that it was to leave. */
+/**
+ * Returns a hint if the member's `host` was changed but its `ssh` still leads to the old server. That is the case if
+ * the member runs there at another address.
+ */
 function moveHint({ member, facts: { runs, runsAt } }: HostCheckInput): string | undefined {
   const { name, host, ssh } = member;
   const before = runs && runsAt !== undefined ? hostOfUrl(new URL(runsAt.client)) : host;
@@ -51,7 +56,7 @@ function violationsOf(check: HostCheckInput, severity: HostRequirement['severity
   return findViolations(requirements, reportOf(check)).filter((each) => each.severity === severity);
 }
 
-/** What has to be fixed before anything is changed. */
+/** Returns the host's problems that have to be fixed before anything is changed. */
 export function checkHost(check: HostCheckInput): readonly Finding[] {
   return [
     ...violationsOf(check, 'error').map(({ what, hint, field }) => ({ what, hint, ...(field && { field }) })),
@@ -59,7 +64,7 @@ export function checkHost(check: HostCheckInput): readonly Finding[] {
   ];
 }
 
-/** Whether its host lacks an address that it listens on. */
+/** Whether the host lacks an address that its member has to listen on. */
 export const lacksAddress = ({ member, probe }: HostCheckInput): boolean =>
   findViolations(addressRequirements({ member }), probe.report).length > 0;
 

@@ -14,7 +14,7 @@ import type { DeploymentContext, FileContents } from './tree.js';
 /** The context of operations on hosts, which must run within `withSshPool`. */
 export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'report'> {}
 
-/** What `run_action` in templates/host/common.sh accepts. */
+/** The actions that `run_action` in templates/host/common.sh accepts. */
 type ScriptAction =
   | 'inspect'
   | 'identify'
@@ -88,14 +88,17 @@ export class Host {
     this.#signal = signal;
   }
 
-  /** @throws WizardError `host-failed` */
+  /**
+   * Runs an action as root, and returns its output.
+   * @throws {@link WizardError} `host-failed` if the action or the connection fails.
+   */
   run(action: ScriptAction, args: readonly string[] = [], input?: RunOptions['input']): Promise<string> {
     const isUpload = input !== undefined && action !== 'record';
     const options = { signal: this.#signal, input: input ?? [], ...(isUpload && { timeoutMs: uploadTimeoutMs }) };
     return this.connection.run(this.#script, [...this.#args, action, ...args], options);
   }
 
-  /** Runs an action whose output is a file. */
+  /** Runs an action that prints a file, and streams that to `output`. */
   async download(
     action: 'send_data' | 'send_backup',
     output: NonNullable<RunOptions['output']>,
@@ -105,7 +108,7 @@ export class Host {
     await this.connection.run(this.#script, [...this.#args, action, ...args], options);
   }
 
-  /** Runs an action that verifies its input by the SHA-256 in its first argument. */
+  /** Uploads an archive to an action. Its SHA-256 is passed as the first argument, so that the host can verify it. */
   async send(action: ScriptAction, { bytes, sha256 }: Archive, args: readonly string[] = []): Promise<void> {
     await this.run(action, [sha256, ...args], [bytes]);
   }
@@ -117,7 +120,10 @@ export class Host {
 
 const isSecret = (path: string): boolean => /\.(key|secret|json|yaml)$/.test(path);
 
-/** The modes do not come from DIR, which may have been copied with any umask. */
+/**
+ * Packs files into a tar archive for a host. Modes are chosen by file extension and not taken from DIR, which may have
+ * been copied with any umask.
+ */
 export async function packFiles(files: FileContents): Promise<Archive> {
   const entries = [...files].map(([path, content]) => ({
     path: path.slice(1),

@@ -27,9 +27,9 @@ import { type FileContents, hostFiles, plannedHostFiles } from './tree.js';
 export interface DeployTarget extends HostWithFacts {
   readonly member: Member;
   readonly files: FileContents;
-  /** Undefined if it keeps its current release. */
+  /** The release to install. Undefined if the host keeps its current release. */
   readonly release: Release | undefined;
-  /** Set if the portal or upkeep needs another release of Quorate. */
+  /** The release of Quorate to install for the portal and upkeep, if the host needs a different one. */
   readonly toolsRelease: Release | undefined;
   readonly state: HostState;
   readonly present: Member;
@@ -42,7 +42,7 @@ export interface Inspection {
   readonly failures: ReadonlyMap<Host, WizardError>;
 }
 
-/** The offered release, or the host's own if it keeps that. */
+/** Returns the offered release, or the installed one if the host should keep it for its Node.js version. */
 function chooseRelease(
   use: ReleaseUse,
   offered: Release | undefined,
@@ -55,8 +55,9 @@ function chooseRelease(
 }
 
 /**
- * Builds each release when a host first needs it.
- * @param peers the hosts whose version an empty host gets; DIR has recorded the versions of the others
+ * Returns a function that selects the release for a host. Each release is built once, when a host first needs it.
+ * @param peers - The inspected hosts. An empty host gets their version, or a version that DIR has recorded for the
+ *   others.
  */
 export function createReleaseResolver(context: HostContext, peers: readonly HostFacts[], options: ReleaseOptions = {}) {
   const { dir, layout } = context;
@@ -103,7 +104,10 @@ function presentAddress(member: Member, { runs, runsAt, foreign }: HostFacts): M
   return { ...member, ...hosts, clientPort: httpsPortOf(client), peerPort: httpsPortOf(peer) };
 }
 
-/** @throws WizardError `stale-dir` */
+/**
+ * Connects to the requested hosts, and compares each with DIR.
+ * @throws {@link WizardError} `stale-dir` if a host was deployed from a newer copy of DIR.
+ */
 export async function inspectHosts(context: HostContext, request: RolloutRequest): Promise<Inspection> {
   const { dir, signal, report } = context;
   report.progress(`inspecting ${request.members.map(({ name }) => name).join(', ')}`);
@@ -111,7 +115,8 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
   const failures = await connectAll(hosts, signal);
   const judged = await detectConflicts(await gatherFacts(hosts, failures), context);
   throwConflicts(judged, ['stale'], context);
-  // A deployment refuses them in preflight. Otherwise one host that was given to another cluster must not hold up the rest.
+  // A deployment rejects conflicting hosts in preflight. Other rollouts skip them, so that one host that now belongs to
+  // another cluster does not block the rest.
   if (request.isDeployment !== true)
     for (const { host, conflict } of judged) if (conflict !== undefined) failures.set(host, unfitError(host, conflict));
 
@@ -146,14 +151,14 @@ async function gatherFacts(
 const unfitError = ({ member }: Host, { what, hint }: Conflict): WizardError =>
   new WizardError('host-unfit', `${member.name}: ${what}`, { hint });
 
-/** What all hosts of an inspection are compared with. */
+/** The desired state that every inspected host is compared with. */
 interface Goal {
   readonly context: HostContext;
   readonly request: RolloutRequest;
   readonly releaseFor: (facts: HostFacts) => Promise<Release | undefined>;
   /** The names of the adopted members. */
   readonly adopted: ReadonlySet<string>;
-  /** Whether the members' data is replaced with that of a restore. */
+  /** Whether the members' data is replaced with restored data. */
   readonly usesRestored: boolean;
 }
 
@@ -228,8 +233,8 @@ const changedFiles = ({ member, facts, files, present }: ComparedHost, context: 
   });
 
 /**
- * The planner treats the tools release as a file that needs no restart. It is installed and removed with the units that
- * use it.
+ * Lists a change of the tools release, which runs the portal and upkeep. The planner treats it as a file that needs no
+ * restart. It is installed and removed with the units that use it.
  */
 function changedTools({ facts, files, toolsRelease }: ComparedHost, context: HostContext): readonly FileChange[] {
   const change = (scope: FileChange['scope']): FileChange => ({

@@ -4,34 +4,37 @@ import { generationPattern } from './lineage.js';
 /** Identifies the member installed on a host, from the files there. */
 export interface Installation {
   /**
-   * `reserved`: its first deployment was interrupted before it had settings. `removed`: only its data is left. `archived`: only data that
-   * had been replaced is left.
+   * `installed` for a complete member. `reserved` if its first deployment was interrupted before it had settings,
+   * `removed` if only its data is left, and `archived` if only data that had been replaced is left.
    */
   readonly state: string;
   readonly cluster: string;
   readonly member: string;
-  /** Undefined if the files do not identify it. */
+  /** The member's engine. Undefined if the files do not identify it. */
   readonly engine: string | undefined;
   readonly run: string | undefined;
   /** The CA certificates that it trusts: DER in base64. */
   readonly authorities: readonly string[];
   readonly crl: Buffer | undefined;
-  /** Absent on a host that an earlier release deployed. */
+  /** The host's record of its last deployment. Absent if an earlier release deployed it. */
   readonly record: HostRecord | undefined;
 }
 
 export interface HostRecord {
   readonly path: string;
-  /** Absent if the file is damaged. */
+  /** The generation of DIR that last reached the host. Absent if the record is damaged. */
   readonly generation: string | undefined;
   /** The `authorityDigest` of the CA that it was deployed with. */
   readonly authority: string | undefined;
-  /** USER@MACHINE, and when. */
+  /** Who wrote the record, as USER@MACHINE. `at` says when. */
   readonly by: string;
   readonly at: string;
 }
 
-/** @param root DER in base64 */
+/**
+ * Returns the SHA-256 that identifies a CA in a host's record.
+ * @param root - The root certificate, as DER in base64.
+ */
 export const authorityDigest = (root = ''): string => hash('sha256', Buffer.from(root, 'base64'));
 
 /** Reads what `identify` in templates/host/owner.sh prints. Undefined for a host without a member. */

@@ -26,14 +26,16 @@ import { type DeploymentContext, hostFiles } from './tree.js';
 interface InstallerOptions extends DeploymentContext {
   readonly folder: string;
   readonly release: Release | undefined;
-  /** For the portal and for upkeep, if this host needs it. */
+  /** The release of Quorate for the portal and upkeep, if this host needs one. */
   readonly tools: Release | undefined;
-  /** What the administrator has asked for. */
+  /** The release options that the administrator gave. */
   readonly requested: ReleaseOptions;
   readonly lineage: DirLineage;
 }
 
-/** Adds an installer's hints, and the options that waive a requirement. */
+/**
+ * Converts an ownership requirement for an installer: adds its hint, and the installer option that waives it, if any.
+ */
 function forInstaller(
   { kind, when, what: found }: OwnerRequirement,
   { name }: Member,
@@ -85,7 +87,7 @@ async function renderOwnerRequirements(
   return renderRequirements(requirements.flatMap((each) => forInstaller(each, member, layout)));
 }
 
-/** What `value` in templates/host/installer.sh reads. */
+/** Renders the `NAME VALUE` lines that `value` in templates/host/installer.sh reads. */
 function valuesText(member: Member, { plan, layout, release, tools }: InstallerOptions): string {
   const engine = engineFor(plan);
   const listen = listenAddress(member);
@@ -150,10 +152,16 @@ function describeEffects(member: Member, paths: readonly string[], options: Inst
   ];
 }
 
-/** Units, settings and scripts. */
+/**
+ * Whether the installer embeds this file as readable text. Units, settings and scripts are, so that they can be
+ * reviewed.
+ */
 const isReviewable = (path: string): boolean => /\.(service|path|timer)$|\/(member\.env|start-checks\.sh)$/.test(path);
 
-/** Writes FOLDER/install-NAME.sh. @returns its path */
+/**
+ * Writes FOLDER/install-NAME.sh.
+ * @returns Its path.
+ */
 export async function writeInstaller(member: Member, options: InstallerOptions): Promise<string> {
   const { plan, folder, layout, release, tools, requested } = options;
   const files = [...(await hostFiles(options, member))];
@@ -182,7 +190,7 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     'tree.tar': (await packFiles(new Map(files.filter(([path]) => !isReviewable(path))))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),
     ...(tools?.archive && { tools: (await tools.archive()).bytes }),
-    // tar accepts an archive that is cut off between two files.
+    // A last entry lets the installer detect truncation, since tar accepts an archive that is cut off between files.
     end: '',
   };
   const archive = await buffer(

@@ -1,5 +1,6 @@
-// The generations that this copy of DIR has gone through. Hosts record the last one that reached them, so a copy
-// that lacks a host's generation is older than the one that deployed it, or has diverged from it.
+// Tracks the generations of this copy of DIR: its contents get a new generation id when they have changed. Each host
+// records the last generation that reached it. A copy that lacks a host's generation is therefore older than the copy
+// that deployed the host, or has diverged from it.
 
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
@@ -19,7 +20,7 @@ const shape = z.object({
   members: z.array(z.string()),
   /** The digest of DIR's contents in its last generation. */
   digest: z.string(),
-  /** The oldest first. */
+  /** The generation ids, oldest first. */
   generations: z.array(z.string().regex(generationPattern)),
 });
 
@@ -27,14 +28,20 @@ export type DirLineage = z.infer<typeof shape>;
 
 const section = new StateSection('lineage', shape);
 
-/** @throws WizardError `files-refused` if the state is damaged */
+/**
+ * Reads DIR's lineage, which is empty if none is recorded.
+ * @throws {@link WizardError} `files-refused` if DIR's state file is damaged.
+ */
 export const readLineage = async (dir: string): Promise<DirLineage> =>
   (await section.read(dir)) ?? { members: [], digest: '', generations: [] };
 
-/** Needs DIR's lock. */
+/** Saves DIR's lineage. The caller must hold DIR's lock. */
 export const writeLineage = (dir: string, lineage: DirLineage): Promise<void> => section.write(dir, lineage);
 
-/** Covers the plan, the members' files and the users' certificates. Not where DIR is, nor how its owner logs in to the hosts. */
+/**
+ * Hashes the plan, the members' files and the users' certificates. DIR's location and `cluster.ssh` are excluded, so
+ * that they can differ between administrators.
+ */
 async function digestOf(plan: Plan, dir: string): Promise<string> {
   const trees = await mapConcurrent(plan.members, async ({ name }) =>
     [...(await readMemberTree(dir, name))].map(([path, content]) => [path, sha256(content)]).sort(),
@@ -46,8 +53,9 @@ async function digestOf(plan: Plan, dir: string): Promise<string> {
 }
 
 /**
- * The lineage with the present contents of DIR as its last generation. The id follows from the previous one and the contents, so commands
- * that change nothing make no other copy outdated, and two copies that make the same change still agree.
+ * Returns the lineage with DIR's current contents as its last generation, without saving it. A new id is derived from
+ * the previous id and the contents. Commands that change nothing therefore make no other copy outdated, and two copies
+ * that make the same change still agree.
  */
 export async function currentLineage(plan: Plan, dir: string): Promise<DirLineage> {
   const [lineage, digest] = await Promise.all([readLineage(dir), digestOf(plan, dir)]);
@@ -56,7 +64,7 @@ export async function currentLineage(plan: Plan, dir: string): Promise<DirLineag
   return { ...lineage, digest, generations: [...lineage.generations, id] };
 }
 
-/** Saves the current lineage. Call it before a host gets the generation. */
+/** Saves the current lineage and returns it. Call it before a host records the new generation. */
 export const advanceLineage = (plan: Plan, dir: string): Promise<DirLineage> =>
   withLock(dir, {}, async () => {
     const lineage = await currentLineage(plan, dir);
@@ -64,7 +72,7 @@ export const advanceLineage = (plan: Plan, dir: string): Promise<DirLineage> =>
     return lineage;
   });
 
-/** Makes generations of another copy ancestors of this one. Needs DIR's lock. */
+/** Adds another copy's generations to this copy's ancestors. The caller must hold DIR's lock. */
 export async function inheritGenerations(dir: string, ids: readonly string[]): Promise<void> {
   const lineage = await readLineage(dir);
   const generations = [...new Set([...lineage.generations, ...ids])];

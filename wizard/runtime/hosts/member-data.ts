@@ -14,10 +14,16 @@ import type { HostFacts } from './facts.js';
 import { Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
 
-/** After a crash, etcd prints 150 lines of stack traces, and 12 more for each core. */
+/**
+ * How many log lines to search for the exit reason. After a crash, etcd prints 150 lines of stack traces, and 12 more
+ * for each core.
+ */
 const exitLines = 5_000;
 
-/** Undefined unless the member has exited since it was last started on request: an earlier error may be repaired. */
+/**
+ * Reads from the log why the member exited. Returns undefined unless it has exited since it was last started on
+ * request, because an older error may have been fixed.
+ */
 export async function readExitReason(host: Host, { crashes, hasFailed }: HostFacts): Promise<ExitReason | undefined> {
   if (crashes === 0 && !hasFailed) return undefined;
   return lastExitReason((await host.run('log', [String(exitLines)])).split('\n'));
@@ -31,7 +37,8 @@ async function classify({ dir, layout }: HostContext, { host, facts }: HostWithF
   }
   if (facts.installation?.state !== 'installed') return { state: 'damaged', why: 'it is not installed on its host' };
   const reason = await readExitReason(host, facts);
-  // The included store says the same of a damaged file and of one that it may not open. A restart corrects the owner.
+  // The included store reports "is unreadable" for both a damaged file and a permission error. A restart corrects the
+  // owner, so that case is not damage.
   const isDenied = facts.hasWrongDataOwner && reason?.text.endsWith('is unreadable') === true;
   return {
     state: reason !== undefined && !isDenied && meansLostData(reason) ? 'damaged' : 'present',
@@ -49,7 +56,9 @@ export async function inspectHostData(context: HostContext, target: HostWithFact
   return withFreeSpace(await classify(context, target), context.layout.dataFolder(host.member), freeBytes);
 }
 
-/** The members on whose hosts the action prints anything. Skips the hosts that can't be reached without a prompt. */
+/**
+ * Returns the members on whose hosts the action prints anything. Skips hosts that can't be reached without a prompt.
+ */
 async function findReporting(
   context: HostContext,
   members: readonly Member[],

@@ -10,7 +10,8 @@ import { checkNetwork, probeHost, throwFindings } from './preflight.js';
 
 /**
  * Runs the preflight checks for a cluster that has no DIR yet. Downloads its releases, and changes no host.
- * @throws WizardError `host-failed`, `host-unfit`, `engine-missing`
+ * @throws {@link WizardError} `host-failed` if a host is unreachable, `host-unfit` if a check fails, or
+ *   `engine-missing` if a release is unavailable.
  */
 export async function preflightNewCluster(context: HostContext, options: ReleaseOptions): Promise<void> {
   const { plan, layout, signal } = context;

@@ -14,9 +14,9 @@ import { createReleaseResolver } from './inspection.js';
 import { checkNetwork, probeHost, throwFindings } from './preflight.js';
 
 /**
- * Checks the host of a member that is to be added or replaced, before the cluster changes. Uninstalls a former member of this cluster,
- * whose data is kept.
- * @throws WizardError `host-failed`, `host-unfit` · ClusterError
+ * Checks the host of a member that is to be added or replaced, before the cluster changes. If a former member of this
+ * cluster is installed there, it is uninstalled and its data is kept.
+ * @throws {@link WizardError} `host-failed` if the host is unreachable, or `host-unfit` if a check fails.
  */
 export async function prepareNewHost(context: HostContext, member: Member, options: ReleaseOptions): Promise<void> {
   const { plan, layout, signal, report } = context;
@@ -57,7 +57,9 @@ export async function prepareNewHost(context: HostContext, member: Member, optio
   ]);
 }
 
-/** The other member on this host, if it is from this DIR and no longer in the cluster. */
+/**
+ * Returns the other member that is installed on this host, if it was deployed from this DIR and has left the cluster.
+ */
 async function formerMember(context: HostContext, member: Member, facts: HostFacts): Promise<Member | undefined> {
   const { installation, settings } = facts;
   if (installation === undefined || installation.state === 'archived' || installation.member === member.name)
@@ -69,7 +71,10 @@ async function formerMember(context: HostContext, member: Member, facts: HostFac
   return isRemoved ? former : undefined;
 }
 
-/** The member list needs a quorum. Without one, DIR shows a removal: it has revoked the member's certificate. */
+/**
+ * Whether a member was removed from the cluster. Listing the members needs a quorum. Without one, a member counts as
+ * removed if it is not in the plan and has no valid server certificate, since a removal revokes that.
+ */
 async function wasRemoved({ plan, dir, signal }: HostContext, name: string, peerUrl?: string): Promise<boolean> {
   const listed = withRootClient(plan, dir, (client) => client.memberList({ signal }));
   const [live] = await successfulResults([listed], signal);

@@ -1,10 +1,10 @@
-// What happens if a host has a newer Node.js than the release that it is offered, as after `deploy --node`.
+// Decides what happens if a host has a newer Node.js than the release that it is offered, as after `deploy --node`.
 
 import { defaultNodeMajor, defaultNodeVersion, isKnownPatchedNode } from '../../packaging/node-versions.js';
 import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { atLeast, type Condition, equals, type HostRequirement, not, startsWith, warnIf } from './conditions.js';
 
-/** A host has one release for its member, and one for the portal and upkeep. These are their keys in its report. */
+/** The keys in a host's report for its two releases: one for the member, and one for the portal and upkeep. */
 export const reportKeys = {
   release: { id: 'program', node: 'node' },
   tools: { id: 'tools-release', node: 'tools-node' },
@@ -18,8 +18,9 @@ const hasKnownNode = (release: Release | undefined): release is Release & { read
 const above = (key: string, version: string): Condition[] => [...atLeast(key, version), not(equals(key, version))];
 
 /**
- * A host that violates one of these keeps its release. A patch has to outlast deployments that did not ask to undo it:
- * an installer is written without knowing its host, and another administrator may be unable to download that version.
+ * Returns the conditions under which a host keeps its installed release, as requirements that it then violates. A
+ * patched Node.js has to survive deployments that did not ask to replace it: an installer is written without knowing
+ * its host, and another administrator may be unable to download that version.
  */
 export function reasonsToKeep(
   use: ReleaseUse,
@@ -36,7 +37,10 @@ export function reasonsToKeep(
   return alternatives.map((conditions) => warnIf([hasSameQuorate, ...conditions], what));
 }
 
-/** For the hosts that get the release all the same. An installer adds `keeps USE` to the report of the others. */
+/**
+ * Warns if installing the release would downgrade the host's Node.js. Hosts that keep their release are exempt; an
+ * installer adds `keeps USE` to their report.
+ */
 export function noOlderNode(use: ReleaseUse, release: Release | undefined): HostRequirement[] {
   if (!hasKnownNode(release)) return [];
   const key = reportKeys[use].node;

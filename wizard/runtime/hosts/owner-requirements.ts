@@ -1,5 +1,5 @@
-// Whose member a host may have: this plan's, with a CA of DIR, and not from a newer copy of DIR. Pure.
-// `deploy` and the installers check these before the other requirements, and also before a removal.
+// Pure rules for who owns a host: its member must be this plan's, trust a CA of DIR, and not come from a newer copy of
+// DIR. `deploy` and the installers check these before the other requirements, and also before a removal.
 
 import type { KnownAuthority } from '../../dir/authority-history.js';
 import { nextPkiFolder, oldPkiFolder, pkiFolder } from '../../dir/layout.js';
@@ -25,13 +25,13 @@ export interface OwnerRequirement extends HostRequirement {
 export interface DirHistory {
   readonly known: readonly KnownAuthority[];
   readonly generations: readonly string[];
-  /** The serials that DIR has revoked; at least those that the host lists. */
+  /** The serial numbers that DIR has revoked. Those that are not in the host's revocation list may be omitted. */
   readonly revoked: readonly string[];
-  /** For the message, if the host is known: how many of its serials DIR has not revoked. */
+  /** How many of the host's revoked serial numbers DIR has not revoked. Used in the message, if the host is known. */
   readonly unrevokedCount?: number;
 }
 
-/** As in the fact `owner-revoked`. */
+/** Strips leading zeros from a serial number, to match the form of `owner-revoked` in a host's report. */
 export const plainSerial = (serial: string): string => serial.replace(/^0+/, '');
 
 const rule = (kind: OwnerRequirement['kind'], when: readonly Condition[], what: string): OwnerRequirement => ({
@@ -48,7 +48,9 @@ function sameMember({ cluster }: Plan, { name }: Member): OwnerRequirement[] {
   ]);
 }
 
-/** The data of a removed member does not say how it was run. */
+/**
+ * Requires the plan's engine and run mode. The run mode may be unknown, since a removed member's data does not show it.
+ */
 function sameEngine({ cluster }: Plan, when: readonly Condition[]): OwnerRequirement[] {
   const what = `the host has ${owner} with engine: {owner-engine}`;
   return [outside('owner-engine', [cluster.engine]), outside('owner-run', [cluster.run])].flatMap((differs) => [
@@ -60,7 +62,7 @@ function sameEngine({ cluster }: Plan, when: readonly Condition[]): OwnerRequire
 function sameAuthority(plan: Plan, { known, generations }: DirHistory): OwnerRequirement[] {
   const roots = known.map(({ root }) => root);
   const isForeign = [has('owner-ca'), not(among('owner-ca', roots))];
-  // Another folder would have changed the host's record too.
+  // If the record is still ours, the CA file was only overwritten: deploying another DIR would change the record too.
   const hasOwnRecord = [equals('record-ca', authorityDigest(roots[0])), among('record-generation', generations)];
   const what = 'the host trusts another CA';
   return [
@@ -70,7 +72,10 @@ function sameAuthority(plan: Plan, { known, generations }: DirHistory): OwnerReq
   ];
 }
 
-/** For the hosts of releases that wrote no record. */
+/**
+ * Detects a newer copy of DIR by a later stage of a CA rotation, on hosts that an earlier release left without a
+ * record.
+ */
 function noLaterRotation({ known }: DirHistory): OwnerRequirement[] {
   const rootIn = (folder: string): string | undefined => known.find((each) => each.folder === folder)?.root;
   const folders = rootIn(nextPkiFolder) === undefined ? [oldPkiFolder, pkiFolder] : [pkiFolder, nextPkiFolder];
@@ -107,7 +112,10 @@ function knownRevocations({ known, revoked, unrevokedCount }: DirHistory): Owner
   return [rule('newer-revocations', [outside('owner-revoked', revoked.map(plainSerial))], what), ...ofNumbers];
 }
 
-/** For a host that has a member, or its files. Only the first violation counts, because it explains the later ones. */
+/**
+ * The ownership requirements for a host that has a member or its files. Only the first violation should be reported,
+ * because it explains the later ones.
+ */
 export const ownerRequirements = (plan: Plan, member: Member, history: DirHistory): OwnerRequirement[] => [
   ...sameMember(plan, member),
   ...sameAuthority(plan, history),

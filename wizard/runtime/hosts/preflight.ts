@@ -24,7 +24,7 @@ import type { Host } from './host.js';
 
 export interface MemberFinding extends Finding {
   readonly member: string;
-  /** The field of the plan whose edit has caused it, if that is certain. */
+  /** The plan field whose edit caused the finding, if that is certain. */
   readonly field?: string;
 }
 
@@ -46,7 +46,7 @@ export async function probeHost(host: Host): Promise<HostProbe> {
   return parseHostProbe(text, { from, to: Date.now() });
 }
 
-/** The data in DIR that will replace a member's, for `checkHost`. */
+/** Reads the storage version of the restored data that will replace a member's data, for `checkHost`. */
 export async function inspectRestoredData(plan: Plan, dir: string, { name }: Member) {
   return { storageVersion: await engineFor(plan).storageVersion(join(dir, restoredFolder, name)) };
 }
@@ -64,7 +64,10 @@ function blockedPort(from: Member, to: Member): MemberFinding {
   };
 }
 
-/** Both engines compare the address from which a peer connects with its certificate. They resolve host names, which is not checked here. */
+/**
+ * Checks that a member connects to its peer from an address in its certificate, as both engines require. Certificates
+ * with host names are skipped, because the engines resolve those.
+ */
 function checkSource(from: Member, to: Member, source: string | undefined): MemberFinding[] {
   const certified = [...certifiedAddresses(from, 'peer'), listenAddress(from)];
   if (!source || !certified.every(isIpAddress) || certified.map(canonicalHost).includes(canonicalHost(source)))
@@ -79,7 +82,7 @@ function checkSource(from: Member, to: Member, source: string | undefined): Memb
   ];
 }
 
-/** The hosts of a network check. */
+/** A host that takes part in a network check. */
 interface Peer {
   readonly host: Pick<Host, 'member' | 'run' | 'inspect'>;
   readonly facts: HostFacts;
@@ -89,8 +92,8 @@ const listensForPeers = (member: Member, facts: HostFacts): boolean =>
   facts.runs && facts.runsAt?.peer === peerUrl(member) && facts.ports.has(member.peerPort);
 
 /**
- * A refused connection shows a firewall only if one process has listened before and after it.
- * A member that keeps exiting, as without its data, refuses connections between its starts.
+ * Whether the same process listened on the peer port before and after the probe. Only then does a refused connection
+ * indicate a firewall: a member that keeps exiting, for example without its data, refuses connections between starts.
  */
 async function hasListenedThroughout({ host, facts: before }: Peer): Promise<boolean> {
   if (!listensForPeers(host.member, before)) return false;
@@ -98,7 +101,10 @@ async function hasListenedThroughout({ host, facts: before }: Peer): Promise<boo
   return listensForPeers(host.member, after) && after.invocation === before.invocation;
 }
 
-/** @param line the words that `probe_peers` printed for the peer */
+/**
+ * Interprets the result of one connection attempt from `from` to `peer`.
+ * @param line - The words that `probe_peers` printed for the peer.
+ */
 async function judgeConnection(from: Member, peer: Peer, line: readonly string[] = []): Promise<MemberFinding[]> {
   const to = peer.host.member;
   const [, , , result, source] = line;
@@ -115,9 +121,10 @@ async function judgeConnection(from: Member, peer: Peer, line: readonly string[]
 }
 
 /**
- * Lets hosts connect to each other's peer ports. A port on which nothing listens yet refuses the connection, which shows that no firewall
- * drops it.
- * @param hosts those that answer over SSH, and so are not down @param involved only connections from or to these members are tried
+ * Tests that the hosts can connect to each other's peer ports. This works before the members run: a port on which
+ * nothing listens refuses the connection, which shows that no firewall drops it.
+ * @param hosts - The hosts that respond over SSH, and so are known to be up.
+ * @param involved - The names of the members from or to which connections are tested.
  */
 export async function checkNetwork(
   hosts: readonly Peer[],
@@ -137,7 +144,7 @@ export async function checkNetwork(
   return found.flat(2);
 }
 
-/** @throws WizardError `host-unfit` if there are any */
+/** Throws one `host-unfit` error that lists all findings, if there are any. */
 export function throwFindings(findings: readonly MemberFinding[]): void {
   if (findings.length === 0) return;
   const lines = findings.map(({ member, what }) => `  ${member}: ${what}`);
@@ -148,7 +155,9 @@ export function throwFindings(findings: readonly MemberFinding[]): void {
   });
 }
 
-/** Without their data, members could bootstrap a new, empty cluster. */
+/**
+ * Creates the error for members whose data is gone. They must not start, because they could bootstrap an empty cluster.
+ */
 export function missingDataError({ members }: Plan, layout: HostLayout, lost: readonly Member[]): WizardError {
   const names = lost.map(({ name }) => name);
   const others = members.flatMap(({ name }) => (names.includes(name) ? [] : [name]));

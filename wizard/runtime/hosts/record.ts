@@ -8,13 +8,16 @@ import type { DirLineage } from './lineage.js';
 
 interface RecordOptions {
   readonly plan: Plan;
-  /** Absolute. */
+  /** The absolute path of DIR. */
   readonly dir: string;
-  /** As it is saved in DIR. */
+  /** DIR's lineage, which must already be saved. */
   readonly lineage: DirLineage;
 }
 
-/** The input of `record` in templates/host/owner.sh: what a host records of DIR, and the generations that it may have now. */
+/**
+ * Renders the input of `record` in templates/host/owner.sh: what the host records about DIR, followed by the
+ * generations that the host may currently have.
+ */
 export async function renderHostRecord(
   member: Member,
   { plan: { cluster }, dir, lineage }: RecordOptions,
@@ -35,7 +38,11 @@ export async function renderHostRecord(
   return `${lines.join('\n')}\n`;
 }
 
-/** @throws WizardError `host-failed`, also if another copy of DIR has changed the host since it was inspected */
+/**
+ * Records DIR's generation on a host.
+ * @throws {@link WizardError} `host-failed` if that fails, for example because another copy of DIR has changed the host
+ *   since it was inspected.
+ */
 export async function writeHostRecord(host: Host, options: RecordOptions): Promise<void> {
   await host.run('record', [], [Buffer.from(await renderHostRecord(host.member, options))]);
 }

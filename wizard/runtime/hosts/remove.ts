@@ -16,10 +16,11 @@ export interface UninstallPrompts {
 }
 
 /**
- * Removes from hosts what `deploy` installed there, the data last. Needs DIR's lock.
- * @param isAll whether the cluster ends with these members
- * @returns whether the data is gone as well
- * @throws WizardError `host-failed`, `host-unfit` if a host has something that is not this member's, `stale-dir`
+ * Removes what `deploy` installed on these members' hosts, and deletes the data last. The caller must hold DIR's lock.
+ * @param isAll - Whether these are all of the cluster's members.
+ * @returns Whether the data was deleted too.
+ * @throws {@link WizardError} `host-failed` if a host is unreachable, `host-unfit` if it has files or data that are not
+ *   this member's, or `stale-dir` if DIR is an outdated copy.
  */
 export async function uninstallMembers(
   context: HostContext,

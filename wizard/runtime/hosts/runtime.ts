@@ -72,7 +72,7 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     ),
   async describeCrlCopies(dir, members) {
     if (await isDeployed(dir)) return [];
-    // An adopted member does not read that path.
+    // Skip adopted members, which do not read the list from Quorate's path.
     const adopted = await adoptedMembers(dir);
     const own = members.filter((member) => !adopted?.has(member));
     const copies = own.map((member) => `  ${crlPath(member)} -> ${member}:${hostCrlPath(layout)}`);

@@ -14,14 +14,19 @@ import { identifyHosts } from './generations.js';
 import { Host, type HostContext } from './host.js';
 
 const leaseSeconds = 60;
-/** Longer than the lease of a crashed machine takes to expire. */
+/**
+ * How long to wait for another administrator's lease. This is longer than a crashed machine's lease takes to expire.
+ */
 const waitMs = 90_000;
 const pollMs = 1000;
 
-/** Has to run within `withSshPool`. Hosts that do not respond are left out. */
+/**
+ * Gives access to the hosts that hold the lease and the copy of DIR. Unreachable hosts are skipped. Use it within
+ * `withSshPool`.
+ */
 export function sharedHosts(context: HostContext): SharedHosts {
   const { plan, signal, report } = context;
-  /** Sorted, so that two commands never deadlock. */
+  /** Returns the reachable hosts in name order. Taking leases in a fixed order keeps two commands from deadlocking. */
   async function reachable(own = signal): Promise<readonly Host[]> {
     const all = plan.members
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))

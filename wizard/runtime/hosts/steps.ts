@@ -17,13 +17,19 @@ interface Task {
   readonly target: DeployTarget;
 }
 
-/** Performs steps of one kind concurrently. @throws WizardError `host-failed`, `host-unfit` */
+/**
+ * Performs steps of one kind concurrently.
+ * @throws {@link WizardError} `host-failed` if a step fails, or `host-unfit` if a release does not run on a host.
+ */
 export async function performSteps(context: HostContext, tasks: readonly Task[]): Promise<void> {
   if (tasks[0]?.step.kind === 'stage-release') return stageReleases(tasks.map(({ target }) => target));
   await mapConcurrent(tasks, (task) => perform(context, task));
 }
 
-/** Inspects the host again: systemctl also reports success for a unit that it has skipped because of a condition. */
+/**
+ * Inspects the host again, and fails if an installed file still has a defect. systemctl reports success even for a unit
+ * that it skipped because of a condition.
+ */
 async function requireNoDefects({ host, member }: DeployTarget, paths: readonly string[]): Promise<void> {
   if (paths.length === 0) return;
   const { defects } = await host.inspect();
@@ -55,7 +61,10 @@ async function upload(
   await requireNoDefects(target, [...chosen.keys()].filter(needsCheck));
 }
 
-/** The portal and upkeep start last, so that their failure can't leave a member half taken over. */
+/**
+ * Replaces an adopted member's service with Quorate's. The portal and upkeep start last, so that their failure can't
+ * leave the member half taken over.
+ */
 async function takeOver(layout: HostLayout, target: DeployTarget): Promise<void> {
   const { host, files, state } = target;
   const changed = state.changes.map(({ path }) => path);
@@ -95,7 +104,7 @@ async function perform({ dir, layout }: HostContext, { step, target }: Task): Pr
       return host.run('start_alone');
     case 'set-new-cluster':
       return host.run('set_new_cluster');
-    // Debian's own etcd may run under the name of the unit.
+    // A start becomes a restart if the unit is running, since Debian's own etcd may run under the same name.
     case 'start':
       if (step.initialCluster !== undefined) await host.run('set_initial_cluster', [step.initialCluster]);
       return host.run(facts.runs ? 'restart' : 'start');

@@ -13,11 +13,12 @@ import { mapConcurrent } from '../../util/concurrent.js';
 import type { HostContext } from './host.js';
 import type { DeployTarget } from './inspection.js';
 
-// Takes over members that were set up by other means: the same data and addresses, with this plan's unit, settings and certificates.
+// Takes over members that were set up by other means: the same data and addresses, with this plan's unit, settings and
+// certificates.
 
 /**
- * Checks that members with this plan's certificates and those that are not taken over yet accept each other.
- * @throws WizardError `host-unfit`
+ * Checks that members with this plan's certificates and members that are not taken over yet will accept each other.
+ * @throws {@link WizardError} `host-unfit` if they would not.
  */
 export async function checkTakeOver(
   { plan, dir, signal, report }: HostContext,
@@ -53,8 +54,9 @@ export async function checkTakeOver(
 }
 
 /**
- * The first check precedes root's kit. It uses the adopted client certificate if DIR's CA has issued that, and otherwise
- * leaves the request to the second check.
+ * Reads the CAs and the client credentials for probing a peer port. The first check runs before root's kit exists, so
+ * it uses the adopted client certificate if DIR's CA issued that. Otherwise no credentials are returned, and the
+ * request is left to the second check.
  */
 async function readPeerProbe(dir: string): Promise<{ cas: readonly Certificate[]; credentials?: Credentials }> {
   const { ca, certificate, key } = await adminFiles(dir);
@@ -77,7 +79,7 @@ async function peerFinding(
   const known = live.find(({ name }) => name === member.name);
   const [url] = known?.peerUrls ?? [];
   if (url === undefined) return 'the cluster has no member with this name';
-  // It has no peers, and the rollout updates its URL.
+  // A single member has no peers to check, and the rollout updates its peer URL.
   if (live.length === 1) return undefined;
   if (url.startsWith('http:')) return `the other members connect to it without TLS, at ${url}`;
   if (url !== peerUrl(member)) return `the other members know it as ${url}, the plan as ${peerUrl(member)}`;
@@ -89,7 +91,8 @@ async function peerFinding(
   if (!chain.some((each) => cas.some((ca) => isSignedBy({ pem: each.toString() }, ca))))
     return `its peer certificate was not issued by the CA in ${dir}`;
   if (credentials === undefined) return undefined;
-  // etcd accepts a member's certificate from that member's addresses only. This one has none.
+  // Probe with a client certificate, which has no addresses. etcd would accept a member's certificate only from that
+  // member's addresses.
   const { error } = await requestHealth({ endpoint, credentials, signal });
   return error === undefined ? undefined : `it rejects certificates of the CA in ${dir}: ${error.message}`;
 }

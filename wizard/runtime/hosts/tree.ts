@@ -1,4 +1,4 @@
-// A member's tree in DIR, which has the files for its host.
+// Reads a member's tree: the folder in DIR that holds the files for its host.
 
 import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import type { HostLayout } from '../host-layout.js';
 
 export interface DeploymentContext {
   readonly plan: Plan;
-  /** Absolute. */
+  /** The absolute path of DIR. */
   readonly dir: string;
   readonly layout: HostLayout;
 }
@@ -21,7 +21,10 @@ export type FileContents = ReadonlyMap<string, Buffer>;
 
 export const sha256 = (content: string | Uint8Array): string => hash('sha256', content);
 
-/** With paths as they are below the tree: `/etc/quorate/ca.crt`. Empty if the plan has not been applied. */
+/**
+ * Reads a member's files, keyed by their path within its tree, such as `/etc/quorate/ca.crt`. Empty if the plan has not
+ * been applied.
+ */
 export async function readMemberTree(dir: string, member: string): Promise<FileContents> {
   const tree = join(dir, memberTree(member));
   if (!(await pathExists(join(tree, 'etc')))) return new Map();
@@ -34,7 +37,7 @@ export async function readMemberTree(dir: string, member: string): Promise<FileC
   );
 }
 
-/** Drop-ins that were added to the members' trees, which hosts do not get. Relative to DIR. */
+/** Lists systemd drop-ins that were added to the members' trees, and are never uploaded. Paths are relative to DIR. */
 export async function findDropIns({ plan, dir }: Omit<DeploymentContext, 'layout'>): Promise<string[]> {
   const paths = await mapConcurrent(plan.members, async ({ name }) =>
     [...(await readMemberTree(dir, name)).keys()].map((path) => join(memberTree(name), path)),
@@ -42,7 +45,10 @@ export async function findDropIns({ plan, dir }: Omit<DeploymentContext, 'layout
   return paths.flat().filter((path) => /\/etc\/systemd\/system\/[^/]+\.d\//.test(path));
 }
 
-/** With the paths on the host. Units of another engine or instance, which an earlier plan left, may be another cluster's there. */
+/**
+ * Returns the files to upload for a member, keyed by their path on the host. Units that an earlier plan left for
+ * another engine or instance are omitted, because on the host they may belong to another cluster.
+ */
 export async function hostFiles({ dir, layout }: DeploymentContext, member: Member): Promise<FileContents> {
   const own = [
     layout.portalUnit,

@@ -1,4 +1,4 @@
-// The engine's rules for versions and upgrades, as requirements.
+// Converts the engine's rules for versions and upgrades to host requirements.
 
 import { isDeepStrictEqual } from 'node:util';
 import { flagToEnvName } from '#cluster/settings';
@@ -22,9 +22,9 @@ import {
 export interface VersionGoal {
   readonly plan: Plan;
   readonly member: Member;
-  /** Undefined if the host keeps the release that it has. */
+  /** The release to install. Undefined if the host keeps its current release. */
   readonly release: Release | undefined;
-  /** Whose data the member starts with: its own (the default), that of an etcd that it takes over, or a snapshot's. */
+  /** The data that the member starts with: its own (the default), an adopted etcd's (`foreign`), or a snapshot's. */
   readonly data?: 'own' | 'foreign' | { readonly storageVersion: string };
 }
 
@@ -35,10 +35,14 @@ const upTo = (count: number): number[] => [...Array(count).keys()];
 /** 3.0.0 to 3.11.49, which include every version that a rule names. Only etcd has such rules. */
 const etcdVersions = upTo(12).flatMap((minor) => upTo(50).map((patch) => `3.${minor}.${patch}`));
 
-/** An installer is written before the host's version is known. So this finds the ranges in which the rules have one result. */
+/**
+ * Turns rules for one version into requirements that cover any version, because an installer is written before its
+ * host's version is known. Consecutive versions with the same result form one range.
+ * @param key - The key of the version in the host's report.
+ */
 function forAnyVersion(key: string, rules: Rules): HostRequirement[] {
   const results = etcdVersions.map((from) => {
-    // The suffix tells this version from others that a message names.
+    // The suffix distinguishes the host's version from other versions in a message, so that it can be replaced below.
     const marked = `${from}+host`;
     const found = rules(marked).map((each) => ({ ...each, what: each.what.replaceAll(marked, `{${key}}`) }));
     return { from, found };
@@ -57,7 +61,7 @@ const refusals = (findings: readonly Finding[], ...when: readonly Condition[]): 
 
 const generalWarning = (what: string): HostRequirement => ({ ...warnIf([], what), isGeneral: true });
 
-/** `3.5.33` -> `3.5`, as in the fact `running`, which names the versions that the cluster still runs. */
+/** Shortens `3.5.33` to `3.5`. The report's key `running` lists the versions that the cluster runs in this form. */
 export const minorVersion = (version: string): string => version.split('.', 2).join('.');
 
 function upgradeRules(engine: Engine, from: string, to: string): HostRequirement[] {

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/** Credential plugins of cloud providers take several seconds. */
+/** How long kubectl may take to listen. Credential plugins of cloud providers take several seconds. */
 const startTimeoutMs = 15_000;
 
 /** One `kubectl port-forward` process. */

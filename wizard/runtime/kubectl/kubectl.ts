@@ -20,7 +20,10 @@ type ObjectsResult =
   | { readonly objects: readonly unknown[]; readonly failure?: undefined }
   | { readonly objects?: undefined; readonly failure: string };
 
-/** Those of the objects that exist. @param names such as `pod/demo-0` */
+/**
+ * Fetches Kubernetes objects with kubectl, and omits those that don't exist. A failure is returned, not thrown.
+ * @param names - Object names, such as `pod/demo-0`.
+ */
 export async function getObjects(plan: Plan, names: readonly string[], signal?: AbortSignal): Promise<ObjectsResult> {
   const args = [...kubectlOptions(plan), 'get', ...names, '--ignore-not-found', '--output=json'];
   try {
@@ -36,7 +39,7 @@ export async function getObjects(plan: Plan, names: readonly string[], signal?: 
   } catch (error) {
     signal?.throwIfAborted();
     if (valueAt(error, 'code') === 'ENOENT') return { failure: 'kubectl is not installed' };
-    // Not the error's message, which may quote a Secret.
+    // Report stderr instead of the error's message, which may quote a Secret.
     const reason = String(valueAt(error, 'stderr') ?? '')
       .trim()
       .split('\n')

@@ -22,25 +22,27 @@ interface Options {
 interface Listener {
   readonly path: string;
   readonly args: readonly string[];
-  /** Started ahead of their connections, the oldest first. */
+  /** The kubectl processes that were started in advance and have no connection yet, oldest first. */
   readonly idle: Set<KubectlForward>;
 }
 
 const maxConnectionsPerPort = 16;
 const maxIdlePerPort = 4;
-/** An idle kubectl does not notice that its pod was replaced. */
+/** How long an unused kubectl is kept. It would not notice that its pod was replaced. */
 const maxIdleMs = 30_000;
 
 export class PortForwards {
   readonly #options: Options;
-  /** By host: the arguments of kubectl without the ports. */
+  /** Maps each pod's host name to kubectl's arguments, without the port. */
   readonly #pods = new Map<string, readonly string[]>();
   readonly #listeners = new Map<string, Promise<Listener | undefined>>();
   readonly #servers: Server[] = [];
   readonly #forwards = new Set<KubectlForward>();
   #folder: Promise<string> | undefined;
   #hasWarned = false;
-  /** A command waits only once for an API server that does not respond. */
+  /**
+   * Whether kubectl has timed out. It is remembered so that a command waits only once for an unresponsive API server.
+   */
   #hasTimedOut = false;
   #isClosed = false;
 
@@ -48,7 +50,7 @@ export class PortForwards {
     this.#options = options;
   }
 
-  /** @returns whether the members are pods */
+  /** Registers the plan's members for port forwarding. Returns false if they are not the pods of a StatefulSet. */
   add(plan: Plan): boolean {
     if (plan.cluster.run !== 'statefulset') return false;
     for (const { name, host } of plan.members)
@@ -57,8 +59,8 @@ export class PortForwards {
   }
 
   /**
-   * The socket that leads to this port; undefined to connect directly. Waits until kubectl is ready for one connection, so that
-   * its start does not count towards the caller's timeout.
+   * Returns the Unix socket that leads to this port, or undefined to connect directly. Waits until kubectl is ready for
+   * one connection, so that its startup does not count towards the caller's timeout.
    */
   async socketFor(host: string, port: number): Promise<string | undefined> {
     const args = this.#pods.get(host);
@@ -114,7 +116,10 @@ export class PortForwards {
     return forward;
   }
 
-  /** One kubectl for each connection: it exits as soon as any of its connections is reset. */
+  /**
+   * Forwards one connection through its own kubectl process, because kubectl exits when any of its connections is
+   * reset.
+   */
   async #forward(socket: Socket, { args, idle }: Listener): Promise<void> {
     const [forward = this.#start(args)] = idle;
     idle.delete(forward);

@@ -7,12 +7,13 @@ import { probePort } from '../ports.js';
 import { knownAddress } from './known-members.js';
 import { hasLostAddress, hasLostPeers } from './lost-address.js';
 
-// Moves members whose address or ports were changed in the plan. A majority that is still reachable has to accept the
-// change.
+// Supports moving local members whose address or ports were changed in the plan. A majority that is still reachable has
+// to accept the change.
 
 /**
- * The plan with the addresses at which members run until they are moved: running ones keep theirs, and so do stopped ones if the
- * rest would be no majority. All others are started at their new address, as is one whose address this machine has lost.
+ * Returns the plan with the addresses that members use until they are moved. Running members keep their old address.
+ * Stopped members start at the new one, unless the rest would then have no quorum. A member whose old address this
+ * machine has lost always gets the new one.
  */
 export async function planWithCurrentAddresses(plan: Plan, dir: string): Promise<Plan> {
   const { members } = plan;
@@ -41,16 +42,19 @@ export async function movesFromLostAddress(plan: Plan, dir: string, member: Memb
 export const hasDifferentAddress = (one: Member, other: Member): boolean =>
   clientUrl(one) !== clientUrl(other) || peerUrl(one) !== peerUrl(other);
 
-/** Skips the ports that the member already uses. @throws WizardError port-in-use */
+/**
+ * Checks that a moving member's new ports are free, except those that it already uses.
+ * @throws {@link WizardError} `port-in-use` if one is not.
+ */
 export async function checkNewPorts(member: Member, before: Member): Promise<void> {
   const { name } = member;
   const sockets = (each: Member) => [
     { host: listenAddress(each), port: each.clientPort },
     { host: peerListenAddress(each), port: each.peerPort },
-    // See `ownListeners`.
+    // A member with a loopback peer address also serves clients there: see `ownListeners`.
     ...[peerHostOf(each)].filter(isLoopback).map((host) => ({ host, port: each.clientPort })),
   ];
-  // `localhost` and 0.0.0.0 may stand for a socket that the member has now.
+  // `localhost` and 0.0.0.0 may overlap with a socket that the member already has.
   const isSpecific = (host: string): boolean => isIpAddress(host) && !isUnspecified(host);
   for (const { host, port } of sockets(member)) {
     const mayBeOwn = sockets(before).some(

@@ -1,4 +1,4 @@
-// An adopted cluster on this machine runs as its owner started it, until its data is moved into DIR.
+// An adopted cluster on this machine keeps running as its owner started it, until its data is moved into DIR.
 
 import { join } from 'node:path';
 import { isAdopted } from '../../dir/adoption.js';
@@ -8,7 +8,7 @@ import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { wasMember } from './known-members.js';
 
-/** Call it if no member has data. @throws WizardError `member-failed` if that is because they were only adopted */
+/** Fails if the members were adopted and have never run from DIR. Call it when no member has data in DIR. */
 export async function refuseUnmovedData({ members }: Plan, dir: string): Promise<void> {
   if (!(await isAdopted(dir))) return;
   const started = await Promise.all(members.map(({ name }) => wasMember(dir, name)));

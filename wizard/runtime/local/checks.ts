@@ -22,13 +22,13 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   readonly begins?: boolean;
   /** Starts an empty cluster although its members had data before. */
   readonly newCluster?: boolean;
-  /** Applies changes of users and roles. Otherwise that is done only for a new or restored cluster. */
+  /** Whether to apply changes to users and roles. By default, that happens only for a new or restored cluster. */
   readonly appliesAccess?: boolean;
 }
 
 /**
  * Finds stopped members that must not be started, and why.
- * @throws WizardError `member-failed`, `port-in-use` when the others would be no majority
+ * @throws {@link WizardError} `member-failed` or `port-in-use` if the remaining members would have no quorum.
  */
 export async function findStartupFaults(options: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
   const { plan, dir } = options;
@@ -53,7 +53,7 @@ export async function findStartupFaults(options: UpOptions, idle: readonly Membe
 const present = async (found: readonly Promise<MemberFault | undefined>[]): Promise<readonly MemberFault[]> =>
   (await Promise.all(found)).filter((fault) => fault !== undefined);
 
-/** Starts the leaving member after all when the others are no majority. */
+/** Adds the leaving member to the faults so that it is not started, unless the others need it for a quorum. */
 function withLeaving(faults: readonly MemberFault[], { name }: Member, members: number): readonly MemberFault[] {
   const more = [...faults.filter((fault) => fault.name !== name), { name, why: 'it is being removed', next: '' }];
   return members - more.length < quorumSize(members) ? faults : more;

@@ -1,4 +1,5 @@
-// A copy of DIR with `run: local` has the same ports, pid files and root certificate as the original, but its own plan, CA and data.
+// Detects that a command runs in the wrong copy of a local cluster's DIR. A copy has the same ports, pid files and root
+// certificate as the original, but its own plan, CA and data.
 
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,7 +13,9 @@ import { WizardError } from '../../errors/errors.js';
 import { httpsUrl } from '../../plan/address.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 
-/** The folders that members run from: those in the pid files of DIR, or else those at the plan's addresses. */
+/**
+ * Returns the DIR of each running member. Members are found through DIR's pid files, or else by the plan's addresses.
+ */
 async function runningFrom({ members }: Plan, dir: string): Promise<readonly string[]> {
   const recorded = await Promise.all((await membersWithPidFiles(dir)).map((name) => readMemberPid(dir, name)));
   const folders = recorded.flatMap((pid) => (pid === undefined ? [] : (dirOfProcess(pid) ?? [])));
@@ -28,7 +31,10 @@ async function previousPath(dir: string): Promise<string | undefined> {
   return text.split("export ETCDCTL_CACERT='")[1]?.split(`/${ca}'\n`)[0]?.replaceAll("'\\''", "'");
 }
 
-/** The CAs of `other` if it is another copy of DIR. A folder that was moved has left nothing at its old path. */
+/**
+ * Returns the CAs of `other` if it is another copy of DIR, which means that they share a CA. A DIR that was only moved
+ * does not count, because nothing is left at its old path.
+ */
 async function authoritiesOfCopy(other: string, dir: string): Promise<readonly KnownAuthority[] | undefined> {
   if (other === dir || !(await pathExists(join(other, planFile)).catch(() => false))) return undefined;
   if ((await realpath(other)) === (await realpath(dir))) return undefined;
@@ -51,7 +57,7 @@ async function lastWrite(dir: string): Promise<number> {
   return Math.max(0, ...times);
 }
 
-/** Archives keep whole seconds only. */
+/** The tolerance for comparing modification times, because archives keep only whole seconds. */
 const timePrecisionMs = 1000;
 
 /** Whether the original has data, CAs or revocations that DIR lacks. */
@@ -65,7 +71,11 @@ async function isBehind(dir: string, original: string, theirs: readonly KnownAut
   return false;
 }
 
-/** @throws WizardError `stale-dir` if the members run from another copy of DIR, or the original has changed since it was copied */
+/**
+ * Checks that DIR is the copy to use.
+ * @throws {@link WizardError} `stale-dir` if the members run from another copy, or the original has changed since DIR
+ *   was copied from it.
+ */
 export async function rejectIfCopyIsRunning(plan: Plan, dir: string): Promise<void> {
   for (const other of new Set(await runningFrom(plan, dir))) {
     if ((await authoritiesOfCopy(other, dir)) === undefined) continue;

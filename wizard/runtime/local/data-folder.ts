@@ -11,7 +11,7 @@ import { localDataFolder } from './launch.js';
 
 const isUsedByMember = (name: string): boolean => !/^(retired-.*|restored|lost\+found)$/.test(name);
 
-/** A folder outside DIR may be a disk of its own, so its data is only ever moved within it. */
+/** A local member's data folder. One outside DIR may be a separate disk, so its data is only ever moved within it. */
 export class DataFolder {
   readonly path: string;
   readonly #dir: string;
@@ -36,7 +36,10 @@ export class DataFolder {
     });
   }
 
-  /** @returns where the data is now; undefined if there was none */
+  /**
+   * Moves the member's data aside.
+   * @returns The data's new path, or undefined if there was none.
+   */
   async archive(now: Date): Promise<string | undefined> {
     const names = (await listFolder(this.path)).filter(isUsedByMember);
     if (this.#isInDir) {
@@ -50,20 +53,26 @@ export class DataFolder {
     return archive;
   }
 
-  /** DIR's lock keeps the member stopped since its log was read. */
+  /**
+   * Replaces the end of a log file, from `offset` on. The file is not verified first, because DIR's lock has kept the
+   * member stopped since the log was read.
+   */
   async patch({ path, offset, bytes }: LogPatch): Promise<void> {
     await truncate(join(this.path, path), offset);
     await appendFile(join(this.path, path), bytes, { flush: true });
   }
 
-  /** Copies the staged data, which has to stay complete until all members have theirs. */
+  /**
+   * Copies the member's restored data from the staging folder. It is not moved, because the staged data has to stay
+   * complete until all members have theirs.
+   */
   async receiveRestored(): Promise<void> {
     await rm(this.#incoming, { recursive: true, force: true });
     await ensureFolder(this.#incoming);
     await cp(join(this.#dir, restoredFolder, this.#name), this.#incoming, { recursive: true });
   }
 
-  /** Call after `archive`. */
+  /** Moves the received data into the data folder. Call `archive` first. */
   async useRestored(): Promise<void> {
     await ensureFolder(this.path);
     for (const name of await listFolder(this.#incoming))

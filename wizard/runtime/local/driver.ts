@@ -33,12 +33,15 @@ import { endLog } from './member-log.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
 import { readStartedSettings, unloadedChangeScopes, wasStartedWith } from './start-record.js';
 
-/** Names the member that is being restarted, so that a command that is killed meanwhile does not leave it stopped. */
+/**
+ * The path of a file that names the member being restarted. If the command is killed meanwhile, the next one sees that
+ * the member should not stay stopped.
+ */
 const restartRecord = (dir: string): string => join(dir, runFolder, 'restarting');
 
 /** Changes members on this machine. They read their files in DIR, so nothing is uploaded. */
 export class LocalDriver implements RolloutDriver {
-  /** The processes that it has started, by name. */
+  /** The member processes that this driver has started, by name. */
   readonly started = new Map<string, StartedMember>();
   readonly #plan: Plan;
   readonly #dir: string;
@@ -76,12 +79,18 @@ export class LocalDriver implements RolloutDriver {
     return facts;
   }
 
-  /** A command that applies no edits restarts a member with the settings that it has. Undefined stands for the plan's. */
+  /**
+   * Returns the settings that the member was last started with, if this command must not apply pending edits. Undefined
+   * means that the plan's settings are used.
+   */
   async #keptSettings(name: string): Promise<Variables | undefined> {
     return this.#keepsSettings ? readStartedSettings(this.#dir, name) : undefined;
   }
 
-  /** @param pid undefined if the member is not running */
+  /**
+   * Returns the scopes of the changes that take effect when the member next starts.
+   * @param pid - Undefined if the member is not running.
+   */
   async #changesAtNextStart(member: Member, pid: number | undefined): Promise<readonly ChangeScope[]> {
     const settings = (await this.#keptSettings(member.name)) ?? localSettings(this.#plan, member, this.#dir);
     if (pid !== undefined) return unloadedChangeScopes(this.#plan, member, this.#dir, pid, settings);
@@ -96,7 +105,7 @@ export class LocalDriver implements RolloutDriver {
       plan.members.map(({ name }) => name),
     );
     const restarting = await readTextIfPresent(restartRecord(dir));
-    // Otherwise the cluster was stopped since.
+    // The record counts only if all other members are running. Otherwise the cluster has been stopped since.
     const interrupted = plan.members.every(({ name }) => name === restarting || pids.has(name))
       ? restarting
       : undefined;
@@ -155,7 +164,7 @@ export class LocalDriver implements RolloutDriver {
   async begin(): Promise<void> {}
 
   async perform(steps: readonly HostStep[]): Promise<void> {
-    // All are awaited, so that the caller knows every process that was started.
+    // Wait for all steps even if one fails, so that the caller knows every process that was started.
     for (const outcome of await Promise.allSettled(steps.map((step) => this.#perform(step))))
       if (outcome.status === 'rejected') throw outcome.reason;
   }
@@ -197,7 +206,8 @@ export class LocalDriver implements RolloutDriver {
     const launch = await buildLaunchCommand(this.#plan, member, dir, await this.#keptSettings(name));
     // A member that an interrupted command has started may still run.
     await stopMember(dir, name);
-    // The cluster knows the address of a replacement already. One that was only changed in the plan has to be accepted first.
+    // Record a replacement's address now, because the cluster already knows it. An address that was only changed in the
+    // plan has to be accepted by the cluster first.
     if (scope === 'membership' && (await knownAddress(dir, name)) !== undefined) await rememberMembers(dir, [member]);
     this.started.set(
       name,

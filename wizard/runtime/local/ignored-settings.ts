@@ -17,7 +17,11 @@ async function findIgnored(plan: Plan, names: readonly string[]): Promise<readon
   return engine.findIgnoredSettings([...new Set(names)], (await engine.localVersion()) ?? '');
 }
 
-/** Settings that were applied before are exempt, so that they block no restart or recovery. @throws WizardError `plan-refused` */
+/**
+ * Rejects new settings that the installed engine would ignore. Settings that were applied before are exempt, so that
+ * they don't block a restart or a recovery.
+ * @throws {@link WizardError} `plan-refused` if there is such a setting.
+ */
 export async function refuseIgnoredSettings(plan: Plan, dir: string): Promise<void> {
   const added: string[] = [];
   for (const member of plan.members) {
@@ -30,7 +34,10 @@ export async function refuseIgnoredSettings(plan: Plan, dir: string): Promise<vo
   if (finding !== undefined) throw new WizardError('plan-refused', finding.what, { hint: finding.hint });
 }
 
-/** For members that are about to start, perhaps with an etcd that the system has upgraded. */
+/**
+ * Returns warnings about settings that these members will ignore when they start, for example after the system has
+ * upgraded etcd.
+ */
 export async function ignoredSettingWarnings(plan: Plan, members: readonly Member[]): Promise<readonly string[]> {
   const names = members.flatMap((member) => settingNames(plan, member));
   return (await findIgnored(plan, names)).map(({ what, hint }) => `warning: ${what}; ${hint}`);

@@ -6,8 +6,8 @@ import { StateSection } from '../../dir/state.js';
 import { type Member, peerHostOf } from '../../plan/plan.js';
 import { logPath } from './member-log.js';
 
-// Records that a member was part of the running cluster, and its address. Without its data it must not start again under the same
-// identity: it could vote a second time, and acknowledged writes would be lost.
+// Records which local members have been part of the running cluster, and their addresses. Such a member must not start
+// again without its data: it could vote a second time, and acknowledged writes would be lost.
 
 const addressSchema = z.object({
   host: z.string(),
@@ -17,7 +17,7 @@ const addressSchema = z.object({
 });
 const section = new StateSection('localMembers', z.record(z.string(), addressSchema));
 
-/** The address that the cluster knows. */
+/** A member's address as the cluster knows it. */
 type KnownAddress = Required<z.infer<typeof addressSchema>>;
 
 export function rememberMembers(dir: string, members: readonly Member[]): Promise<void> {
@@ -28,21 +28,25 @@ export function rememberMembers(dir: string, members: readonly Member[]): Promis
   return section.update(dir, (known) => ({ ...known, ...Object.fromEntries(entries) }));
 }
 
-/** After the member was removed: the next one of its name is another member. */
+/** Deletes the record of a removed member, so that a later member with the same name counts as new. */
 export const forgetMember = (dir: string, name: string): Promise<void> =>
   section.update(dir, (known) => known && Object.fromEntries(Object.entries(known).filter(([each]) => each !== name)));
 
-/** Undefined for a member that was never part of the cluster, or only under an earlier version. */
+/**
+ * Returns a member's recorded address. Undefined if it never joined, or ran only under an earlier version of Quorate.
+ */
 export async function knownAddress(dir: string, name: string): Promise<KnownAddress | undefined> {
   const known = (await section.read(dir)) ?? {};
   const address = Object.hasOwn(known, name) ? known[name] : undefined;
   return address && { ...address, peerHost: peerHostOf(address) };
 }
 
-/** Both engines log it once the cluster has accepted the member. */
+/** Matches the line that both engines log once the cluster has accepted the member. */
 const published = /\bpublished .*\bto cluster\b/;
 
-/** Whether it was part of the cluster: as recorded, or by its log where an earlier version started it. */
+/**
+ * Whether the member has been part of the cluster. Its log is searched too, because earlier versions kept no record.
+ */
 export async function wasMember(dir: string, name: string): Promise<boolean> {
   if ((await knownAddress(dir, name)) !== undefined) return true;
   const log = logPath(dir, name);

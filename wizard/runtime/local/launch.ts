@@ -20,7 +20,7 @@ export function localSettings(plan: Plan, member: Member, dir: string): Variable
   return memberSettings(plan, member, { certificates: files, revocations: files, data, hasOwnHost: false });
 }
 
-/** Without ETCD_* variables of the caller: each would be a setting of every member. */
+/** Returns this process's environment without its ETCD_* variables, which every member would take as settings. */
 const inherited = (): Record<string, string> =>
   Object.fromEntries(
     Object.entries(process.env).flatMap(([name, value]) =>
@@ -28,7 +28,11 @@ const inherited = (): Record<string, string> =>
     ),
   );
 
-/** @param dir absolute @throws WizardError engine-missing */
+/**
+ * Returns the executable, arguments and environment that start a local member.
+ * @param dir - The absolute path of DIR.
+ * @throws {@link WizardError} `engine-missing` if the engine is not installed.
+ */
 export async function buildLaunchCommand(
   plan: Plan,
   member: Member,

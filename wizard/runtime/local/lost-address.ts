@@ -13,15 +13,21 @@ import { wasMember } from './known-members.js';
 export const isForeignAddress = (host: string): boolean =>
   isIpAddress(host) && !isUnspecified(host) && !isOwnHost(host);
 
-/** Behind NAT, a member responds at a `host` that this machine does not have. */
+/** Whether this machine has lost the member's address. A member that still accepts connections there is behind NAT. */
 export const hasLostAddress = async (member: Member): Promise<boolean> =>
   isForeignAddress(member.host) && !(await acceptsConnections(member));
 
-/** Members agree on new peer addresses through their old ones, so several members can't move once those are gone. */
+/**
+ * Whether this machine has lost the member's peer address in a cluster of several members. They then can't move,
+ * because they agree on new peer addresses through their old ones.
+ */
 export const hasLostPeers = ({ members }: Plan, member: Member): boolean =>
   members.length > 1 && isForeignAddress(peerHostOf(member));
 
-/** @param move the arguments of the command that moves the cluster */
+/**
+ * Returns the step that temporarily adds the lost address to the loopback interface, so that the cluster can be moved.
+ * @param move - The arguments of the command that moves the cluster.
+ */
 export function borrowAddressSteps(member: Member, move: readonly string[]): readonly NextStep[] {
   const address = peerHostOf(member);
   const family = address.includes(':') ? 'inet6 ' : '';
@@ -33,7 +39,10 @@ export function borrowAddressSteps(member: Member, move: readonly string[]): rea
   return [{ text, shell: `${add} && ${renderCommand(move)}; ${remove}` }];
 }
 
-/** A stopped member that listens on all addresses may be behind NAT, so only a running one can show that it is lost. */
+/**
+ * Returns a fault if this machine has lost the member's address. A member that listens on all addresses may be behind
+ * NAT, so it is diagnosed only while it is running.
+ */
 export async function lostAddressFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
   const { name, host } = member;
   const listen = listenAddress(member);

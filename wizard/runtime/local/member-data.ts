@@ -19,14 +19,16 @@ export const readClusterId = (plan: Plan, dir: string, member: Member): Promise<
 
 const writesWatchedMs = 1_000;
 
-/** The member may delete a file while its folder is read. */
+/**
+ * Returns the latest modification time in a folder. Errors are ignored, because the member may delete files meanwhile.
+ */
 async function lastWriteIn(folder: string): Promise<number> {
   const paths = await readdir(folder, { recursive: true }).catch(() => []);
   const files = await Promise.all(paths.map((path) => stat(join(folder, path)).catch(() => undefined)));
   return Math.max(0, ...files.map((file) => file?.mtimeMs ?? 0));
 }
 
-/** Watches its data folder for a second. */
+/** Whether the member writes to its data folder within the next second. */
 export async function isWritingData(plan: Plan, dir: string, member: Member): Promise<boolean> {
   const folder = localDataFolder(plan, member, dir);
   const before = await lastWriteIn(folder);

@@ -19,7 +19,10 @@ import { logPath, readIsolationReason, readLastLoggedError } from './member-log.
 const lostDataCommand = ({ members }: Plan, name: string): string =>
   members.length > 1 ? command('member replace', name) : command('recover');
 
-/** Checks the data of a member before it is started: without it, the member could vote a second time. */
+/**
+ * Returns a fault if the member's data is missing or from the other engine. A former member must not start without its
+ * data, because it could vote a second time.
+ */
 export async function dataFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
   const { name } = member;
   const state = await dataState(plan, dir, member);
@@ -88,8 +91,8 @@ async function errorFault(plan: Plan, dir: string, name: string): Promise<Member
 }
 
 /**
- * For a member that does not serve, and whose log and data show no reason. One that receives a snapshot or missed writes
- * must not be killed, because its transfer would begin again.
+ * Creates the fault for a member that does not serve although its log and data show no reason. Killing it is suggested
+ * only if it writes no data: a member that is receiving a snapshot or catching up would have to start over.
  */
 export async function stalledFault(plan: Plan, dir: string, member: Member, why: string): Promise<MemberFault> {
   const { name } = member;
@@ -106,7 +109,7 @@ export async function stalledFault(plan: Plan, dir: string, member: Member, why:
 /** Members start within this time, unless the store is huge. */
 const startsWithinMs = 30_000;
 
-/** For a process that runs but does not respond while a majority does; undefined for one that was just started. */
+/** Returns a fault for a running member that does not respond while a majority does, unless it was just started. */
 async function hungFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
   const pid = await readMemberPid(dir, member.name);
   const started = pid === undefined ? undefined : startTimeOf(pid);
@@ -115,8 +118,8 @@ async function hungFault(plan: Plan, dir: string, member: Member): Promise<Membe
 }
 
 /**
- * Like `diagnoseMembers`, after a status request, which also reveals hung members.
- * @param silent those that did not respond
+ * Like `diagnoseMembers`, but also detects hung members, using the result of a status request.
+ * @param silent - The members that did not respond.
  */
 export async function diagnoseUnresponsive(
   plan: Plan,
@@ -131,7 +134,8 @@ export async function diagnoseUnresponsive(
 }
 
 /**
- * Adds the start command to a member's own hint, as after a full disk. The member does not know how it was launched.
+ * Returns the hint that the member printed. After a disk failure, it appends the start command, because the member does
+ * not know how it was launched.
  */
 function memberHint(reason: ExitReason): string | undefined {
   if (reason.hint === undefined) return undefined;
@@ -146,7 +150,7 @@ function faultFromExitReason(plan: Plan, dir: string, name: string, reason: Exit
   return { name, why: reason.text.replace(/\s*\n\s*/g, ' '), next, hasLostData };
 }
 
-/** For a member that exited, or could not be started. */
+/** Converts the error of a member that exited, or could not be started, to a fault. */
 export const faultFromError = (
   plan: Plan,
   dir: string,
@@ -159,7 +163,10 @@ export const faultFromError = (
     ...(typeof details.memberHint === 'string' ? { hint: details.memberHint } : hint === undefined ? {} : { hint }),
   });
 
-/** @param members how many the plan has */
+/**
+ * Creates the error for a cluster in which too few members can run.
+ * @param members - The number of members in the plan.
+ */
 export function tooFewMembersError(
   faults: readonly MemberFault[],
   members: number,
@@ -187,7 +194,7 @@ export async function inspectLocalData(plan: Plan, dir: string, member: Member):
   const [fault] = await diagnoseMembers(plan, dir, [member]);
   const isLost = fault?.hasLostData === true;
   const state = await dataState(plan, dir, member);
-  // The engine would start with an empty store beside that data.
+  // Another engine's data counts as damaged, because this engine would start with an empty store beside it.
   if (state === "another engine's") return { state: 'damaged', why: fault?.why };
   if (state === 'missing') {
     const hadData = member.joins === true || (await wasMember(dir, member.name));

@@ -8,11 +8,16 @@ import { type ExitReason, finalError, formatLogLines, plainLine } from '../log-p
 export const logPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.log`);
 
 const tailBytes = 64 << 10;
-/** After a crash, etcd prints about 600 bytes of stack traces for each core. */
+/**
+ * How much of the log to search for the exit reason. A crashing etcd prints about 600 bytes of stack traces per core.
+ */
 const exitBytes = 256 << 10;
 const tailLines = 5;
 
-/** @param from where the log of this run begins: earlier runs have written to the same file */
+/**
+ * Reads the last `maxBytes` of a log, but nothing before `from`.
+ * @param from - The offset at which this run's output begins; earlier runs wrote to the same file.
+ */
 async function textSince(path: string, from: number, maxBytes: number): Promise<string> {
   const file = await open(path);
   try {
@@ -33,7 +38,7 @@ async function linesSince(dir: string, name: string, from: number, maxBytes = ex
     .filter((line) => line !== '');
 }
 
-/** Enough for the longest lines that members usually write. */
+/** The bytes to read per requested line, which is enough for the longest lines that members usually write. */
 const lineBytes = 4096;
 
 export async function readLogTail(dir: string, name: string, count: number): Promise<string> {
@@ -57,13 +62,16 @@ export const readLastLoggedError = async (dir: string, name: string): Promise<Ex
 /** Matches the log messages of all engines and releases that explain why a member is isolated. */
 const cutOff = /cluster ID mismatch|belongs to another cluster|already been (started|bootstrapped)/i;
 
-/** Why a running member is cut off from the cluster, by its log. @param from where its run begins in the log */
+/**
+ * Returns the log line that explains why a running member is cut off from the cluster, if there is one.
+ * @param from - The offset in the log at which the current run begins.
+ */
 export async function readIsolationReason(dir: string, name: string, from: number): Promise<string | undefined> {
   const line = (await linesSince(dir, name, from, tailBytes)).findLast((each) => cutOff.test(each));
   return line === undefined ? undefined : plainLine(line);
 }
 
-/** Keeps the last error from being blamed on the data that replaces the member's. */
+/** Appends a line to a log that ends with an error, so that the error is not attributed to the member's new data. */
 export async function endLog(dir: string, name: string): Promise<void> {
   if ((await readLastLoggedError(dir, name)) === undefined) return;
   await appendFile(logPath(dir, name), `${JSON.stringify({ level: 'info', msg: 'Quorate moved the data aside' })}\n`);

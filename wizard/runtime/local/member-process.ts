@@ -28,7 +28,11 @@ export interface StartedMember {
   readonly ended: Promise<WizardError>;
 }
 
-/** @throws WizardError `files-refused` when its log can't be written, `member-failed` when its program can't be run */
+/**
+ * Starts a member in the background, and records its pid.
+ * @throws {@link WizardError} `files-refused` if its log can't be written, or `member-failed` if its executable can't
+ *   be run.
+ */
 export async function startMember(dir: string, name: string, command: LaunchCommand): Promise<StartedMember> {
   await ensureFolder(join(dir, runFolder));
   const owner = await foreignOwner(dir);
@@ -38,7 +42,7 @@ export async function startMember(dir: string, name: string, command: LaunchComm
   });
   try {
     const { size: logFrom } = await log.stat();
-    // It runs as the owner of DIR, whose files it reads and writes.
+    // The member runs as the owner of DIR, whose files it reads and writes.
     if (owner !== undefined) await chownTree(owner);
     await recordStarting(dir, name);
     const child = await spawnDetached(command, dir, log.fd, owner).catch(async (error: unknown) => {
@@ -59,7 +63,7 @@ export async function startMember(dir: string, name: string, command: LaunchComm
   }
 }
 
-/** For a member that printed no hint of its own. */
+/** Suggests a remedy for a member that exited without printing a hint of its own. */
 const remedyFor = (reason: ExitReason): string | undefined =>
   reason.isTail !== true && meansLostData(reason) ? `its data is unusable: ${command('recover')}` : hostRemedy(reason);
 
@@ -67,7 +71,7 @@ function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: numb
   return new Promise((resolve) => {
     child.once('exit', async (code, signal) => {
       const details = { name, code, signal };
-      // After its shutdown, etcd raises the signal again.
+      // SIGTERM also means a clean stop, because etcd raises the signal again after shutting down.
       if (code === 0 || signal === 'SIGTERM') {
         resolve(new WizardError('member-failed', `member ${name} was stopped by another command`, details));
         return;
@@ -89,16 +93,23 @@ function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: numb
   });
 }
 
-/** False when it was not running. @throws WizardError `busy`, `member-failed` */
+/**
+ * Stops a member, and deletes its pid files. Returns false if it was not running.
+ * @throws {@link WizardError} `busy` if it runs on another machine, or `member-failed` if it can't be stopped.
+ */
 export async function stopMember(dir: string, name: string): Promise<boolean> {
   const pid = await requireLocalPid(dir, name);
-  // A process without a pid file is found by its environment, which is gone before the process has ended.
+  // Wait by process identity. A process without a pid file is found by its environment, which disappears before the
+  // process has exited.
   if (pid !== undefined) await stopProcess(`member ${name}`, processIdentity(pid));
   await removePidFiles(dir, name);
   return pid !== undefined;
 }
 
-/** Stops all at once. @returns the names of those that ran. @throws the first failure, once all have been tried */
+/**
+ * Stops members concurrently, and returns the names of those that were running. A failure is thrown only after all
+ * members were tried.
+ */
 export async function stopMembers(dir: string, names: readonly string[]): Promise<readonly string[]> {
   const outcomes = await Promise.allSettled(names.map((name) => stopMember(dir, name)));
   // Reports all members that run on another machine, not only the first.
@@ -109,7 +120,7 @@ export async function stopMembers(dir: string, names: readonly string[]): Promis
 
 /**
  * Stops every member that was started from DIR, also those that its plan no longer names.
- * @returns the names of those that ran
+ * @returns The names of those that ran.
  */
 export const stopAllMembers = async (dir: string): Promise<readonly string[]> =>
   stopMembers(dir, await membersWithPidFiles(dir));

@@ -1,4 +1,5 @@
-// Members and a portal that still run although their DIR was deleted, with its pid files. Only Linux shows them.
+// Finds members and a portal that still run although their DIR was deleted, along with its pid files. This works only
+// on Linux.
 
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import { type ProcessIdentity, processIdentity, readProcessEnv } from '../../dir
 import { stopProcess } from '../processes.js';
 
 export interface Orphan {
-  /** Undefined for the portal. */
+  /** The member's name, or undefined for the portal. */
   readonly member: string | undefined;
   readonly identity: ProcessIdentity;
 }
@@ -17,9 +18,9 @@ const linkOf = (pid: number | 'self', name: string): Promise<string> =>
   readlink(`/proc/${pid}/${name}`).catch(() => '');
 
 async function inspectProcess(pid: number, dir: string): Promise<Orphan | undefined> {
-  // They run in DIR. If it was only moved, the link has its new path.
+  // These processes have DIR as their working directory. If DIR was only moved, the link shows its new path instead.
   if (!(await linkOf(pid, 'cwd')).endsWith(' (deleted)')) return undefined;
-  // In a container, the same path is another folder.
+  // Skip other mount namespaces: in a container, the same path is a different folder.
   if ((await linkOf(pid, 'ns/mnt')) !== (await linkOf('self', 'ns/mnt'))) return undefined;
   const identity = processIdentity(pid);
   if (dirOfProcess(pid) === dir) return { member: readProcessEnv(pid, 'ETCD_NAME'), identity };
@@ -37,7 +38,7 @@ export async function findOrphans(dir: string): Promise<readonly Orphan[]> {
 export const describeOrphans = (orphans: readonly Orphan[]): string =>
   orphans.map(({ member = 'the portal', identity }) => `${member} (pid ${identity.pid})`).join(', ');
 
-/** @throws WizardError `member-failed` */
+/** Stops the processes of a deleted DIR, and returns them. */
 export async function stopOrphans(dir: string): Promise<readonly Orphan[]> {
   const orphans = await findOrphans(dir);
   await Promise.all(orphans.map(({ member = 'the portal', identity }) => stopProcess(member, identity)));

@@ -17,9 +17,9 @@ import { diagnoseMembers, faultFromError, stalledFault, tooFewMembersError } fro
 import type { StartedMember } from './member-process.js';
 
 /**
- * Waits until started members respond, and applies users and roles where that is still to be done.
- * @param faults of members that were not started
- * @returns these, and those of members that turn out to be unavailable
+ * Waits until the started members respond, and then calls `applyAccess` to apply users and roles.
+ * @param faults - The faults of the members that were not started.
+ * @returns Those faults, and the faults of members that turn out to be unavailable.
  */
 export async function waitUntilReady(
   options: UpOptions,
@@ -41,7 +41,7 @@ export async function waitUntilReady(
 
 const exitNoticedWithinMs = 1_000;
 
-/** A member that has just exited explains a failed request better than the request's own error. */
+/** Replaces a connection error with the exit error of a member that exits within a second, which explains it better. */
 async function explained(
   error: unknown,
   started: readonly StartedMember[],
@@ -55,7 +55,7 @@ async function explained(
 
 /** How long to wait for the remaining members once a majority responds. */
 const restWithinMs = 20_000;
-/** How often data and logs are searched for reasons. */
+/** How often the members' data and logs are checked for the cause of a failure. */
 const examineMs = 2_000;
 
 /** Waits until all members have started, or until a majority has and the failures of the rest are diagnosed. */
@@ -63,7 +63,7 @@ export class StartupWaiter {
   readonly #client: EtcdClient;
   readonly #options: UpOptions;
   readonly #faults: Map<string, MemberFault>;
-  /** The errors of members that exited, or that reject root. */
+  /** The errors of members that exited, or that reject root's client certificate. */
   readonly #errors: Error[] = [];
   #waiting: Map<string, string>;
 
@@ -82,8 +82,9 @@ export class StartupWaiter {
   }
 
   /**
-   * @returns unavailable members, once a majority responds
-   * @throws WizardError `member-failed`, `unhealthy` when no majority is left or in time · ClusterError · the signal's reason
+   * Waits until every member responds or has a diagnosed fault.
+   * @returns The faults of the unavailable members.
+   * @throws {@link WizardError} `member-failed` if too few members can run, or `unhealthy` if too few respond in time.
    */
   async done(): Promise<readonly MemberFault[]> {
     const { signal } = this.#options;

@@ -92,7 +92,7 @@ function driverOf(plan: Plan): MemberDriver {
       return run();
     },
     async manager(dir) {
-      // Logs and restores have to work with a damaged state.json, too.
+      // Ignore a damaged state.json here, because logs and restores have to work without it.
       if (!(await isAdopted(dir).catch(() => false))) return 'local';
       const isUntouched = (await stoppedMembers(dir)).length > 0 && (await startedMembers(dir)).length === 0;
       return isUntouched ? 'adopted-local' : 'local';
@@ -108,14 +108,14 @@ function driverOf(plan: Plan): MemberDriver {
     async forgetMembers(dir, names) {
       for (const name of names) {
         await forgetMember(dir, name);
-        // `wasMember` reads the log too.
+        // Retire the log as well, because `wasMember` also searches it.
         await moveToRetired(dir, relative(dir, logPath(dir, name)), new Date());
       }
     },
     foreignMembers: async (dir) => ((await isAdopted(dir)) ? stoppedMembers(dir) : []),
     diagnose: (dir, silent) => diagnoseUnresponsive(plan, dir, silent),
     async prepareMember({ dir }, member) {
-      // A member of that name may still use the ports.
+      // Skip the check if a member with that name is running, because it may be using the ports itself.
       if ((await requireLocalPid(dir, member.name)) === undefined) await checkPorts([member]);
     },
     async stopRemoved({ dir, now }, name) {
@@ -161,10 +161,13 @@ export const localRuntime = (plan: Plan): Runtime => ({
   texts: localTexts(plan),
 });
 
-/** Refuses to restore into a folder with data. @param isInDir whether it is in DIR/data, which the hint then moves as a whole */
+/**
+ * Refuses to restore into a folder that has data.
+ * @param isInDir - Whether the folder is in DIR/data, in which case the hint moves all of DIR/data.
+ */
 async function refuseData(folder: string, isInDir: boolean): Promise<void> {
   if ((await listFolder(folder)).length === 0) return;
-  // A mount point can't be moved: its own hint follows.
+  // A mount point can't be moved, so this hint would not apply. A later step reports it with its own hint.
   if ((await stat(folder)).dev !== (await stat(dirname(folder))).dev) return;
   const moved = isInDir ? dirname(folder) : folder;
   const hint = `add --yes to replace the data; or stop the members and move their data away: ${command('down')}; mv ${quoteShellIfNeeded(moved)} ${quoteShellIfNeeded(`${moved}.before`)}`;

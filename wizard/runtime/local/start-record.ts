@@ -1,4 +1,5 @@
-// DIR/run/NAME.started: what a running member read when it started, which tells whether it needs a restart.
+// DIR/run/NAME.started records digests of the settings and the CA that a member started with. They show whether it
+// needs a restart.
 
 import { hash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
@@ -40,7 +41,7 @@ export async function readStartedSettings(dir: string, name: string): Promise<Va
   return (await wasStartedWith(dir, name, written)) ? written : undefined;
 }
 
-/** The scopes of the changes that a running member has not read. */
+/** Returns the scopes of the changes that a running member will not load until it restarts. */
 export async function unloadedChangeScopes(
   plan: Plan,
   member: Member,
@@ -50,7 +51,8 @@ export async function unloadedChangeScopes(
 ): Promise<readonly ChangeScope[]> {
   const [recordedPid, ...recorded] = (await readTextIfPresent(recordPath(dir, member.name)))?.trim().split(' ') ?? [];
   const [settings, ca] = await digestsOf(variables);
-  // An earlier release, which wrote no record, had none of these fields in its plan.
+  // Without a record, an earlier release started the member. It had none of these plan fields, so any of them is a
+  // change.
   const hasNewFields =
     Object.keys(effectiveSettings(plan, member)).length > 0 ||
     (member.listen ?? member.dataDir ?? plan.cluster.dataDir) !== undefined;

@@ -15,7 +15,10 @@ export interface Channel {
   readonly label: string;
   /** Starts a shell command, which can't prompt. */
   spawn(command: string, signal: AbortSignal, isSeparate?: boolean): ChildProcessWithoutNullStreams;
-  /** Undefined if the command failed, and not the channel. `mayAsk` is set if `loginAtTerminal` could help. */
+  /**
+   * Explains a failure of the channel itself. Returns undefined if it was the command that failed. `mayAsk` is set if
+   * `loginAtTerminal` could help.
+   */
   explain(
     stderr: string,
     code: number | null,
@@ -29,13 +32,15 @@ export interface RunOptions {
   readonly input?: AsyncIterable<Uint8Array> | readonly Uint8Array[];
   /** Consumes the output, which may then have any size and is not returned. */
   readonly output?: (chunks: AsyncIterable<Buffer>) => Promise<void>;
-  /** Logs in again, instead of using the shared connection. */
+  /** Whether to open a new SSH connection instead of using the shared one. */
   readonly isSeparate?: boolean;
   readonly timeoutMs?: number;
   readonly signal: AbortSignal;
 }
 
-/** A command may wait 50 s for the host's lock, and as long for a pod to stop. */
+/**
+ * The default is this long because a command may wait 50 s for the host's lock, and as long again for a pod to stop.
+ */
 const defaultTimeoutMs = 120_000;
 const maxOutputBytes = 16 * 1024 * 1024;
 
@@ -50,7 +55,11 @@ export async function collectText(stream: AsyncIterable<Buffer>): Promise<string
   return Buffer.concat(parts).toString();
 }
 
-/** @param name begins each error message @throws WizardError `host-failed` with what the command wrote to stderr */
+/**
+ * Runs a shell command on a channel.
+ * @param name - The prefix of each error message.
+ * @throws {@link WizardError} `host-failed` if it fails or times out, with what it wrote to stderr.
+ */
 export async function runOnChannel(
   channel: Channel,
   name: string,
@@ -62,9 +71,9 @@ export async function runOnChannel(
   const child = channel.spawn(command, AbortSignal.any([signal, timeout]), options.isSeparate);
   const consumed = output(child.stdout);
   const errors = collectText(child.stderr);
-  // It is awaited below, unless the command fails.
+  // Avoid an unhandled rejection: this promise is awaited below, but not if the command fails.
   consumed.catch(() => undefined);
-  // A command that exits early reports the cause on stderr.
+  // Ignore write errors: a command that exits early reports the cause on stderr.
   void pipeline(input, child.stdin).catch(() => undefined);
   const [code] = await once(child, 'exit').catch((cause: NodeJS.ErrnoException) => {
     signal.throwIfAborted();
@@ -72,7 +81,7 @@ export async function runOnChannel(
     if (cause.code !== 'ENOENT') throw cause;
     throw new WizardError('host-failed', 'ssh is not installed on this machine', { hint: 'install OpenSSH' });
   });
-  // The consumer may have failed first, as on a full disk.
+  // If the command failed silently, the cause may be that the output's consumer failed first, as on a full disk.
   if (code === 0 || (await errors) === '') await consumed;
   if (code === 0) return;
   const stderr = await errors;

@@ -15,9 +15,9 @@ export function asHostError(error: unknown): WizardError {
 }
 
 /**
- * Connects to all hosts at once.
- * @param mayAsk whether ssh and sudo may then prompt at the terminal, if there is one
- * @returns why some can't be used
+ * Connects to all hosts concurrently.
+ * @param mayAsk - Whether ssh and sudo may then prompt at the terminal, if there is one.
+ * @returns The error of each host that can't be used.
  */
 export async function connectAll<Each extends Connectable>(
   hosts: readonly Each[],
@@ -26,13 +26,16 @@ export async function connectAll<Each extends Connectable>(
 ): Promise<Map<Each, WizardError>> {
   await mapConcurrent(hosts, ({ connection }) => connection.connect(signal).catch(asHostError));
   const failures = new Map<Each, WizardError>();
-  // Prompts come in the order of the hosts.
+  // The second pass may prompt, so it is sequential and follows the order of the hosts.
   for (const host of hosts)
     await host.connection.connect(signal, mayAsk).catch((error: unknown) => failures.set(host, asHostError(error)));
   return failures;
 }
 
-/** Of the hints that differ only in the host to log in to, the first is enough. Each changed host key needs its own command. */
+/**
+ * Returns the errors' hints, keeping only the first of those that differ just in the host name. Hints about changed
+ * host keys are all kept, because each needs its own command.
+ */
 function distinctHints(errors: readonly WizardError[]): readonly string[] {
   const hints = new Map<string, string>();
   for (const { hint, details } of errors) {
@@ -43,7 +46,7 @@ function distinctHints(errors: readonly WizardError[]): readonly string[] {
   return [...hints.values()];
 }
 
-/** One error for several hosts. */
+/** Combines the errors of several hosts into one. */
 export function unusableHostsError(errors: readonly WizardError[]): WizardError {
   const [first] = errors;
   if (first !== undefined && errors.length === 1) return first;
@@ -52,7 +55,10 @@ export function unusableHostsError(errors: readonly WizardError[]): WizardError 
   return new WizardError('host-failed', what, { hint: distinctHints(errors).join('\n') || undefined });
 }
 
-/** @throws WizardError `host-failed` naming all that can't be reached */
+/**
+ * Connects to all hosts.
+ * @throws {@link WizardError} `host-failed` if any can't be reached, naming all of them.
+ */
 export async function connectAllOrThrow(hosts: readonly Connectable[], signal: AbortSignal): Promise<void> {
   const failures = await connectAll(hosts, signal);
   if (failures.size > 0) throw unusableHostsError([...failures.values()]);

@@ -11,10 +11,10 @@ export interface ConnectionOptions {
   readonly debug?: ((text: string) => void) | undefined;
   /** Suspends progress output while ssh may prompt. */
   readonly whilePrompting?: <Result>(work: () => Promise<Result>) => Promise<Result>;
-  /** Runs work that prompts, after all earlier such work. Absent without a terminal. */
+  /** Runs work that prompts, one at a time, so that prompts don't overlap. Absent without a terminal. */
   readonly withTerminal?: <Result>(work: () => Promise<Result>) => Promise<Result>;
   readonly sudoPassword?: {
-    /** The one that was given, or typed last. */
+    /** Returns the sudo password that was given or last typed, if any. */
     known(): string | undefined;
     ask(destination: string, wasRejected: boolean): Promise<string>;
   };
@@ -22,12 +22,16 @@ export interface ConnectionOptions {
 
 const maxPasswordPrompts = 3;
 
-/** Precedes the script on standard input, and its output: a login shell may print something first, and sudo may leave its password unread. */
+/**
+ * Marks the start of the script on stdin, and of its output on stdout. Other text may come first: sudo may leave its
+ * password unread, and a login shell may print something.
+ */
 const marker = 'quorate:';
 
 /**
- * Runs the script that is in one line of standard input. The login shell may be any shell, and tcsh executes each line of a quoted script
- * itself, so it sees only this. `read` leaves the rest of the input to the script, and fails if the line is incomplete.
+ * The shell code that reads a script from one line of stdin and runs it. The script is not passed as an argument,
+ * because the login shell may be any shell, and tcsh executes each line of a quoted script itself. `read` leaves the
+ * rest of the input to the script, and fails if the line is incomplete.
  */
 const loader = `echo ${marker}; while IFS= read -r line; do case $line in ${marker}*) eval "$(printf %b "\${line#${marker}}")"; exit;; esac; done; exit 1`;
 
@@ -39,17 +43,23 @@ interface Sudo {
 
 const withoutSudo: Sudo = { prefix: '' };
 
-/** -k makes it read the password every time. */
+/** Runs sudo with a password on stdin. -k makes sudo read the password every time. */
 const sudoWith = (password: string): Sudo => ({ prefix: 'sudo -S -k -p "" ', password });
 
 /** Whether a prompt at the terminal could get past this error. */
 export const needsPrompt = (error: unknown): boolean => error instanceof WizardError && error.details.mayAsk === true;
 
-/** Whether the command has exited with an error. Failures of the channel have a hint, and timeouts have no exit code. */
+/**
+ * Whether the command itself exited with an error. Channel failures differ in having a hint, and timeouts in having no
+ * exit code.
+ */
 const isCommandFailure = (error: unknown): error is WizardError =>
   error instanceof WizardError && typeof error.details.code === 'number' && error.hint === undefined;
 
-/** Each way to connect is tried once, so a host that is down costs a command one timeout. */
+/**
+ * The connection to one host. The result of each way to log in is cached, so that a host that is down costs a command
+ * only one timeout.
+ */
 export class HostConnection {
   /** The member's name. */
   readonly name: string;
@@ -69,27 +79,35 @@ export class HostConnection {
     this.#options = options;
   }
 
-  /** Known after `connect`. */
+  /** How scripts become root on this host. Valid only after `connect`. */
   get privilege(): 'root' | 'sudo' | 'sudo with a password' {
     if (this.#sudo === withoutSudo) return 'root';
     return this.#sudo.password === undefined ? 'sudo' : 'sudo with a password';
   }
 
-  /** @param mayAsk whether ssh may prompt, if there is a terminal @returns the user id there @throws WizardError `host-failed` */
+  /**
+   * Logs in, and returns the numeric user id on the host.
+   * @param mayAsk - Whether ssh may prompt, if there is a terminal.
+   * @throws {@link WizardError} `host-failed` if the login fails.
+   */
   login(signal: AbortSignal, mayAsk = false): Promise<string> {
     this.#login ??= this.#readUserId(signal);
     return this.#login.catch((error: unknown) => {
       if (mayAsk && needsPrompt(error))
         this.#promptedLogin ??= this.#options.withTerminal?.(async () => {
           await this.#whilePrompting(() => this.channel.loginAtTerminal(signal));
-          // Also after a failure: the first error is outdated if the host key has been accepted since.
+          // Retry even if that login failed: the first error is outdated if the host key has been accepted since.
           return this.#readUserId(signal);
         });
       return this.#promptedLogin ?? Promise.reject(error);
     });
   }
 
-  /** Logs in, and finds out how to become root. @param mayAsk whether ssh and sudo may prompt @throws WizardError `host-failed` */
+  /**
+   * Logs in, and finds out how to become root.
+   * @param mayAsk - Whether ssh and sudo may prompt.
+   * @throws {@link WizardError} `host-failed` if the login or sudo fails.
+   */
   async connect(signal: AbortSignal, mayAsk = false): Promise<void> {
     if ((await this.login(signal, mayAsk)) === '0') return;
     this.#root ??= this.#useSudo({ prefix: 'sudo -n ' }, signal).catch((error: unknown) => {
@@ -103,7 +121,10 @@ export class HostConnection {
     });
   }
 
-  /** Runs a script as root. `args` are its $1, $2 … @throws WizardError `host-failed` with what it wrote to stderr */
+  /**
+   * Runs a script as root, with `args` as its $1, $2 and so on, and returns its output.
+   * @throws {@link WizardError} `host-failed` if it fails, with what it wrote to stderr.
+   */
   run(script: string, args: readonly string[], options: RunOptions): Promise<string> {
     return this.#runScript(this.#sudo, script, args, options);
   }
@@ -130,13 +151,19 @@ export class HostConnection {
     });
   }
 
-  /** For a shared connection, ssh discards the messages of a jump host or ProxyCommand. A separate login shows them. */
+  /**
+   * Rethrows a login error, with better details if a jump host or ProxyCommand failed. ssh discards their messages on a
+   * shared connection, so this repeats the login on a separate one.
+   */
   async #rethrowWithProxyError(error: Error, signal: AbortSignal): Promise<never> {
     if (isProxyFailure(error.message)) await this.#run('true', { signal, isSeparate: true });
     throw error;
   }
 
-  /** The first command of a login. A server that does not run it often says why on stdout, and may even exit with 0. */
+  /**
+   * Runs `id -u`, the first command of a login. A server that does not run commands often says why on stdout, and may
+   * even exit with 0.
+   */
   async #runId(signal: AbortSignal): Promise<string> {
     let stdout = Promise.resolve('');
     let stderr = '';
@@ -157,7 +184,7 @@ export class HostConnection {
   async #askForSudo(signal: AbortSignal, refusal: unknown): Promise<void> {
     const passwords = this.#options.sudoPassword;
     if (passwords === undefined) throw refusal;
-    // It may have been typed for another host meanwhile.
+    // The password may have been typed for another host in the meantime.
     const known = passwords.known();
     const attempt = async (number: number): Promise<void> => {
       const password = (number === 1 ? known : undefined) ?? (await passwords.ask(this.destination, number > 1));
@@ -201,7 +228,8 @@ export class HostConnection {
     async function* input(): AsyncGenerator<Uint8Array> {
       if (password !== undefined) {
         yield Buffer.from(`${password}\n`);
-        // sudo-rs 0.2.5 reads past the password, and would swallow the script.
+        // Wait for the loader before sending the script, because sudo-rs 0.2.5 reads past the password and would
+        // swallow it.
         await loaded;
       }
       yield Buffer.from(`${marker}${script.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n`);
@@ -218,7 +246,10 @@ export class HostConnection {
     return text;
   }
 
-  /** @param shown the command for `--debug`. Secrets are only ever in its input */
+  /**
+   * Runs a command on the channel, and logs it for `--debug`. Secrets are passed only on stdin, so none is logged.
+   * @param shown - The form of the command to log.
+   */
   async #run(command: string, options: RunOptions, shown = command): Promise<void> {
     const { debug } = this.#options;
     debug?.(`${this.name}: ${this.channel.label} ${shown}`);
@@ -233,7 +264,7 @@ export class HostConnection {
   }
 }
 
-/** Leaves out what the login shell has printed. */
+/** Yields the output that follows the marker, and so drops what the login shell printed before it. */
 async function* afterMarker(stream: AsyncIterable<Buffer>, onMarker: () => void): AsyncGenerator<Buffer> {
   let head: Buffer | undefined = Buffer.alloc(0);
   for await (const part of stream) {

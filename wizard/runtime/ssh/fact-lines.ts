@@ -1,4 +1,4 @@
-/** Reads lines `KEY VALUE`. */
+/** Parses a report whose lines are `KEY VALUE`, and returns functions that look up a key's values. */
 export function readFactLines(text: string) {
   const lines = text.split('\n');
   const all = (key: string): string[] =>

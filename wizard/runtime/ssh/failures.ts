@@ -1,16 +1,16 @@
-// Explains a failed login. The words of ssh and of the server are shown, because no list of causes is complete.
+// Explains a failed login. The messages of ssh and the server are always shown, because no list of causes is complete.
 
 import { quoteShellIfNeeded } from '#templates';
 import type { Finding } from '../../errors/finding.js';
 import { escapeInvisible } from '../../util/format.js';
 
-/** A login banner can be long, and the reason follows it. */
+/** How many of the last output lines to show. A login banner can be long, and the reason comes after it. */
 const maxLines = 8;
 
 /** The three lines of OpenSSH 10.1 and later about a server without a post-quantum key exchange. */
 const postQuantumNotice = /^\*\* .*(post-quantum key exchange|store now, decrypt later|openssh\.\w+\/pq\.html)/;
 
-/** Empty lines, frames, and notices that are not errors. */
+/** Whether a line is empty, a decorative border, or a notice that is not an error. */
 const isNoise = (line: string): boolean =>
   /^[@*#=-]*$|^Warning: Permanently added /.test(line) || postQuantumNotice.test(line);
 
@@ -28,7 +28,10 @@ export function withOutput(summary: string, output: string): string {
 export const isRefusedLogin = (stderr: string): boolean =>
   /Permission denied \(|Host key verification failed|Too many authentication failures/.test(stderr);
 
-/** Behind a jump host or ProxyCommand, ssh knows no address. Older versions print only the line about the key exchange. */
+/**
+ * Whether the connection failed at a jump host or ProxyCommand. ssh then knows no address, and prints UNKNOWN. Older
+ * versions print only the line about the key exchange.
+ */
 export const isProxyFailure = (stderr: string): boolean => /Connection closed by (UNKNOWN|remote host$)/.test(stderr);
 
 /** Whether a server has closed the connection, and gave no reason. */
@@ -37,7 +40,10 @@ export const isDroppedConnection = (stderr: string): boolean =>
   !isRefusedLogin(stderr) &&
   !/open failed|connect to host|Could not resolve/.test(stderr);
 
-/** ssh names the entry in known_hosts, which differs from the destination for an alias, another port or a jump host. */
+/**
+ * Explains a changed host key. The host name is taken from ssh's message, because the entry in known_hosts differs from
+ * the destination for an alias, another port or a jump host.
+ */
 function changedHostKey(stderr: string, destination: string): Finding {
   const host = /host key for (\S+) has changed/i.exec(stderr)?.[1] ?? destination;
   const file = /^Offending \S+ key in (.+):\d+/m.exec(stderr)?.[1];
@@ -53,7 +59,7 @@ function changedHostKey(stderr: string, destination: string): Finding {
   };
 }
 
-/** The first pattern that matches chooses the hint. */
+/** Patterns of ssh's errors, each with its hint. The first match is used. */
 const hintsFor = (typed: string): readonly (readonly [RegExp, string])[] => [
   [/Host key verification failed/, `ssh ${typed} shows the key, and remembers it if you accept it`],
   [/UNPROTECTED PRIVATE KEY/, 'make that key file private with chmod 600'],
@@ -79,7 +85,7 @@ function describeFailure(stderr: string, destination: string): string {
   return lastLines(stderr).join('\n    ') || 'the connection was lost';
 }
 
-/** For a failure of ssh itself. */
+/** Explains a failure of ssh itself, as opposed to the remote command, from its stderr. */
 export function explainSshFailure(stderr: string, destination: string): Finding & { readonly hasChangedKey?: true } {
   if (stderr.includes('IDENTIFICATION HAS CHANGED'))
     return { ...changedHostKey(stderr, destination), hasChangedKey: true };
@@ -91,7 +97,7 @@ export function explainSshFailure(stderr: string, destination: string): Finding 
   };
 }
 
-/** For a server that accepts the login but runs something else, as cloud images do for root. */
+/** Explains a server that accepts the login but does not run the command, as cloud images do for root. */
 export function explainMissingShell(output: string, destination: string): Finding {
   return {
     what: withOutput('the login succeeds, but commands are not run', output),

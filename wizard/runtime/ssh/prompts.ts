@@ -1,6 +1,5 @@
-// Answers the prompts of all ssh processes of one command, so that a key's passphrase is typed once.
-//
-// ssh runs the program in SSH_ASKPASS for each prompt, and so does the ssh for a jump host. Ours passes the prompt to this
+// Answers the prompts of all ssh processes of one command, so that a key's passphrase is typed only once. ssh runs the
+// program in SSH_ASKPASS for each prompt, and so does the ssh for a jump host. Our program passes the prompt to this
 // process through a Unix socket in a private folder. Passphrases stay in memory, and the user's agent is not changed.
 
 import { execFile, spawnSync } from 'node:child_process';
@@ -30,7 +29,10 @@ require('node:net').connect(path).on('error', () => {}).on('data', (answer) => {
   process.exitCode = 0;
 }).end(JSON.stringify(prompt));`;
 
-/** Reads one line from the terminal, as ssh does. Node.js would also consume what is typed for later prompts. */
+/**
+ * A shell script that reads one line from the terminal, as ssh does. Node.js would also consume input that is meant for
+ * later prompts.
+ */
 const terminalScript = `
 exec </dev/tty 2>/dev/tty
 if [ "$2" = notice ]; then printf '%s\\n' "$1" >&2; exit; fi
@@ -50,14 +52,17 @@ function styleOf({ text, kind }: Prompt): 'notice' | 'visible' | 'secret' {
   return kind === 'confirm' || /\(yes\/no|^Please type 'yes'/.test(text) ? 'visible' : 'secret';
 }
 
-/** Since OpenSSH 8.5, a server's own prompts begin with `(user@host)`. Before, a server could imitate the passphrase prompt. */
+/**
+ * Whether ssh is OpenSSH 8.5 or later, which prefixes a server's own prompts with `(user@host)`. With older versions, a
+ * server could imitate the passphrase prompt.
+ */
 function marksServerPrompts(): boolean {
   const { stderr } = spawnSync('ssh', ['-V'], { encoding: 'utf8' });
   const version = /^OpenSSH_(\d+\.\d+)/.exec(stderr ?? '')?.[1];
   return Number(version) >= 8.5;
 }
 
-/** False on a file system that is mounted with noexec. */
+/** Whether a file can be executed. It can't on a file system that is mounted with noexec. */
 function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
@@ -68,17 +73,23 @@ function isExecutable(path: string): boolean {
 }
 
 export class SshPrompts {
-  /** The variables for ssh. Empty if ssh has to prompt by itself. */
+  /** The environment variables that route ssh's prompts here. Empty if ssh has to prompt on its own. */
   readonly environment: NodeJS.ProcessEnv = {};
   #answeredAt = 0;
-  /** By prompt, which names the key: the answer, and the processes that have received it. */
+  /**
+   * The reusable answers, each with the processes that have received it. They are keyed by the prompt, which names the
+   * key.
+   */
   readonly #answers = new Map<string, { readonly answer: string; readonly pids: Set<number> }>();
   readonly #inTurn = pLimit(1);
   readonly #closed = new AbortController();
   readonly #signal: AbortSignal;
   readonly #server: Server | undefined;
 
-  /** @param folder which only this user can enter */
+  /**
+   * Sets up the askpass program and its socket, if ssh can use them safely.
+   * @param folder - A folder that only the current user can enter.
+   */
   constructor(folder: string, signal: AbortSignal) {
     this.#signal = AbortSignal.any([signal, this.#closed.signal]);
     if (process.env.SSH_ASKPASS_REQUIRE || !marksServerPrompts()) return;
@@ -92,7 +103,10 @@ export class SshPrompts {
     if (this.#server.listening) this.environment = { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: 'force' };
   }
 
-  /** @param time from `performance.now()` */
+  /**
+   * Whether a prompt is open, or was answered after `time`.
+   * @param time - A value of `performance.now()`.
+   */
   hasWaitedSince(time: number): boolean {
     return this.#inTurn.activeCount > 0 || this.#answeredAt > time;
   }
@@ -115,7 +129,10 @@ export class SshPrompts {
     }
   }
 
-  /** A process that repeats a prompt has rejected the answer. Passwords and one-time codes are never reused. */
+  /**
+   * Returns a remembered answer, or asks the user. A process that repeats a prompt has rejected the answer, so the user
+   * is asked again. Passwords and one-time codes are never reused.
+   */
   async #answer(prompt: Prompt): Promise<string> {
     const { text, pid } = prompt;
     const known = this.#answers.get(text);
@@ -126,7 +143,7 @@ export class SshPrompts {
     this.#answers.delete(text);
     const answer = await this.#ask(prompt);
     this.#answeredAt = performance.now();
-    // Several logins may ask about the key of their common jump host.
+    // A host key's confirmation is reused too, because several logins may ask about their common jump host.
     const isReusable = isPassphrase(prompt) ? answer !== '' : isHostKey(prompt) && answer === 'yes';
     if (isReusable) this.#answers.set(text, { answer, pids: new Set([pid]) });
     return answer;

@@ -23,7 +23,7 @@ function localShell(name: string): RootShell {
   async function run(script: string, args: readonly string[], options: RunOptions): Promise<string> {
     const { input = [], signal, timeoutMs: timeout = defaultTimeoutMs } = options;
     const child = spawn('sh', ['-c', script, 'quorate', ...args], { signal, timeout });
-    // A script that exits early reports the cause on stderr.
+    // Ignore write errors: a script that exits early reports the cause on stderr.
     void pipeline(input, child.stdin).catch(() => undefined);
     const [output, errors, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
     if (code === 0) return output;
@@ -34,7 +34,11 @@ function localShell(name: string): RootShell {
 
 const isThisMachine = ({ host, ssh }: SshTarget): boolean => ssh === undefined && ownAddresses().includes(host);
 
-/** Has to run within `withSshPool`. @throws WizardError `host-failed` */
+/**
+ * Opens a shell that runs scripts on a host: directly if it is this machine, or else as root over SSH. Call it within
+ * `withSshPool`.
+ * @throws {@link WizardError} `host-failed` if the login or sudo fails.
+ */
 export async function openRootShell(
   plan: Plan,
   target: SshTarget,
@@ -47,7 +51,7 @@ export async function openRootShell(
   return connection;
 }
 
-/** The contents of those of these files that exist. */
+/** Reads files from a folder on a host, by name. Missing files are omitted. */
 export async function readHostFiles(
   shell: RootShell,
   folder: string,
@@ -64,7 +68,7 @@ export async function readHostFiles(
 
 export interface HostFile {
   readonly name: string;
-  /** For a new file. */
+  /** The mode to use if the file does not exist yet. */
   readonly mode: number;
   readonly content: string;
 }

@@ -94,7 +94,7 @@ export async function withSshPool<Result>(
   return current.run(pool, () => withTransport(transport, () => work(pool))).finally(() => pool.close());
 }
 
-/** Undefined outside of `withSshPool`. */
+/** Returns the running command's pool, or undefined outside of `withSshPool`. */
 export const currentSshPool = (): SshPool | undefined => current.getStore();
 
 /** The running command's connection to a host. */

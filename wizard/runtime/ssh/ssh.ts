@@ -19,11 +19,13 @@ export interface SshPlan {
 }
 
 const connectSeconds = 10;
-/** The time for connecting includes the prompts for a jump host. */
+/** The connect timeout for a login with prompts. It is longer, because it includes answering a jump host's prompts. */
 const promptedConnectSeconds = 120;
 /** How long an idle connection stays open: longer than a member may take to become healthy. */
 const keptSeconds = 200;
-/** The same after a login with prompts, which would be repeated if the user paused for longer. */
+/**
+ * How long an idle connection stays open after a login with prompts. If it closed, the user would be prompted again.
+ */
 const promptedKeptSeconds = 900;
 const controlTimeoutMs = 10_000;
 
@@ -32,11 +34,14 @@ const pathFrom = (dir: string, path: string): string => resolve(dir, path.replac
 
 const option = (text: string): readonly string[] => ['-o', text];
 
-/** The arguments of ssh that the plan asks for. @param dir what its paths are relative to */
+/**
+ * Converts the plan's `cluster.ssh` to arguments for ssh.
+ * @param dir - The folder that the plan's paths are relative to.
+ */
 export function sshArguments({ cluster: { ssh = {} } }: SshPlan, member: SshTarget, dir: string): readonly string[] {
   const { user, port, key, jump, config } = ssh;
   const destination = member.ssh ?? member.host;
-  // With -l and -p, ssh would ignore the member's own user and port.
+  // Omit -l and -p if the destination has its own user or port, because they would override it.
   const hasUser = destination.includes('@');
   const hasPort = /^ssh:\/\/.*:\d+$/.test(destination);
   return [
@@ -71,7 +76,7 @@ const promptedOptions = [
   `ControlPersist=${promptedKeptSeconds}`,
 ].flatMap(option);
 
-/** All commands share one connection. */
+/** A channel over SSH. All of its commands share one connection (ControlMaster). */
 export class SshChannel implements Channel {
   readonly destination: string;
   readonly label: string;
@@ -104,7 +109,7 @@ export class SshChannel implements Channel {
 
   async loginAtTerminal(signal: AbortSignal): Promise<void> {
     const env = this.#environment();
-    // ssh prompts on /dev/tty. With our stdin it would consume what is typed for the next prompt.
+    // Don't pass our stdin: ssh prompts on /dev/tty, and would consume input that is meant for the next prompt.
     await once(spawn('ssh', this.#words(promptedOptions, 'true'), { stdio: ['ignore', 2, 2], signal, env }), 'exit');
   }
 
@@ -113,14 +118,20 @@ export class SshChannel implements Channel {
     return /^hostname (\S+)$/m.exec(await this.#control(['-G'], signal))?.[1];
   }
 
-  /** Forwards a Unix socket of this machine to an address as the host sees it. @returns the socket's path */
+  /**
+   * Forwards a Unix socket of this machine to an address as the host sees it.
+   * @returns The socket's path.
+   */
   async forward(address: string, port: number, signal: AbortSignal): Promise<string> {
     const socket = `${this.#controlPath}-${port}`;
     await this.#control(['-O', 'forward', '-L', `${socket}:${address}:${port}`], signal);
     return socket;
   }
 
-  /** Whether sshd refuses to connect to a port that listens. `forward` can't tell, because sshd refuses each connection. */
+  /**
+   * Whether sshd refuses to forward to a port that is known to be listening. `forward` can't detect that, because sshd
+   * refuses only the individual connections.
+   */
   refusesForwarding(address: string, port: number, signal: AbortSignal): Promise<boolean> {
     return this.#control([...batchOptions, '-W', `${address}:${port}`], signal).then(
       () => false,

@@ -16,12 +16,12 @@ import { connectionTo } from './ssh-pool.js';
 import { isOwnHost, ownAddresses } from './this-machine.js';
 
 export interface ServerFacts extends ServerNetwork {
-  /** As it was typed, or `this machine`. */
+  /** The server as the user typed it, or `this machine`. */
   readonly destination: string;
   readonly isThisMachine: boolean;
-  /** Its system, its processor, and how commands become root. */
+  /** The server's operating system and processor, and how commands become root there. */
   readonly description: string;
-  /** The own address for its member. */
+  /** The server's own address that was chosen for its member. */
   readonly address: string;
 }
 
@@ -54,7 +54,10 @@ async function describe(
   };
 }
 
-/** ssh and sudo may prompt. Has to run within `withSshPool`. @returns for each server its facts, or why it can't be used */
+/**
+ * Logs in to the servers, and collects their facts. ssh and sudo may prompt. Call it within `withSshPool`.
+ * @returns For each server, its facts or the reason why it can't be used.
+ */
 export async function surveyServers(
   { servers, ssh }: ServerList,
   { dir, signal }: Pick<Session, 'dir' | 'signal'>,

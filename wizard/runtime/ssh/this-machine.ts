@@ -13,11 +13,17 @@ export const ownAddresses = (): readonly string[] =>
 export const isOwnHost = (host: string): boolean =>
   isLoopback(host) || [hostname().toLowerCase(), ...ownAddresses()].includes(canonicalHost(host));
 
-/** The plan alone is not enough: another administrator has the same plan on another machine. */
+/**
+ * Whether the member's host is this machine. The plan's `local` flag is not enough, because another administrator has
+ * the same plan on another machine.
+ */
 export const runsOnThisMachine = ({ local, host, listen }: Pick<Member, 'local' | 'host' | 'listen'>): boolean =>
   local === true && (isOwnHost(host) || (listen !== undefined && isOwnHost(listen)));
 
-/** Like sshd, it runs each command in a new session, without the caller's terminal and environment. */
+/**
+ * The channel to this machine. Like sshd, it runs each command in a new session, without the caller's terminal and
+ * environment.
+ */
 export const localChannel: Channel = {
   destination: 'this machine',
   label: 'on this machine:',

@@ -1,5 +1,5 @@
-// Sends requests to the store through SSH when this machine can reach no member directly, as behind a bastion, and
-// always those for a separate peer network.
+// Sends requests to the store through SSH when this machine can reach no member directly, as behind a bastion host.
+// Requests to a separate peer network always go through SSH.
 
 import { tryConnect } from '../../client/transport.js';
 import { isUnspecified, urlHost } from '../../plan/address.js';
@@ -14,7 +14,9 @@ interface Target {
 }
 
 const probeTimeoutMs = 2_000;
-/** Less than the time for which ssh keeps an idle connection, and its forwardings. */
+/**
+ * How long a tunnel is reused. This is shorter than the time for which ssh keeps an idle connection and its tunnels.
+ */
 const forwardValidMs = 100_000;
 
 /** Succeeds if something listens on port $1. */
@@ -23,7 +25,7 @@ const listensScript = `cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -q ":
 const anyTrue = (checks: readonly Promise<boolean>[]): Promise<boolean> =>
   Promise.any(checks.map(async (check) => (await check) || Promise.reject())).catch(() => false);
 
-/** `unknown` while no member listens: a closed port looks like one that a firewall rejects. */
+/** How to reach the members. It is `unknown` while none listens, because a closed port looks like a firewalled one. */
 type Route = 'direct' | 'ssh' | 'unknown';
 
 interface TunnelOptions {
@@ -68,7 +70,7 @@ export class Tunnels {
     );
     const target = peer ?? targets.find(({ member }) => member.host === host);
     if (target === undefined || !(await target.usesSsh())) return undefined;
-    // Its address may belong to another machine in this one's network.
+    // Always tunnel to a peer network, because the same address may belong to another machine in the local network.
     if (peer !== undefined) return this.#socketTo(peer, host, port);
     if (this.#route === undefined || performance.now() > this.#retryAt) {
       this.#retryAt = Number.POSITIVE_INFINITY;
@@ -96,7 +98,7 @@ export class Tunnels {
       const connection = target.connection();
       await connection.login(signal, true);
       await connection.runUnprivileged(listensScript, [String(target.member.clientPort)], { signal });
-      // It may have begun to listen since the first attempt.
+      // Probe again, because the member may have begun to listen since the first attempt.
       return (await probe(target)) !== 'open' && this.#canForward(target);
     };
     if (await anyTrue(targets.map(isBlocked))) {
@@ -107,7 +109,10 @@ export class Tunnels {
     return 'unknown';
   }
 
-  /** Warns once if it can't, because the member then seems to be down. */
+  /**
+   * Whether the host's sshd allows port forwarding. Warns once if it does not, because the member then seems to be
+   * down.
+   */
   async #canForward({ member, connection }: Target): Promise<boolean> {
     const { signal, warn } = this.#options;
     const { name, host, clientPort } = member;

@@ -11,13 +11,16 @@ import { kubectlCommand } from '../kubectl/kubectl.js';
 const newClusterHint =
   'restore a snapshot; or, for a new and empty cluster, remove joins: true from the plan and apply it';
 
-/** Kubernetes normalizes sizes: 1024Mi becomes 1Gi. */
+/** Converts a size to bytes for comparison, because Kubernetes normalizes sizes: 1024Mi becomes 1Gi. */
 function bytesOf(size: string): number {
   const [, count, unit = '', binary] = /^(\d+)([MGTP])(i?)$/.exec(size) ?? [];
   return Number(count) * (binary ? 1024 : 1000) ** ('MGTP'.indexOf(unit) + 2);
 }
 
-/** Why applying the manifests would fail. @param objects the StatefulSet and the volume claims that exist */
+/**
+ * Returns warnings about volumes that would make applying the manifests fail.
+ * @param objects - The StatefulSet and the volume claims that exist.
+ */
 export function volumeWarnings(plan: Plan, objects: readonly unknown[]): readonly string[] {
   const { cluster, members } = plan;
   if (objects.length === 0 && members.some(({ joins }) => joins))
@@ -45,7 +48,7 @@ function describePod(pod: unknown): string | undefined {
   return `its pod is not running: ${escapeInvisible(String(reason))}`;
 }
 
-/** Explains the members that do not respond, if their pods do. */
+/** Returns a fault for each unresponsive member whose pod exists but is not running. */
 export function podFaults(plan: Plan, silent: readonly Member[], pods: readonly unknown[]) {
   const { members } = plan;
   const remedy = (name: string): string => {

@@ -14,8 +14,9 @@ import type { GuardOptions } from '../runtime.js';
 import { volumeWarnings } from './findings.js';
 
 /**
- * @returns why the Secret could not be read, if so
- * @throws WizardError `authority-differs`, `stale-dir`
+ * Checks that the Secret in Kubernetes, if there is one, belongs to DIR and is not newer.
+ * @returns The reason if the Secret could not be read.
+ * @throws {@link WizardError} `authority-differs` if the Secret has another CA, or `stale-dir` if DIR is older.
  */
 export async function requireOwnSecret(plan: Plan, dir: string, signal?: AbortSignal): Promise<string | undefined> {
   const { name, engine, run } = plan.cluster;
@@ -50,7 +51,10 @@ export async function requireOwnSecret(plan: Plan, dir: string, signal?: AbortSi
   });
 }
 
-/** Manifests can still be rendered without access to Kubernetes. @throws like `requireOwnSecret` */
+/**
+ * Checks the Secret with {@link requireOwnSecret}, and warns of volume problems. It does not fail if Kubernetes is
+ * unreachable, so that manifests can still be rendered.
+ */
 export async function checkInstallation(plan: Plan, { dir, signal, warn }: GuardOptions): Promise<void> {
   const { cluster, members } = plan;
   const [failure, { objects }] = await Promise.all([

@@ -28,7 +28,8 @@ const ownFiles = [
 ];
 
 function settingsOf(plan: Plan, member: Member): Variables {
-  // A volume may be mounted with lost+found, and with a mode that etcd warns about.
+  // The data is in a subfolder, because the volume's root may contain lost+found, and have a mode that etcd warns
+  // about.
   const placement = {
     certificates: secretFolder,
     revocations: secretFolder,
@@ -45,7 +46,7 @@ function settingsOf(plan: Plan, member: Member): Variables {
   return {
     ...Object.fromEntries(variables),
     ETCD_LISTEN_METRICS_URLS: `http://0.0.0.0:${metricsPort(member)}`,
-    // Members with data ignore this.
+    // All pods can share this value, because members that have data ignore it.
     ETCD_INITIAL_CLUSTER_STATE: plan.members.some(({ joins }) => joins) ? 'existing' : 'new',
   };
 }
@@ -74,7 +75,7 @@ function manifestsOf(plan: Plan): string {
   });
 }
 
-/** Leaves the Secret as it is while a member's files are incomplete. */
+/** Writes secret.yaml from the members' files. Leaves it unchanged while any of those files is missing. */
 async function updateSecret(plan: Plan, dir: string): Promise<void> {
   const shared = [memberFiles.ca, crlFileName, ...(engineFor(plan).readsInitialAccess ? [memberFiles.access] : [])];
   const sources = plan.members.flatMap(({ name }, at) => [
@@ -88,7 +89,7 @@ async function updateSecret(plan: Plan, dir: string): Promise<void> {
   const path = join(dir, manifestFolder, 'secret.yaml');
   const content = statefulSetSecret({ name: plan.cluster.name, namespace: namespaceOf(plan) }, new Map(files));
   const before = await readTextIfPresent(path);
-  // `init` has no plan yet when commands are guarded.
+  // Check before writing the first Secret, because `init` has no plan yet when the command's guard runs.
   if (before === undefined) await (await import('./guard.js')).requireOwnSecret(plan, dir);
   if (content !== before) await replaceFile(path, content, privateMode);
 }
@@ -124,7 +125,7 @@ function textsOf(plan: Plan): RuntimeTexts {
       };
     },
     adoption: () => [],
-    // In this order: a pod that starts with the old ConfigMap and an empty volume would bootstrap a separate cluster.
+    // Apply the manifests first: a pod with the old ConfigMap and an empty volume would bootstrap a separate cluster.
     installLine: ({ name }, dir, isReplaced) =>
       `${apply(dir)}${isReplaced ? ` && ${kubectl} delete --wait=false pvc/data-${name} pod/${name}` : ''}`,
   };
