@@ -1,4 +1,4 @@
-// How a command changes the plan: all checks first, then one write, then the files that follow from it.
+// Commands change the plan in three steps: run all checks, write the plan once, then write the files derived from it.
 
 import { checkArtifacts } from '../artifacts/apply.js';
 import { requireIssuable } from '../certificates/plan-edits.js';
@@ -13,7 +13,10 @@ import { applyPlanFiles, type FileOptions } from './plan-files.js';
 export interface PlanChange extends FileOptions {
   readonly edit: PlanEdit;
   readonly explain?: Explain;
-  /** Runs after the checks, for what has to precede the plan, such as a revocation. It may still refuse. */
+  /**
+   * Runs after the checks and before the plan is written, for example to revoke certificates. It may throw to abort the
+   * change.
+   */
   readonly prepare?: ((next: Workspace) => Promise<unknown>) | undefined;
   /** The path in DIR of a certificate signing request that `prepare` writes. The caller has checked it. */
   readonly newCsr?: string | undefined;
@@ -21,16 +24,16 @@ export interface PlanChange extends FileOptions {
 
 /** A change that has passed all checks, and is not written yet. */
 export interface CheckedPlanChange {
-  /** With the new plan. */
+  /** The workspace with the new plan. */
   readonly next: Workspace;
   readonly edit: PlanEdit;
   readonly files: FileOptions;
 }
 
 /**
- * Changes nothing. Without a scope, the change writes all files, so this refuses the pending edits that `apply` refuses.
- * Needs DIR's lock until the change is written.
- * @throws {@link WizardError} `answer-refused` or `plan-refused`
+ * Checks a change to the plan without writing anything. A change without a `scope` writes all files, so it is refused
+ * if the plan has pending edits that `apply` would refuse. The caller must hold DIR's lock until the change is written.
+ * @throws {@link WizardError} `answer-refused` or `plan-refused` if the change fails a check.
  */
 export async function checkPlanChange(
   session: Session,
@@ -45,7 +48,10 @@ export async function checkPlanChange(
   return { next, edit, files };
 }
 
-/** @returns the workspace with the new plan */
+/**
+ * Writes a checked change to the plan file, and then updates the files derived from the plan.
+ * @returns The workspace with the new plan.
+ */
 export async function writePlanChange({ next, edit, files }: CheckedPlanChange): Promise<Workspace> {
   // The file may have been edited while a passphrase was asked for, so the edit is applied again.
   await editPlan(next.dir, edit, next.planView);
@@ -55,7 +61,7 @@ export async function writePlanChange({ next, edit, files }: CheckedPlanChange):
 
 /**
  * Checks and writes a change under DIR's lock.
- * @returns the workspace with the new plan
+ * @returns The workspace with the new plan.
  */
 export function changePlan(session: Session, { prepare, ...change }: PlanChange): Promise<Workspace> {
   return withLock(session.dir, { signal: session.signal }, async () => {

@@ -9,7 +9,7 @@ import type { Workspace } from '../workspace.js';
 const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
   pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
 
-/** The prompts of the commands in which the user has declined an upload, so that they ask only once. */
+/** The `confirm` callbacks of commands in which the user declined an upload, so that a command asks only once. */
 const declined = new WeakSet<Session['confirm']>();
 
 async function mayUpload(workspace: Workspace, names: readonly string[]): Promise<boolean> {
@@ -19,7 +19,10 @@ async function mayUpload(workspace: Workspace, names: readonly string[]): Promis
   return isAgreed;
 }
 
-/** After a command that changed DIR: uploads certificates and revocation lists, if that is confirmed, and lists what stays pending. */
+/**
+ * Uploads changed certificates and revocation lists to the hosts if the user confirms, and reports what is still
+ * pending. Call it after a command has changed DIR.
+ */
 export async function uploadCertificates(workspace: Workspace): Promise<void> {
   const names = membersWith(await workspace.runtime.driver.pendingChanges(workspace.dir), 'certificates');
   if (names.length > 0 && (await mayUpload(workspace, names))) {
@@ -34,8 +37,8 @@ export async function uploadCertificates(workspace: Workspace): Promise<void> {
 }
 
 /**
- * Uploads the revocation list where that is confirmed, so that members can be tried with it.
- * @returns the failure of the upload, which the caller throws after it has reported the rest
+ * Uploads the revocation list if the user confirms, so that the caller can test whether members enforce it.
+ * @returns The error if the upload failed. The caller throws it after reporting its other results.
  */
 export async function deliverRevocations(workspace: Workspace): Promise<Error | undefined> {
   try {
@@ -59,7 +62,7 @@ export async function printPendingHostChanges(workspace: Workspace): Promise<voi
   if (settings.length > 0) report.sayOnce(`${settings.join(', ')}: changed settings wait for ${command('deploy')}`);
 }
 
-/** Says what to copy to other hosts. The size of the list is a detail. */
+/** Tells the user which revocation lists to copy to other hosts. The number of entries is reported as a detail. */
 export async function reportCrlDistribution(
   { plan, dir, report }: Pick<Workspace, 'plan' | 'dir' | 'report'>,
   { listed, delivered }: Pick<RevocationResult, 'listed' | 'delivered'>,

@@ -1,4 +1,5 @@
-// Gives a command that makes changes DIR's lock, a check that DIR is not an outdated copy, and an upload of changed certificates.
+// Wraps commands that make changes: locks DIR, checks that DIR is not an outdated copy, and afterwards uploads changed
+// certificates.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync } from 'node:fs';
@@ -29,13 +30,13 @@ export interface ChangeEffects {
   readonly replaceCa?: boolean;
 }
 
-/** Undefined for a missing or invalid plan, which the command reports if it needs one. */
+/** Reads the plan. Returns undefined if it is missing or invalid; a command that needs the plan reports that itself. */
 export async function validPlan(reader: PlanReader): Promise<Plan | undefined> {
   const draft = await draftPlan(reader, noEdit).catch(() => undefined);
   return draft && viewPlan(reader, draft.plan);
 }
 
-/** Set while a command runs whose DIR was checked. The wizard may run another one within it. */
+/** Set while a command runs whose DIR was already checked, so that a nested command of the wizard skips the check. */
 const checked = new AsyncLocalStorage<true>();
 
 async function fromCurrentDir(
@@ -59,10 +60,10 @@ async function fromCurrentDir(
   const guarded = (): Promise<ExitCode> =>
     runtimeFor(plan).driver.guard(options, async () => {
       if (effects.changesDir && hosts !== 'none') await refuseNewIdentity(openWorkspace(session, plan));
-      // Stopping members has to work with damaged state, too.
+      // `down` skips this, because stopping members has to work even with damaged state.
       if (effects.dryRun !== true && effects.name !== 'down') {
         await migrateState(dir);
-        // `pull` replaces the plan.
+        // `pull` skips this check, because it replaces the plan.
         if (plan.portal !== undefined && effects.name !== 'pull')
           await (await import('./credentials/name-owner.js')).refuseTakenNames(plan, dir, session.now());
       }
@@ -80,14 +81,18 @@ async function fromCurrentDir(
   return withSharedDir(session, plan, sharing, guarded);
 }
 
-/** @throws WizardError `busy`, `stale-dir`, `host-unfit`, and what `run` throws */
+/**
+ * Runs a command with the lock, the checks of DIR and the uploads that its `effects` call for.
+ * @throws {@link WizardError} `busy` if DIR is locked, `stale-dir` if DIR is an outdated copy, or `host-unfit` if a
+ * host fails the check.
+ */
 export async function guardChange(
   session: Session,
   effects: ChangeEffects,
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const { dir, signal } = session;
-  // Also after a failure: a revocation may have been recorded.
+  // This also runs after a failure, because the command may have recorded a revocation before it failed.
   const updateFiles = async (): Promise<void> => {
     const plan = await validPlan(session);
     if (plan !== undefined && effects.dryRun !== true) await updateBundles(plan, dir);
@@ -102,7 +107,7 @@ export async function guardChange(
     await deliverBundles(workspace, before);
     return code;
   };
-  // Without a plan there is nothing to protect, and the command says so.
+  // Without a plan there is nothing to lock. The command itself reports the missing plan.
   if (effects.changesDir && existsSync(join(dir, planFile)))
     return withLock(dir, { command: effects.name, signal }, () => fromCurrentDir(session, effects, runAndUpload));
   const isShared = effects.changesLedger === true && (await validPlan(session))?.admins !== undefined;

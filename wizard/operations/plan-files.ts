@@ -26,7 +26,7 @@ import { readPortalTarget, warnOfStrandedKits } from './portal/stranded-kits.js'
 
 const keyNotEncrypted = (): string => `the CA key is not encrypted; ${command('cert passphrase')} encrypts it`;
 
-/** The key of the root CA is only needed to replace the intermediate CA. */
+/** Advises moving the root CA's key offline, because it is only needed to replace the intermediate CA. */
 const rootAside = (dir: string): string =>
   `${join(dir, pkiFolder, 'root.key')} is only needed to sign another intermediate CA: move it to a safe place off this machine`;
 
@@ -34,19 +34,25 @@ export const createsAuthority = (steps: readonly ApplyStep[]): boolean =>
   steps.some(({ action, artifact }) => artifact.kind === 'authority' && action === 'create');
 
 export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'scope'>> {
-  /** Set if the command applies the whole plan: the missing users whose revocation was confirmed. */
+  /**
+   * The users who are missing from the plan and whose revocation was confirmed. Set only by commands that apply the
+   * whole plan.
+   */
   readonly revoke?: readonly string[];
-  /** Whether those users are deleted from the store too. */
+  /** Whether the users in `revoke` are also deleted from the store. */
   readonly deletesUsers?: boolean;
 }
 
-/** Copies the portal's keys to its new place, so that its records stay readable and kits keep renewing. Needs DIR's lock. */
+/**
+ * Copies the portal's keys to its new folder when the plan moves the portal, so that its records stay readable and kits
+ * keep renewing. The caller must hold DIR's lock.
+ */
 async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {
   const from = await findExistingPortalFolder(plan, dir);
   const to = join(dir, portalFolder(plan.portal?.member));
   if (plan.portal === undefined || from === undefined || from === to) return;
   await ensureFolder(to);
-  // The key of the CA comes last, because it marks the folder as the present one.
+  // The CA key is copied last, because its presence marks the folder as the portal's current folder.
   const { key, certificate, settings, authority, authorityKey } = portalFiles;
   for (const file of [key, certificate, settings, authority, authorityKey]) {
     const content = await readTextIfPresent(join(from, file));
@@ -56,8 +62,9 @@ async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {
 }
 
 /**
- * Makes DIR match the plan, and shows the progress. Users whom the command does not name keep their access.
- * @returns the steps taken
+ * Makes DIR match the plan, and shows the progress. Users who are missing from the plan keep their access unless
+ * `revoke` names them.
+ * @returns The steps that were taken.
  */
 export async function applyPlanFiles(
   before: Workspace,
@@ -100,7 +107,7 @@ export async function applyPlanFiles(
       return taken;
     });
     if (createsAuthority(steps)) {
-      // The history of a new cluster is complete from the start.
+      // Creating the access history together with the CA makes it complete from the start.
       await openHistoryFile(dir).create();
       if (given.pki.key === undefined && (await passphrases.forNew()) === undefined) report.say(keyNotEncrypted());
       if (given.pki.authority === 'intermediate') report.say(rootAside(dir));

@@ -16,18 +16,18 @@ import type { Workspace } from '../workspace.js';
 export interface RestoreOptions
   extends Pick<SnapshotRestoreOptions, 'file' | 'skipHashCheck'>,
     Pick<Session, 'signal'> {
-  /** How far to raise the revision; undefined raises it only for the data of Kubernetes. */
+  /** How far to raise the revision. If undefined, it is raised only for a snapshot with Kubernetes data. */
   readonly bump: number | undefined;
   readonly progress: (done: number, whole: number) => void;
 }
 
-/** The new cluster, and those of its members whose data is created here. */
+/** The members and token of the restored cluster, and the members whose data is created on this machine. */
 export type RestoreLayout = Pick<SnapshotRestoreOptions, 'members' | 'token' | 'targets' | 'supersedesAt'>;
 
 export interface RestoreResult {
   readonly engine: EngineName;
   readonly targets: SnapshotRestoreOptions['targets'];
-  /** The contents of the snapshot; for etcd, the tool that restored it. */
+  /** What the included store restored. For etcd, this is a string that names the tool that restored the snapshot. */
   readonly restored: SnapshotRestoreResult | string;
   readonly revision: number;
   /** How far the revision was raised. */
@@ -35,20 +35,26 @@ export interface RestoreResult {
   readonly isKubernetes: boolean;
   /** The plan's users whose clients may hang until they sign in again. */
   readonly staleTokenUsers?: readonly string[];
-  /** Those whose Patroni, if it is an old release, needs the member list to sign in again. etcd refuses it to an old token. */
+  /**
+   * The users of Patroni. An old release of Patroni needs the member list to sign in again, but etcd rejects that
+   * request if its token is from before the restore.
+   */
   readonly patroniUsers?: readonly string[];
 }
 
 export const kubernetesPrefix = '/registry/';
 
-/** The value in etcd's guide to disaster recovery: more than a week of 1,500 writes a second. */
+/** The revision bump that etcd's disaster recovery guide suggests: more than a week of 1,500 writes a second. */
 const kubernetesBump = 1_000_000_000;
 
 interface Prepared extends Omit<RestoreResult, 'restored'> {
   run(): Promise<RestoreResult>;
 }
 
-/** @param usedRevision where an earlier restore started; clients may have cached the revisions after it */
+/**
+ * Reads the snapshot and computes the revision bump. Nothing is written until the result's `run` is called.
+ * @param usedRevision The revision at which an earlier restore started. Clients may have cached later revisions.
+ */
 async function prepare(
   engine: EngineName,
   layout: RestoreLayout,
@@ -67,8 +73,8 @@ async function prepare(
 }
 
 /**
- * Creates the data of one member, in the format of `engine`. Every host gets the same result from the same file.
- * @throws like `restoreSnapshot` and `restoreWithEtcd`
+ * Creates one member's data from a snapshot, in the format of `engine`. The same snapshot gives the same result on
+ * every host.
  */
 export const restoreMember = async (
   engine: EngineName,
@@ -84,7 +90,10 @@ function layoutOf({ cluster, members }: Plan, folderOf: (member: Member) => stri
   };
 }
 
-/** Restored data never exists without its record, even if this process is killed. */
+/**
+ * Records the restore in DIR and then runs it. With this order, restored data always has a record, even if the process
+ * is killed.
+ */
 async function restoreRecorded(
   { plan, dir, now, runtime }: Workspace,
   layout: RestoreLayout,
@@ -112,7 +121,10 @@ async function restoreRecorded(
   return { ...result, staleTokenUsers: plan.access.users.flatMap(({ name, password }) => (password ? name : [])) };
 }
 
-/** Creates the data of the plan's members in DIR/restored, from where a rollout or a recovery installs it. Needs DIR's lock. */
+/**
+ * Restores the data of the plan's members into DIR/restored, from where a rollout or a recovery installs it. The caller
+ * must hold DIR's lock.
+ */
 export async function stageRestore(workspace: Workspace, options: RestoreOptions): Promise<RestoreResult> {
   const { plan, dir } = workspace;
   const layoutIn = (folder: string): RestoreLayout => layoutOf(plan, ({ name }) => join(folder, name));
@@ -121,8 +133,9 @@ export async function stageRestore(workspace: Workspace, options: RestoreOptions
 }
 
 /**
- * Creates the data of the plan's members, and starts none: in their empty folders on this machine, or else in DIR/restored.
- * @throws WizardError `files-refused` if there is data · like `restoreMember`
+ * Restores the data of the plan's members without starting them. Members on this machine get it in their data folders,
+ * which must be empty. For other members it is written to DIR/restored. It throws `files-refused` if a destination
+ * already holds data.
  */
 export const restoreAllMembers = (workspace: Workspace, options: RestoreOptions): Promise<RestoreResult> =>
   withLock(workspace.dir, { signal: options.signal }, async () => {
@@ -140,7 +153,10 @@ export const restoreAllMembers = (workspace: Workspace, options: RestoreOptions)
     return result;
   });
 
-/** The engine may have been changed between `snapshot restore` and `deploy --restore`. @throws WizardError `files-refused` */
+/**
+ * Checks that the data in DIR/restored is for the plan's engine, which may have changed between `snapshot restore` and
+ * `deploy --restore`.
+ */
 export async function checkRestoredEngine(plan: Plan, dir: string): Promise<void> {
   for (const member of plan.members) {
     const data = join(dir, restoredFolder, member.name);

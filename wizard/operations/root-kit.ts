@@ -1,4 +1,4 @@
-// Commands sign in with root's client kit, which is short-lived like those of other people.
+// Renews root's client kit, with which commands sign in. It is short-lived, like the kits of other people.
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
@@ -17,7 +17,9 @@ async function hasExpiredRootKit({ dir, now }: Session): Promise<boolean> {
   }
 }
 
-/** Call it before work that signs in as root. It is cheap while the kit is valid. */
+/**
+ * Renews root's client kit if it has expired. Call it before signing in as root; it is cheap while the kit is valid.
+ */
 export async function ensureRootKit(session: Session): Promise<void> {
   if (await hasExpiredRootKit(session)) await (await import('./recovery/expired.js')).renewRootKit(session);
 }

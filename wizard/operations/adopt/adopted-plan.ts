@@ -22,9 +22,9 @@ import { hostRule, roleNameRule, userNameRule } from '../../plan/rules.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
 import { quoteValue } from '../../util/format.js';
 
-/** A member as it is now. */
+/** A member as the running cluster reports it. */
 export interface RunningMember extends Omit<MemberInfo, 'id' | 'learner'> {
-  /** The certificate that it presents to clients. */
+  /** The certificate that the member presents to clients. */
   readonly served: Certificate | undefined;
 }
 
@@ -33,7 +33,7 @@ export interface RunningCluster {
   readonly engine: EngineName;
   readonly members: readonly RunningMember[];
   readonly access: UsersAndRoles;
-  /** Whether users sign in by password only. A kit without theirs would be useless. */
+  /** Whether users can sign in only with a password. A client kit without the user's password would then be useless. */
   readonly ignoresCertificateNames?: boolean;
   /** Set if another tool keeps running the members. */
   readonly external?: Pick<Plan['cluster'], 'kubeadm'> | undefined;
@@ -43,22 +43,25 @@ interface AdoptedPlan {
   readonly plan: Plan;
   /** Roles and users that a plan can't express. They stay in the cluster as they are. */
   readonly leftOut: readonly string[];
-  /** Names in the members' certificates that new ones can't have: `*.example.org`. */
+  /** Names in the members' certificates that new certificates can't include, such as `*.example.org`. */
   readonly lostNames: readonly string[];
 }
 
-/** @throws WizardError `host-unfit` if a plan can't describe a member */
+/**
+ * Converts running members to entries of the plan. It throws `host-unfit` if a member does not serve clients over TLS
+ * at a usable address.
+ */
 export function toPlanMembers(members: readonly RunningMember[]): Member[] {
   const all = members.map(memberOf);
   const hosts = all.flatMap(({ host, peerHost }) => [host, peerHost]);
-  // Members may share one certificate, with the addresses of all.
+  // Members may share one certificate that lists all their addresses, so drop the addresses of the other members.
   return all.map((member) => ({
     ...member,
     addresses: member.addresses.filter((each) => each === member.peerHost || !hosts.includes(each)),
   }));
 }
 
-/** @throws like `toPlanMembers` */
+/** Builds the plan for a running cluster, and lists what a plan can't express. */
 export function buildAdoptionPlan(running: RunningCluster): AdoptedPlan {
   const { name, engine, members, access } = running;
   const found = toPlanMembers(members);

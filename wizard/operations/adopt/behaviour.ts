@@ -1,4 +1,4 @@
-// Finds out how an adopted cluster treats clients, and what follows from that for later commands.
+// Finds out how an adopted cluster authenticates clients, and which later commands that limits.
 
 import { type EtcdClient, hasCode } from '#cluster';
 import { rootSignInProbe } from '../../access/enable-auth.js';
@@ -7,10 +7,16 @@ import { command } from '../../errors/hints.js';
 import { isDenial, membersWithoutClientCertificates, type ProbeTarget, probeMembers } from '../../probes/members.js';
 import { isRefuted } from '../../probes/verification.js';
 
-/** `ignored`: etcd does not take its common name for a user. `user`: it signs in, but not as root. */
+/**
+ * What a client certificate achieves. `ignored` means that etcd does not treat its common name as a user name. `user`
+ * means that it signs in, but without the role root.
+ */
 export type CertificateLogin = 'root' | 'user' | 'ignored' | 'auth-off';
 
-/** What the client's certificate gives it. @param client without a token */
+/**
+ * Tests whether the client's certificate signs it in, and whether it has root's permissions.
+ * @param client A client without an auth token, so that only its certificate identifies it.
+ */
 export async function tryCertificateLogin({ auth }: EtcdClient, signal: AbortSignal): Promise<CertificateLogin> {
   if (!(await auth.status({ signal })).enabled) return 'auth-off';
   try {
@@ -22,14 +28,17 @@ export async function tryCertificateLogin({ auth }: EtcdClient, signal: AbortSig
   }
 }
 
-/** Tried each time, because the members may have been restarted with --client-cert-auth since the adoption. */
+/**
+ * Whether an adopted cluster ignores the user names in certificates. This is tested on every call, because the members
+ * may have been restarted with --client-cert-auth since the adoption.
+ */
 export async function ignoresCertificateNames(target: ProbeTarget): Promise<boolean> {
   if ((await adoptedLogin.read(target.dir)) === undefined) return false;
   const signIns = await probeMembers(target, [rootSignInProbe]);
   return signIns.some(isRefuted) || signIns.every(({ outcome }) => outcome === 'unverified');
 }
 
-/** What Quorate can't do on this cluster, each with the way to make it possible. */
+/** Describes what Quorate can't do on this cluster, and how to lift each limit. */
 export async function describeLimits(target: ProbeTarget, login: CertificateLogin): Promise<readonly string[]> {
   const flags = 'restart the members with --client-cert-auth and --trusted-ca-file';
   const limits: string[] = [];

@@ -1,5 +1,5 @@
-// The CA of an adopted cluster is the one whose certificates its members accept from clients. It may not be the one
-// that has signed the members' own.
+// The CA of an adopted cluster is the CA that its members trust for client certificates. A different CA may have signed
+// the members' own certificates.
 
 import { KeyObject } from 'node:crypto';
 import { type Certificate, isSignedBy, parseCertificates } from '#pki';
@@ -21,7 +21,7 @@ import { issueTemporaryClient } from './temporary-client.js';
 export const clientCaHint = (): string =>
   `import the CA in the members' --trusted-ca-file (kubeadm: pki/etcd/ca.crt; k3s: tls/etcd/server-ca.crt): ${command('cert ca-import CA-CERTIFICATE CA-KEY')}`;
 
-/** @returns the members that reject a client of this CA; undefined if none could be tried */
+/** Returns the members that reject a client certificate from this CA, or undefined if no member could be tested. */
 async function findRejectingMembers(target: ProbeTarget, ca: SuppliedCa, now: Date) {
   if (!(ca.key instanceof KeyObject) || (await membersWithoutClientCertificates(target)).length > 0) return undefined;
   const tls = { ...(await readAdminTls(target.dir)), ...(await issueTemporaryClient(ca, now)) };
@@ -40,9 +40,9 @@ async function hasSignedAdminCertificate(dir: string, ca: Certificate): Promise<
 }
 
 /**
- * Call it before a CA is imported for an adopted cluster. If the members can't be tried, it is compared with the files
- * of the adoption.
- * @throws WizardError `authority-differs`
+ * Checks that an adopted cluster accepts client certificates from `ca`. Call it before importing that CA. If the
+ * members can't be tested, the CA is compared with the files that the cluster was adopted with. It throws
+ * `authority-differs` if it is not the CA of the cluster's clients.
  */
 export async function requireClientCa(target: ProbeTarget, ca: SuppliedCa, now: Date): Promise<void> {
   const [certificate] = ca.certificates;
@@ -57,7 +57,10 @@ export async function requireClientCa(target: ProbeTarget, ca: SuppliedCa, now: 
   throw new WizardError('authority-differs', what, { hint: clientCaHint() });
 }
 
-/** A list that was imported with the CA may be one that the members do not read. `status` then reports that. */
+/**
+ * Tests whether the members reject the revoked certificates that were imported with the CA. The members may not read
+ * that revocation list, which `status` then reports.
+ */
 export async function tryImportedRevocations(workspace: Workspace): Promise<void> {
   const { plan, dir, signal, now } = workspace;
   await withLock(dir, { signal }, async () => {

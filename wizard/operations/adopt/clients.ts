@@ -24,7 +24,7 @@ function certificatesIn(text: string): readonly X509Certificate[] {
 const isSignedBy = (certificate: X509Certificate, issuers: readonly X509Certificate[]): boolean =>
   issuers.some((issuer) => certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey));
 
-/** Whether a certificate, followed by its chain, is one of this cluster's. */
+/** Tests whether a certificate belongs to this cluster, given the intermediate certificates in `chain`. */
 type IsOfCluster = (leaf: X509Certificate, chain: readonly X509Certificate[]) => boolean;
 
 const issuedBy =
@@ -32,7 +32,10 @@ const issuedBy =
   (leaf, chain) =>
     isSignedBy(leaf, [...ca, ...chain.filter((each) => isSignedBy(each, ca))]);
 
-/** Clients may have a CA of their own, of which only the name in a working certificate is known. */
+/**
+ * Returns a test for this cluster's client certificates. Clients may have a separate CA, which is known only as the
+ * issuer name in `working`, a client certificate that the cluster accepts.
+ */
 function issuedLike(ca: readonly X509Certificate[], working: string | undefined): IsOfCluster {
   const isOfCa = issuedBy(ca);
   const [own, ...chain] = certificatesIn(working ?? '');
@@ -40,7 +43,10 @@ function issuedLike(ca: readonly X509Certificate[], working: string | undefined)
   return (leaf) => leaf.issuer === own.issuer;
 }
 
-/** Undefined unless the file has a client certificate of this CA. Expired ones count: the file may be renewed. */
+/**
+ * Returns the client whose certificate is in `file`, or undefined if it is not a client certificate of this cluster.
+ * Expired certificates count, because the file may be renewed.
+ */
 async function clientIn(file: string, isOfCluster: IsOfCluster): Promise<KnownClient | undefined> {
   try {
     const found = await stat(file);
@@ -66,13 +72,13 @@ async function clientsIn(folder: string, isOfCluster: IsOfCluster): Promise<read
   return clients;
 }
 
-/** The first entry for each name. */
+/** Keeps only the first client with each name. */
 export const distinctClients = (clients: readonly KnownClient[]): readonly KnownClient[] =>
   [...new Map(clients.toReversed().map((client) => [client.name, client])).values()].reverse();
 
 /**
- * Searches the folders of the files that a cluster was adopted with, and their parents: kubeadm keeps the API server's
- * certificate above pki/etcd.
+ * Searches for client certificates in the folders of the files that a cluster was adopted with. It also searches their
+ * parents, because kubeadm keeps the API server's certificate above pki/etcd.
  */
 async function discoverClientCertificates(
   files: readonly string[],
@@ -85,7 +91,10 @@ async function discoverClientCertificates(
   return distinctClients([...given.filter((client) => client !== undefined), ...near.flat()]);
 }
 
-/** @param paths files and folders. @throws WizardError `usage` for one without a client certificate of this CA */
+/**
+ * Reads the cluster's client certificates from the given files and folders. It throws `usage` if a path has no client
+ * certificate from the cluster's CA.
+ */
 export async function readClientCertificates(
   paths: readonly string[],
   { ca = '', cert }: ClientFiles,
@@ -109,13 +118,16 @@ export async function readClientCertificates(
 export const clientRoles = ({ name }: KnownClient, live: UsersAndRoles, declared: UsersAndRoles): readonly string[] =>
   declared.users.get(name) ?? live.users.get(name) ?? [];
 
-/** Call it first, so that this file stands for its name. */
+/**
+ * Records the client whose certificate was used for the adoption. Call it before `recordClientsNear`, because only the
+ * first file with each common name is kept.
+ */
 export async function recordAdoptionClient(dir: string, certificate: string, key: string): Promise<void> {
   const client = await clientIn(resolve(certificate), () => true);
   if (client !== undefined) await recordClients(dir, [{ ...client, key: resolve(key), usedForAdoption: true }]);
 }
 
-/** Adds the clients that are beside these files to those that DIR knows. */
+/** Searches for client certificates near `files`, and adds them to the clients recorded in DIR. */
 export async function recordClientsNear(
   dir: string,
   files: readonly string[],

@@ -1,15 +1,15 @@
-// Which lockouts the administrator has to name before auth is enabled. Pure.
+// Decides which clients the administrator must name in `--lock-out` before auth is enabled. Pure.
 
 import { rootUserAndRole } from '../../plan/plan.js';
 
-/** The name of an API server in `--lock-out`, since its certificate may be unknown. */
+/** Stands for a Kubernetes API server in `--lock-out`, because the name in its certificate may be unknown. */
 export const kubernetesClient = 'kubernetes';
 
 /** A known client whose certificate is valid. */
 export interface ClientProspect {
   readonly name: string;
   readonly usedForAdoption?: boolean;
-  /** Once auth is enabled. */
+  /** The roles that the client will have once auth is enabled. */
   readonly roles: readonly string[];
 }
 
@@ -18,7 +18,10 @@ export interface Lockout {
   readonly evidence: string;
 }
 
-/** Why the certificate has to be taken for that of a client in use, even if a member presents it. */
+/**
+ * Returns the reason to assume that a client uses this certificate, even if a member presents it too. Returns undefined
+ * if there is no such evidence.
+ */
 export function evidenceOfUse(
   client: Pick<ClientProspect, 'usedForAdoption'>,
   clientCount: number,
@@ -27,7 +30,10 @@ export function evidenceOfUse(
   return clientCount === 1 ? 'its certificate is the only known one' : undefined;
 }
 
-/** @param users the roles of all users, once auth is enabled */
+/**
+ * Finds the clients that are evidently in use and that enabling auth would lock out.
+ * @param users The roles that each user will have once auth is enabled.
+ */
 export function findLockoutsToName(
   clients: readonly ClientProspect[],
   users: ReadonlyMap<string, readonly string[]>,

@@ -5,21 +5,28 @@ import { type Certificate, pathExists, readCertificates } from '#pki';
 import { kubeadmSchema } from '../../plan/kubernetes-schema.js';
 import type { RunningCluster } from './adopted-plan.js';
 
-/** kubeadm repeats the CA's name as an alternative name. Older versions gave it the serial number 0 instead. */
+/**
+ * Recognises a CA from kubeadm, which repeats the CA's name as a subject alternative name. Older versions of kubeadm
+ * set the serial number to 0 instead.
+ */
 const isCreatedByKubeadm = ({ commonName, names, serial }: Certificate): boolean =>
   commonName === 'etcd-ca' && (names.some(({ value }) => value === commonName) || /^0+$/.test(serial));
 
-/** @param caFile as it was given to `adopt` @returns undefined if the members were set up by hand */
+/**
+ * Detects whether kubeadm, k3s or RKE2 runs the members.
+ * @param caFile The path of the CA certificate that was given to `adopt`.
+ * @returns The plan's settings for that tool, or undefined if none is detected, as for members set up by hand.
+ */
 export async function detectExternalManager(
   { members }: Pick<RunningCluster, 'members'>,
   caFile = '',
 ): Promise<RunningCluster['external']> {
   const issuers = members.map(({ served }) => served?.issuer ?? '');
-  // k3s and RKE2.
+  // k3s and RKE2 name their CA this way.
   if (issuers.some((name) => name.startsWith('etcd-server-ca@'))) return {};
   const allCertify = (address: string): boolean =>
     members.every(({ served }) => served?.names.some(({ value }) => value === address));
-  // kubespray and many tutorials use the same name for the CA.
+  // The CA's name is not enough, because kubespray and many tutorials also call it `etcd-ca`.
   const hasKubeadmNames = allCertify('localhost') && members.every(({ name, served }) => served?.commonName === name);
   if (!issuers.every((name) => name === 'etcd-ca') || !hasKubeadmNames) return undefined;
   const pki = dirname(dirname(resolve(caFile)));

@@ -1,4 +1,5 @@
-// Many guides use one certificate for members and clients. It is a member's if a member presents it.
+// Finds out which certificates the members of an adopted cluster present. Many guides use one certificate for both
+// members and clients, so a user's certificate may also be a member's.
 
 import { createHash } from 'node:crypto';
 import { type LedgerEntry, readCertificates } from '#pki';
@@ -16,7 +17,7 @@ export interface ObservedPort {
 export interface MemberCertificate {
   readonly serial: string;
   readonly members: readonly string[];
-  /** False if it is only valid for the address of a member that could not be asked. */
+  /** False if no member was seen to present the certificate, but it is valid for a member that could not be checked. */
   readonly isObserved: boolean;
 }
 
@@ -39,7 +40,10 @@ export async function observePorts({ members }: Plan, signal: AbortSignal): Prom
 const isValidFor = ({ names }: Candidate, host: string): boolean =>
   names.includes(host) || names.includes(host.replace(/^[^.]+/, '*'));
 
-/** A revocation is permanent, so a port that shows no certificate counts for every one that it could present. Pure. */
+/**
+ * Finds the members that present a certificate. If none does, it returns the members whose port showed no certificate
+ * and could present this one, because a revocation is permanent. Pure.
+ */
 export function matchPorts(certificate: Candidate, ports: readonly ObservedPort[]): MemberCertificate | undefined {
   const presenting = ports.filter(({ fingerprint }) => fingerprint === certificate.fingerprint);
   const silent = ports.filter(({ fingerprint, host }) => fingerprint === undefined && isValidFor(certificate, host));
@@ -48,7 +52,7 @@ export function matchPorts(certificate: Candidate, ports: readonly ObservedPort[
   return members.length === 0 ? undefined : { serial: certificate.serial, members, isObserved };
 }
 
-/** The ledger omits wildcards. They are unknown once the certificate's file is gone. */
+/** Adds wildcard names, which the ledger omits, from the certificate's file. They stay unknown if the file is gone. */
 async function withWildcards(entry: LedgerEntry): Promise<Candidate> {
   const [found] = entry.foundAt === undefined ? [] : await readCertificates(entry.foundAt).catch(() => []);
   return { ...entry, names: [...entry.names, ...(found?.otherNames ?? [])] };
@@ -60,7 +64,7 @@ interface Target {
   readonly signal: AbortSignal;
 }
 
-/** Those of these certificates that the members of an adopted cluster present. */
+/** Returns the certificates among `entries` that the members of an adopted cluster present. */
 export async function findMemberCertificates(
   { plan, dir, signal }: Target,
   entries: readonly LedgerEntry[],

@@ -18,7 +18,10 @@ const isAmong = (members: readonly Member[], member: Member): boolean =>
 
 const withoutPeerHost = ({ peerHost: _, ...member }: Member): Member => member;
 
-/** After a partial restore, each part would list only its own members. @throws WizardError `plan-differs` */
+/**
+ * Checks that all responding members belong to one cluster. After a restore of only some members, each part would list
+ * only its own members.
+ */
 export async function requireOneCluster(client: EtcdClient, signal: AbortSignal): Promise<void> {
   const members = await respondingMembers(client, signal);
   if (new Set(members.map(({ status }) => status.header.clusterId)).size <= 1) return;
@@ -28,7 +31,7 @@ export async function requireOneCluster(client: EtcdClient, signal: AbortSignal)
   });
 }
 
-/** A member whose address has changed keeps what the cluster does not report, such as `ssh`. */
+/** Merges a live member with its entry in the plan, to keep fields that the cluster does not report, such as `ssh`. */
 const withPlannedFields = ({ members }: Plan, live: Member): Member => ({
   ...withoutPeerHost(members.find(({ name }) => name === live.name) ?? live),
   ...live,
@@ -36,8 +39,8 @@ const withPlannedFields = ({ members }: Plan, live: Member): Member => ({
 
 /**
  * Updates the members in the plan of a cluster that another tool runs. Entries of unchanged members stay as they are.
- * @param ca the CA that the cluster was verified with, unless it is DIR's
- * @throws WizardError `plan-differs` or `authority-differs` if the plan is for another cluster, `busy`, `plan-refused`
+ * It throws `plan-differs` or `authority-differs` if the plan is for another cluster.
+ * @param ca The CA that the cluster was verified with, or undefined if that was DIR's CA.
  */
 export async function refreshAdoptedMembers(
   plan: Plan,

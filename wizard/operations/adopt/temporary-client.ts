@@ -12,7 +12,10 @@ import { rootUserAndRole } from '../../plan/plan.js';
 
 const validity = { days: 1, minutes: 15 };
 
-/** A short-lived certificate for root, with its key, in PEM. It is in no ledger. @throws WizardError `usage` · PkiError */
+/**
+ * Issues a short-lived certificate and key for root, in PEM. The certificate is not recorded in any ledger. It throws
+ * `usage` if the CA key is on a hardware token.
+ */
 export async function issueTemporaryClient(ca: SuppliedCa, now: Date): Promise<Credentials> {
   if (!(ca.key instanceof KeyObject))
     throw usageError('with a CA key on a token, a client certificate is needed too', 'add --cert and --key');
@@ -22,7 +25,7 @@ export async function issueTemporaryClient(ca: SuppliedCa, now: Date): Promise<C
   return { cert: chainPem, key: keyToPem(key) };
 }
 
-/** Calls `work` with the files of such a certificate, and then deletes them. */
+/** Calls `work` with the paths of a short-lived certificate and key for root, and then deletes both files. */
 export async function withTemporaryClient<Result>(
   ca: SuppliedCa,
   now: Date,

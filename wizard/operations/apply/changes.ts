@@ -1,4 +1,5 @@
-// What differs between the plan and the running cluster. `plan`, `apply`, `status` and the library all show this list.
+// Lists what differs between the plan and the running cluster. `plan`, `apply`, `status` and the library all show this
+// list.
 
 import { basename, dirname } from 'node:path';
 import type { ApplyStep } from '../../artifacts/apply.js';
@@ -30,11 +31,14 @@ export interface PlannedApply extends AccessChangeList {
   readonly live: LiveMembers;
   /** The members that have to join. */
   readonly added: readonly Member[];
-  /** The files of DIR that are not written yet. */
+  /** The pending steps that would make DIR's files match the plan. */
   readonly steps: readonly ApplyStep[];
 }
 
-/** Members' certificates are named, because the members serve them without a restart, and kits, because they have copies. */
+/**
+ * Summarizes the pending files in one change. Reissued server certificates are also listed by name, because members
+ * serve them without a restart. So are renewed kits, because their copies have to be replaced.
+ */
 function describeFiles({ dir }: Workspace, steps: readonly ApplyStep[]): Change[] {
   if (steps.length === 0) return [];
   const reissued = steps.filter(
@@ -55,7 +59,7 @@ function describeFiles({ dir }: Workspace, steps: readonly ApplyStep[]): Change[
   ];
 }
 
-/** What an interrupted or failed change of the member list has left. */
+/** Finds what an interrupted or failed membership change left behind: learners, and members that the cluster lacks. */
 function findMembershipChanges({ plan }: Workspace, { list }: LiveMembers, added: readonly Member[]): Change[] {
   if (list === undefined) return [];
   return plan.members
@@ -70,9 +74,10 @@ function findMembershipChanges({ plan }: Workspace, { list }: LiveMembers, added
 }
 
 /**
- * Changes nothing. If an edit is refused, the other changes are not listed.
- * @param steps the pending files, if the caller knows them
- * @throws WizardError if the files can't be compared; at depth `full` also if hosts or ports fail their checks
+ * Lists the differences between the plan and the running cluster, without changing anything. If an edit is refused,
+ * only the refusals are listed.
+ * @param steps The pending steps for DIR's files, if the caller already has them.
+ * @throws {@link WizardError} if the files can't be compared, or, at depth `full`, if a host or port fails its check.
  */
 export async function listChanges(
   workspace: Workspace,
@@ -100,7 +105,8 @@ export async function listChanges(
   if (refusedInputs.length > 0) return refuse(refusedInputs);
 
   const phase = await memberPhaseOf(workspace, live);
-  // Sequentially: building the hosts' release blocks this thread, and would use up the timeouts of requests.
+  // These run sequentially, because building the hosts' release blocks this thread and would use up the timeouts of
+  // concurrent requests.
   const access = await listAccessChanges(workspace, live, options);
   const members = await phase.list(workspace, { ...observed, ...options });
   const changes = [
@@ -121,7 +127,10 @@ export async function listChanges(
   return { ...observed, changes, unknown, unverified: members.unverified ?? [], storeUsers: access.storeUsers };
 }
 
-/** `status` observes these itself, and starts faster without their code. */
+/**
+ * Lists the changes to the portal and to integrations. Their modules are loaded on demand, because `status` observes
+ * both itself and starts faster without them.
+ */
 async function listServiceChanges(
   workspace: Workspace,
   { depth }: ListOptions,
@@ -136,7 +145,10 @@ async function listPkiChanges(workspace: Workspace): Promise<readonly Change[]> 
   return [...(await listAuthorityChanges(workspace)), ...(await listKeyTypeChanges(workspace))];
 }
 
-/** A broken cluster is for `quorate recover`. @throws WizardError `unhealthy`, `plan-refused` */
+/**
+ * Refuses to apply the plan to a split cluster or after an interrupted restore, which both need `quorate recover`. It
+ * also runs the runtime's check of the settings.
+ */
 async function checkApplicable({ dir, runtime }: Workspace, live: LiveMembers): Promise<void> {
   rejectSplitCluster(live);
   if (await isReplacingData(dir))
@@ -158,7 +170,7 @@ function findSilentMembers({ plan }: Workspace, { serving }: LiveMembers): Wizar
 export const describeNotInEffect = (changes: readonly Change[], apply = command('apply --live')): string =>
   `not in effect yet: ${summarizeChanges(changes)}. To apply everything: ${apply}`;
 
-/** Says how to achieve the changes that an apply does not make. What applies to several is said once. */
+/** Prints the changes that an apply does not make, and how to make them. Changes with the same hint are grouped. */
 export function reportManualSteps(report: Reporter, changes: readonly Change[]): void {
   for (const hint of new Set(changes.flatMap((change) => change.hint ?? []))) {
     const own = changes.filter((change) => change.hint === hint);

@@ -1,4 +1,5 @@
-// The phase of an apply for its surroundings: what the plan configures outside the cluster.
+// The "surroundings" phase of an apply covers what the plan configures outside the cluster: the Kubernetes API server's
+// files, the upkeep timer and the administrators' copy of DIR.
 
 import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../dir/control-plane.js';
 import { command } from '../../errors/hints.js';
@@ -27,7 +28,10 @@ async function listTimerChanges({ plan, dir }: Workspace): Promise<Change[]> {
   return [automaticChange('files', 'change', timerUnitName(plan), effect)];
 }
 
-/** Every operation that changes DIR ends by storing the copy, so this change needs no step here. */
+/**
+ * Lists a change to the administrators who can decrypt the shared copy of DIR. This phase need not apply it, because
+ * every operation that changes DIR ends by storing a new copy.
+ */
 async function listAdminChanges({ plan, dir }: Workspace): Promise<Change[]> {
   if (plan.admins === undefined) return [];
   const planned = plan.admins.map(({ key }) => key);
@@ -42,7 +46,10 @@ async function listAdminChanges({ plan, dir }: Workspace): Promise<Change[]> {
   return [{ ...change, warning }];
 }
 
-/** A `quick` comparison also ends operations, at a time when the copy for `admins` is not stored yet. */
+/**
+ * Lists the pending changes outside the cluster. Depth `quick` skips `admins`, because operations run that comparison
+ * at their end, before the new copy of DIR is stored.
+ */
 export async function listSurroundingChanges(
   workspace: Workspace,
   depth: ListOptions['depth'],
@@ -54,7 +61,7 @@ export async function listSurroundingChanges(
   ];
 }
 
-/** @throws WizardError `host-failed`, `files-refused` */
+/** Updates the upkeep timer's schedule, and uploads the API server's files to outdated control plane hosts. */
 export async function applySurroundingsPhase(workspace: Workspace): Promise<void> {
   const { plan, dir } = workspace;
   if (await hasOutdatedSchedule(plan, dir)) await rescheduleTimer(plan, dir);

@@ -1,4 +1,4 @@
-// The phases of an apply. `apply.ts` selects all of them, and each command in `scoped/` some.
+// The phases of an apply. `apply.ts` runs all of them, and each command in `scoped/` runs a subset.
 
 import type { ApplyStep } from '../../artifacts/apply.js';
 import type { PlanEdit } from '../../dir/plan-store.js';
@@ -12,21 +12,21 @@ import type { StartupResult } from '../start/local.js';
 
 /** What the phases so far have found and done. */
 export interface ApplyProgress {
-  /** A phase that may have changed the plan opens it again. */
+  /** The current workspace. A phase that may have changed the plan returns a reopened workspace. */
   readonly workspace: Workspace;
-  /** The users who were deleted from the plan, once their revocation is accepted. */
+  /** The users who were deleted from the plan and whose revocation was confirmed. */
   readonly revoke: readonly string[];
   readonly steps: readonly ApplyStep[];
   /** The processes that were started on this machine. */
   readonly started: StartupResult['started'];
-  /** The members on this machine that are unavailable, and the alarms that the others report. */
+  /** The members on this machine that are unavailable. */
   readonly faults: StartupResult['faults'];
   readonly alarms: Alarms;
   /** The members whose hosts were brought up to date. */
   readonly deployed: readonly string[];
-  /** Why some members were left out. */
+  /** The error that explains why some members could not be updated. */
   readonly incomplete?: WizardError | undefined;
-  /** Whether the portal could not be given changed roles of groups, and will undo them. */
+  /** Whether changed group roles could not be uploaded to the portal, which will therefore revert them. */
   readonly isPortalOutdated?: boolean;
 }
 
@@ -37,8 +37,8 @@ const phaseOrder = ['check', 'files', 'members', 'access', 'portal', 'records', 
 export type Phases = Partial<Record<(typeof phaseOrder)[number], Phase>>;
 
 /**
- * Continues if some members were left out, because revocations have to take effect even then. Their error is thrown in
- * the end, also in place of a later one, which it has probably caused.
+ * Runs the selected phases in order. It continues if some members could not be updated, because revocations have to
+ * take effect even then. That error is thrown at the end, and replaces any later error, which it has probably caused.
  */
 export async function runPhases(workspace: Workspace, selected: Phases): Promise<ApplyProgress> {
   let progress: ApplyProgress = { workspace, revoke: [], steps: [], started: [], faults: [], alarms: [], deployed: [] };
@@ -54,7 +54,10 @@ export async function runPhases(workspace: Workspace, selected: Phases): Promise
   return progress;
 }
 
-/** Makes DIR match the whole plan. @param edit gives the plan file the workspace's plan */
+/**
+ * Returns the phase that makes DIR match the whole plan.
+ * @param edit Writes the workspace's plan to the plan file.
+ */
 export const filePhase =
   (options: Pick<FileOptions, 'passwords' | 'deletesUsers'>, edit?: PlanEdit): Phase =>
   async (workspace, { revoke }) => {

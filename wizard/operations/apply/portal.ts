@@ -22,7 +22,7 @@ import { portalPlacementAdvice } from '../portal/placement.js';
 import { startPortalOnHost } from '../portal/start.js';
 import { readPortalTarget, stillReaches } from '../portal/stranded-kits.js';
 
-/** Whether Quorate can start it: beside a member that it has installed, or on this machine. */
+/** Whether Quorate can start the portal: either on the host of a member that it has installed, or on this machine. */
 async function controlsPortal({ dir, runtime }: Workspace, { member, host }: PortalSettings): Promise<boolean> {
   if (member !== undefined) return (await runtime.driver.manager(dir)) === 'ssh';
   return (await hadBackgroundPortal(dir)) || (await resolveHost(host)).some(isOwnHost);
@@ -36,7 +36,10 @@ const portalRemoval: Change = {
   warning: "kits from the portal can't renew any more, and will be locked out when they expire",
 };
 
-/** @param hasCopiedFiles whether the user installs the files on the members' hosts */
+/**
+ * Lists the changes that start, move or stop the portal.
+ * @param hasCopiedFiles Whether the user installs the files on the members' hosts.
+ */
 export async function listPortalChanges(workspace: Workspace, hasCopiedFiles: boolean): Promise<readonly Change[]> {
   const { plan, dir } = workspace;
   const { portal } = plan;
@@ -58,7 +61,7 @@ export async function listPortalChanges(workspace: Workspace, hasCopiedFiles: bo
   return [manualChange('portal', 'portal', `does not respond at ${url}`, hint)];
 }
 
-/** Its files are in place already. @throws WizardError `not-running`, `host-failed` */
+/** Starts or stops the portal to match the plan. The portal's files must already be in place. */
 export async function applyPortalPhase(workspace: Workspace): Promise<void> {
   const { plan, dir } = workspace;
   if (await hasSurplusPortal(workspace)) await stopBackgroundPortal(dir);

@@ -1,4 +1,5 @@
-// The account of installed members owns their data, and whatever else the administrator has given it.
+// Refuses to change the system account of installed members. That account owns their data, and any other files that the
+// administrator has given it.
 
 import { join } from 'node:path';
 import { readTextIfPresent } from '#pki';
@@ -25,7 +26,10 @@ async function isInstalled(workspace: Workspace): Promise<boolean> {
   return (await observeLiveMembers(workspace)).serving.length > 0;
 }
 
-/** If this machine can't tell that the members are installed, their hosts refuse the change. */
+/**
+ * Returns a refusal if the plan changes the account of installed members. If this machine can't tell that they are
+ * installed, it returns nothing, and the hosts refuse the change instead.
+ */
 export async function findAccountChange(workspace: Workspace): Promise<readonly Change[]> {
   const { plan } = workspace;
   if (plan.cluster.run !== 'systemd') return [];
@@ -34,7 +38,7 @@ export async function findAccountChange(workspace: Workspace): Promise<readonly 
   if (before === undefined || written.includes(formatAccount(serviceAccount(plan)))) return [];
   if (!(await isInstalled(workspace))) return [];
   const effect = `can't be changed, because the cluster was installed with the account ${before}`;
-  // The units may have got that account while the members were unreachable.
+  // DIR's units may have been written with an account that was never installed, while the members were unreachable.
   const ifNeverInstalled = isFilesOnly(plan)
     ? `. If the hosts have the plan's account, delete each ${serviceName(plan.cluster)}.service in ${join(workspace.dir, membersFolder)}`
     : '';

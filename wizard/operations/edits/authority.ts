@@ -1,4 +1,4 @@
-// Edits of `pki` that only a new CA puts into effect.
+// Finds edits of `pki` that take effect only with a new CA.
 
 import { join } from 'node:path';
 import type { AuthorityChain, Certificate } from '#pki';
@@ -20,8 +20,9 @@ const rotationHint = ({ pki }: Plan): string =>
 const idsOf = (names: readonly string[]): string[] => names.flatMap((name) => parseSubtree(name) ?? []).map(subtreeId);
 
 /**
- * A CA permits the plan's list, and the names that the members had when it was created. Members come and go without a
- * new CA, so a name that it has issued a certificate for is not a difference.
+ * Whether the CA's name constraints match the plan. A CA permits the plan's list, plus the names that the members had
+ * when it was created. Members come and go without a new CA, so an extra name is accepted if the CA has issued a
+ * certificate for it.
  */
 async function hasPlannedConstraints({ plan, dir, now }: Workspace, certificate: Certificate): Promise<boolean> {
   const { nameConstraints = false } = plan.pki;
@@ -38,7 +39,7 @@ async function hasPlannedConstraints({ plan, dir, now }: Workspace, certificate:
   return surplus.every((id) => issued.includes(id));
 }
 
-/** The plan describes only a CA that Quorate has created: an imported one has whatever its issuer chose. */
+/** Compares the CA with the plan if Quorate created the CA. An imported CA has whatever properties its issuer chose. */
 async function compareOwnAuthority(workspace: Workspace, chain: AuthorityChain): Promise<Change[]> {
   const { plan, dir } = workspace;
   if (!(await hasOwnRoot(dir, chain))) return [];

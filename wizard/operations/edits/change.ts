@@ -4,13 +4,16 @@ export interface Change {
   readonly action: 'add' | 'change' | 'remove';
   /** What differs: `member m4 on 10.0.0.4`, `user ann`, `cluster.name`. */
   readonly subject: string;
-  /** What applying it does, or why it can't be applied. */
+  /** What applying the change does, or why it can't be applied. */
   readonly effect: string;
-  /** `automatic`: an apply makes it. `manual`: it is left to the user. `refused`: nothing is applied until it is undone. */
+  /**
+   * An apply makes an `automatic` change, and leaves a `manual` change to the user. A `refused` change blocks the whole
+   * apply until the edit is undone.
+   */
   readonly outcome: 'automatic' | 'manual' | 'refused';
   /** How to achieve a change that is not automatic. */
   readonly hint?: string;
-  /** Set if clients lose access through it. */
+  /** Set if the change makes clients lose access. */
   readonly warning?: string;
 }
 
@@ -30,7 +33,7 @@ export const manualChange = (kind: Change['kind'], subject: string, effect: stri
   hint,
 });
 
-/** @param field of the plan */
+/** Creates a refused change for `field`, a field of the plan such as `cluster.name`. */
 export const refusedChange = (field: string, effect: string, hint: string): Change => ({
   kind: 'plan',
   action: 'change',
@@ -44,7 +47,7 @@ export const isAutomatic = ({ outcome }: Change): boolean => outcome === 'automa
 
 const maxNamed = 5;
 
-/** `user ann; log-level debug; and 3 more` */
+/** Lists the first few subjects on one line, such as `user ann; log-level debug; and 3 more`. */
 export function summarizeChanges(changes: readonly Change[]): string {
   const more = changes.length > maxNamed ? [`and ${changes.length - maxNamed} more`] : [];
   return [...changes.slice(0, maxNamed).map(({ subject }) => subject), ...more].join('; ');

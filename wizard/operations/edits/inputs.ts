@@ -1,4 +1,5 @@
-// Edits for which the file phase would stop halfway, because it lacks a file or may not issue a certificate.
+// Finds edits that would stop the file phase halfway, because an input file is missing or a certificate may not be
+// issued.
 
 import { join, resolve } from 'node:path';
 import { authorityState, constraintFindings, fitToConstraints, pathExists } from '#pki';
@@ -20,7 +21,7 @@ const refusalOf = (field: string, { message, hint = '' }: WizardError): Change[]
   refusedChange(field, message, hint),
 ];
 
-/** Runs a check of the file phase in advance. */
+/** Runs one of the file phase's checks in advance, and turns its error into a refusal of `field`. */
 async function refuseUnless(field: string, check: () => Promise<void>): Promise<Change[]> {
   try {
     await check();
@@ -52,7 +53,7 @@ async function findForbiddenNames(dir: string, steps: readonly ApplyStep[]): Pro
   });
 }
 
-/** The files that are copied for the portal, by field. */
+/** Maps plan fields to the paths of the files that are copied into the portal's folder. */
 const originalsOf = ({ certificate, key, signIn, jobs = [] }: Partial<PortalSettings> = {}) => ({
   'portal.certificate': certificate,
   'portal.key': key,
@@ -61,7 +62,10 @@ const originalsOf = ({ certificate, key, signIn, jobs = [] }: Partial<PortalSett
   ...Object.fromEntries(jobs.map(({ caFile }, at) => [`portal.jobs[${at}].caFile`, caFile])),
 });
 
-/** An original may be deleted once it is copied. A new path has to exist, or the portal would keep the former file. */
+/**
+ * Refuses a new path in the portal's settings if its file is missing, because the portal would keep the previous file.
+ * A file that was already copied may be deleted.
+ */
 async function findMissingOriginals({ plan, dir }: Workspace): Promise<Change[]> {
   if (plan.portal === undefined) return [];
   const folder = await findExistingPortalFolder(plan, dir);
@@ -76,7 +80,10 @@ async function findMissingOriginals({ plan, dir }: Workspace): Promise<Change[]>
   return missing.flat();
 }
 
-/** @param steps the pending files */
+/**
+ * Lists the edits that the file phase could not complete.
+ * @param steps The pending steps for DIR's files.
+ */
 export async function findRefusedInputs(workspace: Workspace, steps: readonly ApplyStep[]): Promise<readonly Change[]> {
   const { plan, dir } = workspace;
   if (steps.length === 0) return [];

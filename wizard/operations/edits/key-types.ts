@@ -1,4 +1,4 @@
-// Edits of `keyType`. An apply never replaces a key, so they are left to a CA rotation or `cert renew --new-key`.
+// Finds edits of `keyType`. An apply never replaces a key, so they need a CA rotation or `cert renew --new-key`.
 
 import { join } from 'node:path';
 import { authorityState, certificateKeyType, type KeyType, readCertificates } from '#pki';
@@ -14,11 +14,11 @@ import type { Workspace } from '../../workspace.js';
 import type { Change } from './change.js';
 import { manualChange, refusedChange } from './change.js';
 
-/** With more, the hint renews all certificates. */
+/** With more names than this, the hint renews all certificates instead of listing the names. */
 const maxNamed = 10;
 
 interface PlannedKey {
-  /** A member or a user. */
+  /** The name of the member or user that owns the key. */
   readonly name: string;
   readonly certificatePath: string;
   readonly planned: KeyType;
@@ -47,7 +47,10 @@ const userKeys = (plan: Plan): PlannedKey[] =>
       planned: keyType,
     }));
 
-/** Omits revoked certificates, because renewing one by name would restore its access. */
+/**
+ * Finds the keys whose type differs from the plan. It omits revoked certificates, because renewing one by name would
+ * restore its access.
+ */
 async function findOutdatedKeys(dir: string, keys: readonly PlannedKey[]): Promise<readonly OutdatedKey[]> {
   const found = await mapConcurrent(keys, async (key) => {
     const [certificate] = await readCertificates(join(dir, key.certificatePath)).catch(() => []);
@@ -71,7 +74,10 @@ function describeKeys(keys: readonly OutdatedKey[]): { readonly owners: string; 
   };
 }
 
-/** The checks of the plan compare the suites with the planned key types only. */
+/**
+ * Refuses cipher suites if none works with a member's current key. Plan validation compares the suites only with the
+ * planned key types.
+ */
 function findUnusableSuites({ cluster: { cipherSuites } }: Plan, ofMembers: readonly OutdatedKey[]): Change[] {
   const unusable = ofMembers.filter(({ present }) => cipherSuites?.every((suite) => !worksWithKey(suite, present)));
   if (unusable.length === 0) return [];
@@ -80,7 +86,10 @@ function findUnusableSuites({ cluster: { cipherSuites } }: Plan, ofMembers: read
   return [refusedChange('cluster.cipherSuites', `none works with the present keys of ${owners}`, hint)];
 }
 
-/** The plan describes only a CA that Quorate has created: an imported one has whatever its issuer chose. */
+/**
+ * Returns a change if the CA's key type differs from the plan. An imported CA is skipped, because its issuer chose its
+ * key type.
+ */
 async function findOutdatedCa({ pki }: Plan, dir: string): Promise<Change | undefined> {
   const ca = await authorityState(join(dir, pkiFolder));
   const present = ca.state === 'whole' && (await hasOwnRoot(dir, ca)) ? certificateKeyType(ca.certificate) : undefined;
@@ -95,7 +104,7 @@ export async function listKeyTypeChanges({ plan, dir, runtime }: Workspace): Pro
   if (!runtime.layout.hasMemberFiles) return [];
   const ofMembers = await findOutdatedKeys(dir, memberKeys(plan));
   const refused = findUnusableSuites(plan, ofMembers);
-  // A rotation replaces the keys of another type.
+  // A CA rotation is in progress, and will replace the keys that have the wrong type.
   if ((await readRotationStage(dir)) !== 'none') return refused;
   const ofCa = await findOutdatedCa(plan, dir);
   if (ofCa !== undefined) return [...refused, ofCa];

@@ -1,4 +1,4 @@
-// Edits after which client kits that were handed out no longer reach a member.
+// Finds edits after which existing client kits no longer reach a member.
 
 import { join } from 'node:path';
 import { readCertificates } from '#pki';
@@ -18,7 +18,10 @@ import type { Change } from './change.js';
 import { automaticChange } from './change.js';
 import { findRefusedEdits, throwRefusals } from './refusals.js';
 
-/** The names in the member's server certificate that the plan no longer has. Without that file, only the advertised name is known. */
+/**
+ * Returns the names in the member's server certificate that the plan no longer has. If DIR lacks that certificate, only
+ * the advertised name is checked.
+ */
 async function findDroppedNames(
   { plan, dir }: Workspace,
   member: Member,
@@ -31,7 +34,10 @@ async function findDroppedNames(
   return [...new Set(present)].filter((name) => !planned.includes(name));
 }
 
-/** Kits have the URL that the member advertised when they were written. */
+/**
+ * Returns a change with a warning if existing client kits would no longer reach the member. Kits contain the URL that
+ * the member advertised when they were written.
+ */
 async function findLockout(workspace: Workspace, member: Member, { list = [] }: LiveMembers): Promise<Change[]> {
   const { name, clientPort } = member;
   const listed = listEntryOf(list, member)?.clientUrls ?? [];
@@ -42,7 +48,8 @@ async function findLockout(workspace: Workspace, member: Member, { list = [] }: 
   const url = new URL(only ?? clientUrl(await withWrittenAddress(workspace.dir, member)));
   const change = automaticChange('member', 'change', `address of ${name}`, `clients connect to ${clientUrl(member)}`);
   const resend = 'send the users their updated kits';
-  // Certificates always have the loopback addresses, and may keep others, but the member listens on only one.
+  // A certificate always includes the loopback addresses and may keep old ones, but the member listens on only one
+  // address.
   const keepsLoopback = !isLoopback(member.host) && isLoopback(hostOfUrl(url)) && member.peerHost === hostOfUrl(url);
   const hasLeftAddress =
     !keepsLoopback &&
@@ -69,7 +76,10 @@ export async function findLockouts(workspace: Workspace, live: LiveMembers): Pro
   return (await mapConcurrent(plan.members, (member) => findLockout(workspace, member, live))).flat();
 }
 
-/** For the commands that apply a part of the plan: refuses and warns as `apply` does. @throws WizardError `plan-refused` */
+/**
+ * Refuses edits and warns of lockouts as `apply` does, for commands that apply only part of the plan.
+ * @throws {@link WizardError} `plan-refused` if an edit can't be applied.
+ */
 export async function reviewEdits(workspace: Workspace): Promise<void> {
   throwRefusals(await findRefusedEdits(workspace));
   if (!(await hasRun(workspace))) return;

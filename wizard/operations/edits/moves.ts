@@ -1,7 +1,6 @@
-// Refuses moves to new addresses during which the members would reject each other.
-//
-// Members move one at a time. Until the last one has, each connects to its peers from both its old and its new address,
-// and a peer compares that address with its certificate.
+// Refuses address changes during which the members would reject each other. Members move one at a time. Until all have
+// moved, each member connects to its peers first from its old and then from its new address, and the peers check that
+// address against its certificate.
 
 import { tlsHandshake } from '../../client/handshake.js';
 import { WizardError } from '../../errors/errors.js';
@@ -18,20 +17,23 @@ import { type Change, refusedChange } from './change.js';
 
 interface Move {
   readonly member: Member;
-  /** With the addresses at which it runs. */
+  /** The same member, with the addresses at which it currently runs. */
   readonly present: Member;
 }
 
 const isSameHost = (one: string, other: string): boolean => canonicalHost(one) === canonicalHost(other);
 
-/** A name for the same address is no move. */
+/** Whether two hosts resolve to different addresses. Another name for the same address is not a move. */
 async function isOtherAddress(before: string, after: string): Promise<boolean> {
   if (isSameHost(before, after)) return false;
   const [old, planned] = await Promise.all([resolveHost(before), resolveHost(after)]);
   return !old.some((address) => planned.includes(address));
 }
 
-/** Spares most commands the requests to the members. */
+/**
+ * Counts the members whose peer host differs between the plan and DIR's files. This cheap test saves most commands from
+ * querying the members.
+ */
 async function countEditedMembers({ plan, dir }: Workspace): Promise<number> {
   const edited = await mapConcurrent(plan.members, async (member) => {
     const url = (await readWrittenMember(dir, member.name))?.variables.get('ETCD_INITIAL_ADVERTISE_PEER_URLS') ?? '';
@@ -40,7 +42,10 @@ async function countEditedMembers({ plan, dir }: Workspace): Promise<number> {
   return edited.filter(Boolean).length;
 }
 
-/** Only members that serve count: those that have lost their old addresses are restarted together. */
+/**
+ * Finds the serving members whose peer address changes. Members that have lost their old addresses do not count,
+ * because they are restarted together.
+ */
 async function findMoves({ plan }: Workspace, { serving, list = [] }: LiveMembers): Promise<readonly Move[]> {
   const moves = await mapConcurrent(plan.members, async (member) => {
     const host = serving.find((each) => each.member.name === member.name)?.member.host;
@@ -53,7 +58,10 @@ async function findMoves({ plan }: Workspace, { serving, list = [] }: LiveMember
   return moves.flat();
 }
 
-/** The peer port may be out of reach, but `addresses` are in both of its certificates. */
+/**
+ * Whether the member already presents a certificate for its new address. It checks the client port, because the peer
+ * port may be unreachable and both certificates include the member's `addresses`.
+ */
 async function servesNewAddress({ signal }: Workspace, { member, present }: Move): Promise<boolean> {
   const address = peerHostOf(member);
   const [leaf] = (await tlsHandshake({ endpoint: { host: present.host, port: present.clientPort }, signal })).chain;
@@ -90,8 +98,8 @@ export async function findUnpreparedMoves(workspace: Workspace, live?: LiveMembe
 }
 
 /**
- * For commands that rewrite or restart the members, and would move them in passing.
- * @throws WizardError `plan-differs`
+ * Refuses to continue if a member other than `except` has a new address that is not applied yet. Commands that rewrite
+ * or restart members call it, because they would move that member as a side effect.
  */
 export async function refusePendingMoves({ plan, dir }: Workspace, except?: string): Promise<void> {
   const { members } = await withAddressesInEffect(plan, dir);

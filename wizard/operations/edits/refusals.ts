@@ -1,4 +1,4 @@
-// Edits of the plan that can't be applied to a cluster that exists.
+// Finds edits of the plan that can't be applied to an existing cluster.
 
 import { join } from 'node:path';
 import { authorityState, listSubfolders } from '#pki';
@@ -24,8 +24,8 @@ import { findUnpreparedMoves } from './moves.js';
 const identityFields = ['name', 'engine', 'run', 'instance'] as const;
 
 /**
- * What the cluster was started as, as far as that still binds the plan. Stopped local members are bound only to their
- * name, because a snapshot moves their data to another engine or to servers.
+ * Returns the settings that the cluster was started with and that the plan may no longer change. For stopped local
+ * members only the name is fixed, because a snapshot can move their data to another engine or to servers.
  */
 async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   const { plan, dir } = workspace;
@@ -37,7 +37,7 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   const engine = writtenEngine(written);
   const identity = { name, engine, run, instance: await driver.deployedInstance?.(dir) };
   if (changedFields(plan, identity).length === 0) return identity;
-  // Released versions wrote such edits to DIR, so the hosts know better.
+  // Earlier releases wrote such edits to DIR, so what the hosts report takes precedence.
   if ((await driver.manager(dir)) === 'ssh') return { ...identity, ...(await driver.installedAs?.(workspace)) };
   // Another tool may take over the members that Quorate has not started.
   if (!workspace.runtime.layout.hasMemberFiles && run !== 'local') return {};
@@ -46,7 +46,10 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   return (await driver.inPlace?.hasData(dir)) ? { name } : {};
 }
 
-/** Released versions wrote a new name into the members' files. The CA still has the name that it can be set back to. */
+/**
+ * Returns the cluster's real name. Earlier releases wrote an edited name into the members' files, so the plan's name is
+ * also accepted if it matches the CA, which keeps the original name.
+ */
 async function nameInUse({ plan, dir }: Workspace, written: string | undefined): Promise<string | undefined> {
   if (written === plan.cluster.name) return written;
   const ca = await authorityState(join(dir, pkiFolder));
@@ -76,7 +79,7 @@ export async function findIdentityChanges(workspace: Workspace): Promise<readonl
   });
 }
 
-/** The name is in the member's data and certificates. */
+/** Refuses to rename a member, because its name is stored in its data and its certificates. */
 async function findRenamedMembers({ plan, dir }: Workspace, live: LiveMembers | undefined): Promise<readonly Change[]> {
   const formerNames = await listFormerMembers(plan, dir);
   const former = await mapConcurrent(formerNames, async (name) => ({
@@ -104,7 +107,10 @@ async function listFormerMembers(plan: Plan, dir: string): Promise<readonly stri
   return members.length === 0 ? [] : runtimeFor({ ...plan, members }).driver.startedMembers(dir);
 }
 
-/** An old revision of the plan looks the same as a member that was deleted on purpose, so it is never removed. */
+/**
+ * Refuses a plan that lacks a member of the cluster. Such a member is never removed automatically, because an old
+ * revision of the plan looks the same as a deliberate deletion.
+ */
 export async function findMissingMembers(
   { plan, dir, runtime }: Workspace,
   { list }: LiveMembers,
@@ -132,7 +138,7 @@ export async function findRefusedEdits(workspace: Workspace, live?: LiveMembers)
   return [...(await findIdentityChanges(workspace)), ...(await findAccountChange(workspace)), ...ofMembers];
 }
 
-/** @throws WizardError `plan-refused` if any of these changes is refused */
+/** @throws {@link WizardError} `plan-refused` if any of these changes is refused. */
 export function throwRefusals(changes: readonly Change[]): void {
   const refused = changes.filter(({ outcome }) => outcome === 'refused');
   if (refused.length === 0) return;
@@ -143,7 +149,10 @@ export function throwRefusals(changes: readonly Change[]): void {
   });
 }
 
-/** Any command that writes files would write a new name or account into them. @throws WizardError `plan-refused` */
+/**
+ * Refuses a changed cluster name or system account, which any command that writes files would put into those files.
+ * @throws {@link WizardError} `plan-refused` if either has changed.
+ */
 export async function refuseNewIdentity(workspace: Workspace): Promise<void> {
   const ofName = (await findIdentityChanges(workspace)).filter(({ subject }) => subject === 'cluster.name');
   const ofAccount = workspace.planView === 'edited' ? await findAccountChange(workspace) : [];

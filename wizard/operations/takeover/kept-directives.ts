@@ -7,10 +7,13 @@ import { directiveNames, type UnitSection, unitSections } from '../../plan/unit-
 import { assignedVariables, checkDirective } from '../../plan/unit-schema.js';
 import type { OldSetting, Outcome } from './old-settings.js';
 
-/** Other variables may be secrets, which do not belong in the plan. */
+/** The environment variables that a takeover keeps. Other variables may be secrets, which do not belong in the plan. */
 const keptVariables = /^(GOMAXPROCS|GOGC|GOMEMLIMIT|GODEBUG|ETCD_UNSUPPORTED_ARCH)$/;
 
-/** Ordering, priorities and limits. Commands, conditions and sandboxes depend on the old account and paths. */
+/**
+ * The directives that a takeover keeps: ordering, priorities and limits. Commands, conditions and sandboxing are
+ * dropped, because they depend on the old account and paths.
+ */
 const tuning =
   /^(After|Before|Wants|Requires|RequiresMountsFor|OnFailure|Nice|Slice|TimeoutStopSec|(Startup)?(CPU|IO|BlockIO|Allowed)\w+|Memory(?!Deny)\w+|(Limit|Tasks|NUMA|OOM|ManagedOOM|Syslog|LogRateLimit)\w+)$/;
 
@@ -19,7 +22,9 @@ export const isUnitSetting = ({ label, directive }: OldSetting): boolean =>
 
 const sectionOf = (name: string): UnitSection => (directiveNames.Unit.includes(name) ? 'Unit' : 'Service');
 
-/** @returns why it is lost, or else the directive's lines afterwards */
+/**
+ * Decides whether an old directive is kept. Returns its merged values if so, or else a string that says why it is lost.
+ */
 function decide(name: string, old: readonly string[], planned: readonly string[]): string | readonly string[] {
   if (!tuning.test(name) && name !== 'Environment')
     return 'only ordering, priorities and limits are kept; cluster.systemd in the plan takes most other directives';
@@ -33,7 +38,10 @@ function decide(name: string, old: readonly string[], planned: readonly string[]
   return isOverridden ? 'the plan has another value' : [...new Set([...planned, ...old])];
 }
 
-/** A value in the plan takes precedence over the old one. */
+/**
+ * Copies the directives that can be kept into the member's plan entry, and returns an outcome for each. A value in the
+ * plan takes precedence over the old value.
+ */
 export function accountForDirectives(plan: Plan, before: Member, settings: readonly OldSetting[]) {
   let member = before;
   const outcomes = settings.map(({ label, value, directive }): Outcome => {
@@ -52,7 +60,7 @@ export function accountForDirectives(plan: Plan, before: Member, settings: reado
 
 type DirectiveFilter = (section: UnitSection, name: string, value: Directives[string]) => boolean;
 
-/** Undefined if none is left. */
+/** Returns the directives that match `isWanted`, or undefined if none does. */
 function filterDirectives(all: UnitDirectives | undefined, isWanted: DirectiveFilter): UnitDirectives | undefined {
   const sections = unitSections.flatMap((section) => {
     const entries = Object.entries(all?.[section] ?? {}).filter(([name, value]) => isWanted(section, name, value));
@@ -62,8 +70,8 @@ function filterDirectives(all: UnitDirectives | undefined, isWanted: DirectiveFi
 }
 
 /**
- * Moves what all members have in common to the cluster, so that later members get it too.
- * @param changed the entries of the members that are taken over
+ * Moves the directives that all members have in common to the cluster level, so that later members get them too.
+ * @param changed The plan entries of the members that are taken over.
  */
 export function shareDirectives(plan: Plan, changed: readonly Member[]) {
   const all = plan.members.map((member) => changed.find(({ name }) => name === member.name) ?? member);

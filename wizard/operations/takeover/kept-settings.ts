@@ -13,12 +13,14 @@ import type { OldSetting, Outcome } from './old-settings.js';
 import { isEnabled, valueOfFlag } from './old-settings.js';
 
 export interface Account {
-  /** The plan's entry, with what is kept. */
+  /** The member's plan entry, with the kept settings added. */
   readonly member: Member;
   readonly outcomes: readonly Outcome[];
 }
 
-/** The plan has equivalents, or they only matter at a cluster's first start. */
+/**
+ * The flags that a takeover replaces, because the plan has equivalents or they matter only at a cluster's first start.
+ */
 const replacedFlags =
   /^(name|(data|wal)-dir|config-file|advertise-client-urls|listen-peer-urls|initial-(advertise-peer-urls|cluster.*)|discovery.*|proxy.*|.*(cert|key|ca|crl)-file|.*client-cert-auth|.*auto-tls|peer-cert-allowed-.*)$/;
 
@@ -27,7 +29,10 @@ const lost = (label: string, reason: string): Outcome => ({ kind: 'lost', label,
 const hostsOf = (settings: readonly OldSetting[], flag: string): string[] =>
   splitUrls(valueOfFlag(settings, flag)).flatMap((url) => parseListener(url)?.host ?? []);
 
-/** A member with a host name would listen on all addresses, and one behind NAT on an address that it lacks. */
+/**
+ * Keeps the old listen address where the default would differ. By default, a member with a host name would listen on
+ * all addresses, and a member behind NAT on an address that it lacks.
+ */
 function withListenAddress(member: Member, settings: readonly OldSetting[]): Member {
   const clients = hostsOf(settings, 'listen-client-urls');
   // On a peer network, `listen` is only for clients.
@@ -64,13 +69,13 @@ function toPlanValue(flag: string, value: string): Settings[string] {
   return type === 'number' && /^(0|[1-9]\d{0,14})$/.test(value) ? Number(value) : value;
 }
 
-/** As in etcd's sample configuration, which spells out defaults. */
+/** Whether the value is only the flag's default. etcd's sample configuration spells out such defaults. */
 function isDefault(flag: string, value: string): boolean {
   if (flag === 'strict-reconfig-check') return isEnabled(value);
   return value === '' || (/^(force-new-cluster|unsafe-no-fsync|.*san-verification)$/.test(flag) && !isEnabled(value));
 }
 
-/** The old suites that a plan allows; undefined if etcd could not start with only those. */
+/** Returns the old cipher suites that a plan allows, or undefined if etcd could not start with only those. */
 export function keptCipherSuites(plan: Plan, settings: readonly OldSetting[]): Plan['cluster']['cipherSuites'] {
   const old = splitUrls(valueOfFlag(settings, 'cipher-suites'));
   const suites = allowedSuites.filter((name) => old.includes(name));
@@ -84,7 +89,7 @@ function cipherSuiteOutcome({ cluster: { cipherSuites } }: Plan, { label, value 
   return dropped.length === 0 ? { kind: 'kept', label } : lost(label, `clients can't use ${dropped.join(', ')}`);
 }
 
-/** @returns the reason for each of these settings that the new member can't have */
+/** Finds the settings that the member can't have after the takeover, and returns the reason for each flag. */
 function findUnusable(plan: Plan, settings: Settings, version: string): ReadonlyMap<string, string> {
   const reasons = new Map(findRefusedSettings(settings, plan.cluster));
   for (const flag of Object.keys(settings))
@@ -96,7 +101,11 @@ function findUnusable(plan: Plan, settings: Settings, version: string): Readonly
   return reasons;
 }
 
-/** A value in the plan takes precedence over the old one. @param version of etcd after the takeover */
+/**
+ * Copies the old settings that can be kept into the member's plan entry, and returns an outcome for each. A value in
+ * the plan takes precedence over the old value.
+ * @param version The etcd version after the takeover.
+ */
 export function accountForSettings(plan: Plan, before: Member, old: readonly OldSetting[], version: string): Account {
   const ofUnit = accountForDirectives(plan, before, old.filter(isUnitSetting));
   const member = withListenAddress(ofUnit.member, old);

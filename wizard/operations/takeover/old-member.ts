@@ -12,9 +12,9 @@ import { fromArguments, fromConfiguration, fromEnvironment, fromUnit, valueOfFla
 
 export interface OldMember {
   readonly settings: readonly OldSetting[];
-  /** The entries of its revocation lists, by serial number. */
+  /** The entries of the member's revocation lists, by serial number. */
   readonly revocations: ReadonlyMap<string, RevocationEntry>;
-  /** The CAs whose clients it accepts; undefined if it has no such file. */
+  /** The CAs in the member's --trusted-ca-file, or undefined if it has no such file. */
   readonly trusted: readonly Certificate[] | undefined;
   readonly server: Certificate | undefined;
   readonly peer: Certificate | undefined;
@@ -24,7 +24,7 @@ async function readOrRefuse<Value>({ member }: Host, what: string, read: () => P
   try {
     return await read();
   } catch (cause) {
-    // 255 is a failure of ssh itself.
+    // Exit code 255 means that ssh itself failed.
     const isOfConnection = cause instanceof WizardError && (cause.code === 'cancelled' || cause.details.code === 255);
     if (!(cause instanceof Error) || cause.name === 'AbortError' || isOfConnection) throw cause;
     const [reason] = cause.message.replace(`${member.name}: `, '').split('\n');
@@ -36,7 +36,7 @@ async function readOrRefuse<Value>({ member }: Host, what: string, read: () => P
 
 const splitAtNul = (base64 = ''): string[] => Buffer.from(base64, 'base64').toString().split('\0').slice(0, -1);
 
-/** @throws WizardError `host-unfit` with the name of a file that can't be read, `host-failed` */
+/** Reads an adopted member's settings, certificates and revocation lists from its host. */
 export async function readOldMember(host: Host): Promise<OldMember> {
   const readFile = <Value>(title: string, path: string, decode: (bytes: Buffer, path: string) => Value) =>
     readOrRefuse(host, `${title} ${path}`, async () =>

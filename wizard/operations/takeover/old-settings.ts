@@ -4,20 +4,20 @@ import { etcdFlags, isConfigFileKey, tlsSections } from '../../engine/etcd-flags
 import { asRecord } from '../../util/input.js';
 
 export interface OldSetting {
-  /** As it was written, without its value: `--quota-backend-bytes`, `ETCD_NAME`, `Nice= in the unit`. */
+  /** The setting as it was written, without its value: `--quota-backend-bytes`, `ETCD_NAME`, `Nice= in the unit`. */
   readonly label: string;
-  /** Undefined if it is not a known flag of etcd. */
+  /** The name of the etcd flag. Undefined if the setting is not a known flag. */
   readonly flag: string | undefined;
   readonly value: string;
-  /** For a directive of the unit: its lines that are in effect. */
+  /** For a directive of the unit, its name and the values that are in effect. */
   readonly directive?: { readonly name: string; readonly values: readonly string[] };
 }
 
 export interface Outcome {
   readonly kind: 'kept' | 'replaced' | 'lost';
-  /** Has no value that could be a secret. */
+  /** The setting's name for display. It never includes a value that could be a secret. */
   readonly label: string;
-  /** Why it is lost, or with which effect. */
+  /** Why the setting is lost, or what effect that has. */
   readonly reason?: string;
 }
 
@@ -32,7 +32,7 @@ export const valueOfFlag = (settings: readonly OldSetting[], flag: string): stri
 
 export const isEnabled = (value = ''): boolean => /^(1|t|true)$/i.test(value);
 
-/** By the rules of Go's `flag` package, where the last of repeated flags counts. */
+/** Parses etcd's arguments by the rules of Go's `flag` package. If a flag is repeated, the last value counts. */
 export function fromArguments(args: readonly string[]): OldSetting[] {
   const settings = new Map<string, OldSetting>();
   for (let at = 0; at < args.length; at++) {
@@ -44,11 +44,14 @@ export function fromArguments(args: readonly string[]): OldSetting[] {
   return [...settings.values()];
 }
 
-/** Set by systemd or by a shell. */
+/** The variables that systemd or a shell sets automatically. */
 const implicitVariables =
   /^(PATH|LANG|LANGUAGE|LC_\w+|HOME|LOGNAME|USER|SHELL|SHLVL|(OLD)?PWD|_|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|SYSTEMD_\w+|MEMORY_PRESSURE_\w+|(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY)$/;
 
-/** @param unit its text: a variable that it expands is accounted for by the resulting flag */
+/**
+ * Converts the process's environment to settings.
+ * @param unit The unit's text. Variables that it expands are skipped, because the resulting flags already cover them.
+ */
 export function fromEnvironment(assignments: readonly string[], unit: string): OldSetting[] {
   const expanded = new Set(unit.match(/(?<=\$\{?)\w+/g));
   return assignments.flatMap((assignment) => {
@@ -65,7 +68,7 @@ function fromEntry(label: string, flag: string, value: unknown): OldSetting[] {
   return text === '' ? [] : [toSetting(label, flag, text)];
 }
 
-/** @param document the content of `--config-file` */
+/** Converts the parsed contents of etcd's `--config-file` to settings. */
 export function fromConfiguration(document: unknown): OldSetting[] {
   const entries = Object.entries(asRecord(document));
   if (entries.length === 0) throw new Error('it contains no settings');
@@ -79,7 +82,7 @@ export function fromConfiguration(document: unknown): OldSetting[] {
   });
 }
 
-/** Quorate's unit has equivalents. */
+/** The directives for which Quorate's unit has equivalents. */
 const replacedDirectives =
   /^(Description|Documentation|Type|ExecStart|Environment(File)?|User|Group|WorkingDirectory|StateDirectory|Restart(Sec)?|StartLimit\w+|Timeout(Start)?Sec|PermissionsStartOnly|WantedBy)$/;
 const ownFileLimit = 65_536;
@@ -90,7 +93,9 @@ function isReplacedDirective(name: string, value: string): boolean {
   return replacedDirectives.test(name);
 }
 
-/** Each line adds to these. Of other directives that a takeover keeps, the last line counts. */
+/**
+ * Dependency directives accumulate over repeated lines, as `lists` do. For other kept directives, the last line counts.
+ */
 const dependencies = /^(After|Before|Wants|Requires|RequiresMountsFor|OnFailure)$/;
 const lists = /^(Exec\w+|CPUAffinity|NUMAMask|(Block)?IO(Device|Read|Write)\w+)$/;
 
@@ -100,7 +105,10 @@ function linesInEffect(name: string, earlier: readonly string[], value: string):
   return dependencies.test(name) || lists.test(name) ? [...earlier, value] : [value];
 }
 
-/** The directives that Quorate's unit has no equivalent for. @param text the unit, followed by its drop-ins */
+/**
+ * Returns the unit's directives that Quorate's unit has no equivalent for.
+ * @param text The unit, followed by its drop-ins.
+ */
 export function fromUnit(text: string): OldSetting[] {
   const joined = text.replace(/^[ \t]*[#;].*\n/gm, '').replace(/\\\r?\n/g, ' ');
   const directives = new Map<string, readonly string[]>();

@@ -31,7 +31,10 @@ import type { Outcome } from './old-settings.js';
 import type { NewTrust } from './trust.js';
 import { describeTrustChanges, findTrustObstacles } from './trust.js';
 
-/** Skips members whose takeover was interrupted: DIR has their settings already. */
+/**
+ * Reads the settings of the adopted members that still run as they were set up. It skips members whose takeover was
+ * interrupted, because DIR already has their settings.
+ */
 async function readOldMembers(workspace: Workspace, { members, release = {} }: DeployOptions) {
   const context = { ...workspace, layout: workspace.runtime.layout.hostLayout() };
   const request = { members, release, scopes: new Set(changeScopes), isDeployment: true };
@@ -67,7 +70,10 @@ function reportAccount(report: Reporter, { member: { name }, outcomes }: Account
     if (kind === 'lost') report.warnOnce(escapeInvisible(`${name} loses ${label}: ${reason}`));
 }
 
-/** Reports what a takeover does, and changes nothing. @returns undefined if no member runs as it was set up */
+/**
+ * Plans and reports a takeover, without changing anything.
+ * @returns Undefined if no member still runs with its original setup.
+ */
 async function planTakeover(workspace: Workspace, options: DeployOptions) {
   const { plan, dir, report, runtime } = workspace;
   if (options.onlyCertificates === true || !runtime.layout.hasMemberFiles) return undefined;
@@ -98,7 +104,9 @@ async function planTakeover(workspace: Workspace, options: DeployOptions) {
   return { edit, revocations };
 }
 
-/** Like `deploy`. It may edit the plan, once `review` has accepted the steps. */
+/**
+ * Runs `deploy`, and takes over any adopted members. A takeover edits the plan once `review` has accepted the steps.
+ */
 export async function deployWithTakeover(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
   const { dir, now } = workspace;
   const takeover = await planTakeover(workspace, options);

@@ -1,4 +1,4 @@
-// Which clients a member accepts before and after its takeover. Pure.
+// Compares which clients a member accepts before and after its takeover. Pure.
 
 import type { Certificate } from '#pki';
 import { haveSameKey, isSignedBy } from '#pki';
@@ -17,7 +17,9 @@ export interface NewTrust {
   readonly revoked: ReadonlyMap<string, string>;
 }
 
-/** What would admit clients that the member rejects now, or break the rolling restart. */
+/**
+ * Finds reasons to refuse a takeover: it would admit clients that the member now rejects, or break the rolling restart.
+ */
 export function findTrustObstacles(plan: Plan, old: OldMember, { root, revoked }: NewTrust): Finding[] {
   const findings: Finding[] = [];
   if (valueOfFlag(old.settings, 'client-cert-allowed-hostname') !== undefined)
@@ -38,7 +40,10 @@ export function findTrustObstacles(plan: Plan, old: OldMember, { root, revoked }
   return findings;
 }
 
-/** The clients that a takeover affects, apart from those of lost settings. */
+/**
+ * Describes how a takeover changes the certificates that the member presents and accepts. Lost settings are reported
+ * elsewhere.
+ */
 export function describeTrustChanges(plan: Plan, member: Member, old: OldMember, trust: NewTrust): string[] {
   const { server, trusted = [], settings, revocations } = old;
   // Members often share one certificate, with the names of all.

@@ -1,4 +1,4 @@
-// Names what differs on a host although Quorate has not changed it. Pure.
+// Finds changes on the hosts that Quorate did not make. Pure.
 
 import { type FileChange, type HostObstacle, type MemberFacts, missingFile } from '../../../runtime/driver.js';
 import type { Change } from '../../edits/change.js';
@@ -6,11 +6,14 @@ import { automaticChange, manualChange } from '../../edits/change.js';
 
 interface WorkByHand {
   readonly changes: readonly Change[];
-  /** The members with other files to upload. */
+  /** The members whose hosts need an upload for another reason than a change by hand. */
   readonly otherwiseDiffering: readonly string[];
 }
 
-/** @param isOutdated whether DIR has changed since the last upload, which explains a missing or different file */
+/**
+ * Describes how a file under /etc was changed by hand. Returns undefined if nothing suggests that it was.
+ * @param isOutdated Whether DIR has changed since the last upload, which explains a missing or different file.
+ */
 function describeFile({ path, defect }: FileChange, isOutdated: boolean): string | undefined {
   if (!path.startsWith('/etc/')) return undefined;
   if (isOutdated) return defect === missingFile ? undefined : defect;
@@ -39,7 +42,10 @@ function obstacleChange({ kind, unit, subject }: HostObstacle, member: string): 
   }
 }
 
-/** @param outdated the members whose files in DIR have changed since the last upload */
+/**
+ * Lists the files and units that were changed by hand on the members' hosts.
+ * @param outdated The members whose files in DIR have changed since the last upload.
+ */
 export function findWorkByHand(facts: readonly MemberFacts[], outdated: readonly string[]): WorkByHand {
   const changes: Change[] = [];
   const otherwiseDiffering: string[] = [];

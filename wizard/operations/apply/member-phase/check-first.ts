@@ -9,29 +9,28 @@ import { stepsOfMember } from './phase.js';
 
 export interface RolloutPreview {
   readonly rollout: PlannedRollout;
-  /** The members that join afterwards. */
+  /** The members that join after the rollout. */
   readonly added: readonly Member[];
-  /** The members that also get files which are not written yet, such as certificates. */
+  /** The members that will also get files that DIR does not have yet, such as new certificates. */
   readonly outdated: readonly Member[];
   /** The users whose certificates are about to be revoked. */
   readonly revoke: readonly string[];
 }
 
 export interface CheckOptions extends DeployOptions {
-  /** Throws what `review` would throw without asking. */
+  /** Throws the errors that `review` would throw, but never prompts the user. */
   readonly checkPreview?: (preview: RolloutPreview) => void;
 }
 
-/** A dry run renders the settings, units and manifest itself. */
+/** Whether the member has pending files that a dry run misses. A dry run renders only settings, units and manifests. */
 function getsOtherFiles({ dir, runtime }: Workspace, steps: readonly ApplyStep[], member: Member): boolean {
   const rendered = runtime.layout.files(member, dir).map(({ path }) => path);
   return stepsOfMember(steps, member.name).some(({ artifact }) => !rendered.includes(artifact.path));
 }
 
 /**
- * Plans the rollout before DIR's files are written, so that a refusal leaves DIR as it was. If there is nothing to write,
- * the rollout's own checks are early enough.
- * @throws like `deploy`
+ * Runs the rollout as a dry run before DIR's files are written, so that a refusal leaves DIR unchanged. It is skipped
+ * if there is nothing to write, because the rollout's own checks are then early enough.
  */
 export async function checkHostsFirst(
   workspace: Workspace,

@@ -1,4 +1,4 @@
-// Members on hosts that Quorate reaches over SSH.
+// The member phase of an apply, for members on hosts that Quorate reaches over SSH.
 
 import type { ApplyStep } from '../../../artifacts/apply.js';
 import { WizardError } from '../../../errors/errors.js';
@@ -23,7 +23,7 @@ const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): 
   ...new Set(steps.filter((step) => step.kind === kind).map(({ member }) => member)),
 ];
 
-/** The members whose hosts lack files, as far as DIR knows. */
+/** Returns the members whose hosts have outdated files, judging from DIR alone. */
 async function findOutdatedHosts({ plan, dir, runtime }: Workspace, steps: readonly ApplyStep[]): Promise<string[]> {
   const pending = (await runtime.driver.pendingChanges(dir)).map(({ member }) => member);
   return plan.members
@@ -34,7 +34,10 @@ async function findOutdatedHosts({ plan, dir, runtime }: Workspace, steps: reado
 const uploadChanges = (names: readonly string[]): Change[] =>
   changeOfMembers([...new Set(names)], 'files on hosts', (list) => `updates ${list}`);
 
-/** A host may have the plan's etcd although its member still runs another, as after a binary was replaced by hand. */
+/**
+ * Lists the members that need a restart to run the plan's etcd version. A host may have that version installed while
+ * its member still runs another, for example after the binary was replaced by hand.
+ */
 const staleProcesses = ({ plan }: Workspace, { serving }: LiveMembers, restarted: readonly string[]): Change[] =>
   serving.flatMap(({ member: { name }, status }) => {
     const difference = compareEtcdVersion(plan, status.version);

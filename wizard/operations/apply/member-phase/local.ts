@@ -1,4 +1,4 @@
-// Members that are processes on this machine.
+// The member phase of an apply, for members that are processes on this machine.
 
 import { listFolder } from '#pki';
 import { WizardError } from '../../../errors/errors.js';
@@ -31,7 +31,7 @@ async function refuseLostPeers({ plan, dir }: Workspace): Promise<void> {
   }
 }
 
-/** The changes that keep a member from starting with the plan's settings. */
+/** Lists the problems that would keep a member from starting with the plan's settings. */
 async function findObstacles({ plan, dir }: Workspace, { member, present, host }: MemberFacts): Promise<Change[]> {
   if (host?.isMoved === true) await checkNewPorts(member, present);
   const fault = await dataFault(plan, dir, member);

@@ -1,4 +1,5 @@
-// Members that Quorate does not control: copied files, a StatefulSet, an adopted etcd.
+// The member phase of an apply, for members that Quorate does not control: members whose files the user copies, pods of
+// a StatefulSet, and an adopted etcd.
 
 import { join } from 'node:path';
 import { formatHexId } from '#cluster';
@@ -34,7 +35,10 @@ async function servesOtherCertificate(
   return served !== undefined && own?.includes(served.toString()) !== true;
 }
 
-/** The step that precedes a restart at a new peer address, or nothing. The cluster keeps that address in its data. */
+/**
+ * Returns the instruction to update a member's peer URL before its restart, or '' if the URL is unchanged. The update
+ * is needed because the cluster stores peer URLs in its data.
+ */
 async function describeMove({ plan, dir }: Workspace, member: Member, { list }: LiveMembers): Promise<string> {
   if (!isFilesOnly(plan)) return '';
   const entry = list && listEntryOf(list, member);
@@ -59,7 +63,10 @@ const deliveryHint = ({ dir, runtime }: Workspace, member: Member): string =>
 const needsRestart = (settings: readonly string[]): string =>
   `needs its new files, and a restart${settings.length === 0 ? '' : `, for ${[...new Set(settings)].join(', ')}`}`;
 
-/** This machine may have no route to members that run. */
+/**
+ * Describes what to do about a member that does not respond. It may still be running, because this machine may have no
+ * route to it.
+ */
 async function taskOfSilentMember(workspace: Workspace, member: Member, observed: MemberObservation): Promise<Change> {
   const { plan, runtime } = workspace;
   const { live, steps } = observed;
@@ -88,7 +95,10 @@ function listUnverified({ plan, engine }: Workspace, { name }: Member, running: 
   return [...(running.isComplete ? [] : [settings]), ...(plan.cluster.run === 'statefulset' ? [] : [boot])];
 }
 
-/** Only a member that Quorate has written files for can be expected to read its revocation list. */
+/**
+ * Whether the member accepts a revoked certificate. Members whose files Quorate did not write are not tested, because
+ * they can't be expected to read its revocation list.
+ */
 async function acceptsRevoked(workspace: Workspace, present: Member): Promise<boolean> {
   const { dir, runtime } = workspace;
   if ((await runtime.driver.foreignMembers(dir)).includes(present.name)) return false;
@@ -137,7 +147,8 @@ async function findTasks(workspace: Workspace, member: Member, observed: MemberO
 
 export const manualMembers: MemberPhase = {
   async list(workspace, observed) {
-    // A member joins with the member list in its files, which has to be the cluster's.
+    // A member joins with the member list in its files. That list has to match the cluster's, so it can have only one
+    // new member.
     if (observed.added.length > 1) {
       const why = 'members that you start yourself can only be added one at a time';
       return {

@@ -16,10 +16,10 @@ import type { LiveMembers } from '../../member-state/live.js';
 import { describeChangedUnitLines } from './unit-lines.js';
 
 export interface ListOptions {
-  /** `quick` logs in to no host and tries no password. */
+  /** How thorough the comparison is. `quick` does not log in to hosts or test passwords. */
   readonly depth: 'quick' | 'full';
   readonly release?: ReleaseOptions;
-  /** From a caller that has asked the cluster already, and examines the portal and upkeep itself. */
+  /** The cluster's state, if the caller has already read it. Such a caller also checks the portal and upkeep itself. */
   readonly observed?: { readonly live: LiveMembers; readonly access: LiveAccess };
 }
 
@@ -27,31 +27,34 @@ export interface ListOptions {
 export interface MemberObservation extends ListOptions {
   readonly live: LiveMembers;
   readonly added: readonly Member[];
-  /** The files of DIR that are not written yet. */
+  /** The pending steps that would make DIR's files match the plan. */
   readonly steps: readonly ApplyStep[];
 }
 
 export interface ChangeList {
   readonly changes: readonly Change[];
-  /** Why the list may be incomplete. */
+  /** The errors that prevented parts of the comparison, so that `changes` may be incomplete. */
   readonly unknown: readonly WizardError[];
-  /** What Quorate has no way to compare. */
+  /** The claims that Quorate has no way to check, such as whether a member starts at boot. */
   readonly unverified?: readonly Verification[];
 }
 
 export interface MemberPhase {
-  /** Changes nothing. */
+  /** Lists the changes that the members need, without making any. */
   list(workspace: Workspace, observed: MemberObservation): Promise<ChangeList>;
   /** Runs the checks that `list` has left out, before any file is written. */
   check?(workspace: Workspace, release: ReleaseOptions): Promise<void>;
-  /** Runs once DIR matches the plan. @returns an error to report after the other phases, if some members were left out */
+  /**
+   * Updates the members. It runs once DIR matches the plan.
+   * @returns An error if some members could not be updated. The caller reports it after the other phases.
+   */
   apply(workspace: Workspace, release: ReleaseOptions): Promise<WizardError | undefined>;
 }
 
 export const joinChange = ({ name, host }: Member): Change =>
   automaticChange('member', 'add', `member ${name} on ${host}`, 'joins as a learner, then votes');
 
-/** One change for all these members, or none without any. */
+/** Returns one change that covers all the named members, or no change if `names` is empty. */
 export const changeOfMembers = (
   names: readonly string[],
   subject: string,
@@ -64,7 +67,10 @@ function describeAvailability({ list }: LiveMembers, restarted: readonly string[
   return restarted.length > 1 ? ', one at a time' : '';
 }
 
-/** A change for each flag or unit line that differs. @param fallback the subject if DIR has the new settings already */
+/**
+ * Lists the restarts of the named members, as one change for each flag or unit directive that differs.
+ * @param fallback The subject to use if no difference is found, because DIR already has the new settings.
+ */
 export async function restartChanges(
   workspace: Workspace,
   live: LiveMembers,
@@ -86,7 +92,10 @@ export async function restartChanges(
   );
 }
 
-/** The steps that change what a member runs with: not its list of initial members or users, nor a file mode. */
+/**
+ * Selects the steps that change the files that a member runs with. It ignores folders, file modes, and the lists of
+ * initial members and users.
+ */
 export const stepsOfMember = (steps: readonly ApplyStep[], name: string): readonly ApplyStep[] =>
   steps.filter(({ action, artifact, diff }) => {
     if (!artifact.path.startsWith(`${memberTree(name)}/`) || action === 'restrict') return false;

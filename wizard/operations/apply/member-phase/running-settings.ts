@@ -13,11 +13,14 @@ import type { Workspace } from '../../../workspace.js';
 import { describeDifferentSettings } from '../../member-state/changed-settings.js';
 
 export interface RunningSettings {
-  /** The plan's settings that it does not have, such as `log-level debug`. */
+  /** The plan's settings that the member does not run with, such as `log-level debug`. */
   readonly differences: readonly string[];
   /** Whether all settings were compared. */
   readonly isComplete: boolean;
-  /** In seconds since 1970. Undefined if all settings were compared, or the member does not report it. */
+  /**
+   * When the member started, in Unix seconds. Undefined if all settings were compared, or if the member does not report
+   * it.
+   */
   readonly startedAt?: number | undefined;
 }
 
@@ -25,7 +28,10 @@ const settingsPageSchema = z.record(z.string(), z.string());
 const quotaVariable = 'ETCD_QUOTA_BACKEND_BYTES';
 const defaultQuota = 2 * 1024 ** 3;
 
-/** Undefined for etcd, and for the included store before it had this page. */
+/**
+ * Fetches a member's settings, keyed by environment variable. Returns undefined if it does not serve them, as with etcd
+ * and older releases of the included store.
+ */
 async function fetchSettings(member: Member, tls: TlsCredentials, signal: AbortSignal) {
   const url = `${clientUrl(member)}/quorate/settings`;
   const page = await withTimeout(responseTimeoutMs, signal, (late) => fetchPage(url, tls, late)).catch(() => undefined);
@@ -33,14 +39,20 @@ async function fetchSettings(member: Member, tls: TlsCredentials, signal: AbortS
   return flags && new Map(Object.entries(flags).map(([name, text]) => [flagToEnvName(name), text]));
 }
 
-/** A negative quota is none, which the engines report differently. */
+/**
+ * Returns the planned quota setting if the member reports another quota. A negative quota means no limit, which the
+ * engines report differently.
+ */
 function compareQuota(planned: string | undefined, reported: number | undefined): readonly string[] {
   const quota = Number(planned) || defaultQuota;
   const isSame = reported === undefined || reported === quota || (quota < 0 && reported <= 0);
   return isSame ? [] : [`quota-backend-bytes ${planned ?? '(default)'}`];
 }
 
-/** @param present the member with the address at which it responds */
+/**
+ * Compares a running member's settings with the plan. If the member does not report them, only the quota is compared.
+ * @param present The same member, with the address at which it currently responds.
+ */
 export async function compareRunningSettings(
   { plan, dir, runtime, engine, signal }: Workspace,
   member: Member,
@@ -48,7 +60,7 @@ export async function compareRunningSettings(
 ): Promise<RunningSettings> {
   const planned = runtime.layout.settings(member, dir);
   const tls = await rootTls(dir);
-  // The pods of a StatefulSet share one list of settings, with placeholders.
+  // Pods of a StatefulSet can't be compared, because they share one list of settings with placeholders.
   const isComparable = engine.reportsSettings && plan.cluster.run !== 'statefulset';
   const reported = isComparable ? await fetchSettings(present, tls, signal) : undefined;
   if (reported !== undefined) return { differences: describeDifferentSettings(planned, reported), isComplete: true };

@@ -9,7 +9,10 @@ import { version } from '../../../version.js';
 import type { Workspace } from '../../../workspace.js';
 import type { ServingMember } from '../../member-state/live.js';
 
-/** Undefined if hosts keep the etcd that they have, or if the image's tag is not a version of etcd. */
+/**
+ * Returns the etcd version that members should run. Undefined if hosts keep whichever etcd they have, or if the image's
+ * tag is not an etcd version.
+ */
 function wantedEtcdVersion(plan: Plan): string | undefined {
   const { engine, run } = plan.cluster;
   if (engine !== 'etcd' || (run !== 'static-pod' && run !== 'statefulset')) return plannedEtcdVersion(plan);
@@ -22,7 +25,10 @@ export function compareEtcdVersion(plan: Plan, running: string): string | undefi
   return wanted === undefined || wanted === running ? undefined : `runs ${running}, the plan has ${wanted}`;
 }
 
-/** @returns how it differs. A member with a later Quorate than this one needs nothing from it. */
+/**
+ * Describes how the member's version differs from the wanted version, or returns undefined if it needs no update. A
+ * member that runs a newer Quorate than this machine needs none.
+ */
 export async function compareRunningVersion(
   { plan, dir, signal }: Workspace,
   { member, status }: ServingMember,

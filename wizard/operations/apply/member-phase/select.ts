@@ -4,7 +4,10 @@ import { localMembers } from './local.js';
 import { manualMembers } from './manual.js';
 import type { MemberPhase } from './phase.js';
 
-/** A cluster that runs although Quorate has never installed it was set up by other means, and may have no SSH. */
+/**
+ * Selects the member phase for local processes, for hosts over SSH, or for members that the user updates. A running
+ * cluster that Quorate never installed is left to the user, because it may have no SSH access.
+ */
 export async function memberPhaseOf({ dir, runtime: { driver } }: Workspace, live: LiveMembers): Promise<MemberPhase> {
   const manager = await driver.manager(dir);
   if (manager === 'local') return localMembers;

@@ -27,13 +27,16 @@ import { describeNotInEffect, listChanges, reportManualSteps } from '../changes.
 import { type ApplyProgress, filePhase, type Phases, runPhases } from '../phases.js';
 
 export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'deletesUsers'> {
-  /** Called before the users who were deleted from the plan are revoked. Reject to abort. */
+  /** Called before the users who were deleted from the plan are revoked. Throw to abort. */
   readonly reviewRevocations: (names: readonly string[]) => Promise<void>;
-  /** Called once the plan's edits are accepted, before anything is asked or written. Reject to abort. */
+  /** Called once the plan's edits have passed their checks, and before any prompt or write. Throw to abort. */
   readonly check?: ((revoke: readonly string[]) => Promise<void>) | undefined;
 }
 
-/** Writes DIR's files, and removes the users who are missing from the plan. The check throws `plan-refused`. */
+/**
+ * Returns the phases that write DIR's files and remove the users who are missing from the plan. The check phase throws
+ * `plan-refused` for an edit that can't be applied.
+ */
 export const wholePlanPhases = ({ reviewRevocations, check, ...options }: WholePlanOptions): Phases => ({
   async check(workspace) {
     const { plan, dir, now } = workspace;
@@ -47,7 +50,10 @@ export const wholePlanPhases = ({ reviewRevocations, check, ...options }: WholeP
   files: filePhase(options),
 });
 
-/** A plan that lacks both users and members of the running cluster is an old revision, and a revocation is permanent. */
+/**
+ * Refuses a plan that lacks members of the running cluster. If it lacks users too, it is an old revision, and revoking
+ * those users could not be undone.
+ */
 async function refuseOldPlan(workspace: Workspace): Promise<void> {
   if ((await workspace.runtime.driver.manager(workspace.dir)) === 'user') return;
   const live = await observeLiveMembers(workspace);
@@ -59,7 +65,10 @@ export async function applyFilesOnly(workspace: Workspace, options: WholePlanOpt
   return runPhases(workspace, { ...wholePlanPhases(options), access: applyAccessOfFiles });
 }
 
-/** Removals and passwords follow from the files. Roles are left to `access apply`, which shows the changes first. */
+/**
+ * Applies the user removals and passwords that the new files imply. Roles are left to `access apply`, which shows the
+ * changes first.
+ */
 async function applyAccessOfFiles(workspace: Workspace, { steps }: ApplyProgress): Promise<Partial<ApplyProgress>> {
   const { plan, dir, signal, runtime, report } = workspace;
   const install = runtime.texts.deliver(dir);
@@ -97,8 +106,9 @@ async function warnOfWithdrawnAccess(workspace: Workspace, live: LiveMembers, ap
 }
 
 /**
- * Ends a command that runs only some phases. A failure to observe the cluster does not change its result.
- * @param apply the command that runs the others
+ * Reports the changes that are still pending after a command that ran only some phases. If the cluster can't be
+ * observed, it only warns.
+ * @param apply The command that runs the remaining phases.
  */
 export async function reportChangesNotInEffect(session: Session, apply: string): Promise<void> {
   try {
@@ -114,7 +124,10 @@ export async function reportChangesNotInEffect(session: Session, apply: string):
   }
 }
 
-/** Sets passwords in the cluster, if it runs. @returns what was done */
+/**
+ * Sets the passwords that differ from the client kits, if the cluster is running.
+ * @returns An output line for each change.
+ */
 async function setPasswords(
   plan: Plan,
   dir: string,

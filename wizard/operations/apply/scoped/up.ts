@@ -25,7 +25,10 @@ export interface LocalStart {
   readonly isHealthy: boolean;
 }
 
-/** Starts the members on this machine, which keep running, and reports broken ones. Returns once a majority is healthy. */
+/**
+ * Starts the members on this machine in the background, and reports those that fail. Returns once a majority is
+ * healthy.
+ */
 export async function startLocalCluster(workspace: Workspace, newCluster = false): Promise<LocalStart> {
   const { started, faults, alarms } = await runPhases(workspace, {
     check: reviewEdits,
@@ -38,7 +41,10 @@ export async function startLocalCluster(workspace: Workspace, newCluster = false
   return { started, summary: summary(workspace.plan, started, faults, alarms), isHealthy };
 }
 
-/** After Ctrl-C the caller still needs the members, to stop them. */
+/**
+ * Wraps a phase so that Ctrl-C skips it instead of throwing. The caller still needs the list of started members in
+ * order to stop them.
+ */
 const unlessCancelled =
   (phase: (workspace: Workspace) => Promise<unknown>): Phase =>
   async (workspace) => {
@@ -50,7 +56,7 @@ const unlessCancelled =
     }
   };
 
-/** Applies users and roles too, as soon as the members respond. */
+/** Starts the local members, and applies users and roles as soon as they respond. */
 async function startMembers(workspace: Workspace, newCluster: boolean): Promise<Partial<ApplyProgress>> {
   const { plan, report, dir } = workspace;
   const {
@@ -98,13 +104,16 @@ function summary(
     : `${cluster.name} is ${alarms.length === 0 ? 'healthy' : 'running'}: started ${names}`;
 }
 
-/** Needs no plan. @returns the members that were running */
+/**
+ * Stops the portal and all members on this machine. It works without a plan.
+ * @returns The members that were running.
+ */
 export async function stopCluster({ dir, report }: Session): Promise<readonly string[]> {
   if (await stopBackgroundPortal(dir)) report.say('stopped the portal');
   return stopAllMembers(dir);
 }
 
-/** For a DIR whose earlier cluster was deleted without `quorate down`. */
+/** Warns of members that still run because an earlier DIR at this path was deleted without `quorate down`. */
 export async function warnOfOrphans({ dir, report }: Session): Promise<void> {
   const orphans = await findOrphans(dir);
   if (orphans.length === 0) return;
