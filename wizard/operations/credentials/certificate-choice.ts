@@ -30,8 +30,8 @@ export interface PlannedRevocation {
 }
 
 /**
- * Revokes nothing: pass the selection to `endCredentials`.
- * @param typed names, serial numbers or files
+ * Works out what `cert revoke` would revoke, without revoking it. Pass the selection to `endCredentials`.
+ * @param typed The command's arguments: names, serial numbers or files.
  */
 export async function planRevocation(
   workspace: Workspace,
@@ -58,7 +58,10 @@ export async function planRevocation(
   return { selection, valid, spared, leaked: await findLeakedPasswords(workspace, selection) };
 }
 
-/** A user from before the adoption may have only a password. */
+/**
+ * Rethrows the error. If no certificate was found for a user from before the adoption, it adds a hint about passwords,
+ * because that user may have only a password.
+ */
 async function rethrowWithPasswordHint(error: unknown, dir: string, typed: readonly string[]): Promise<never> {
   if (!(error instanceof WizardError) || error.code !== 'no-such-certificate') throw error;
   const user = (await currentAdoptedUsers(dir)).find((name) => typed.includes(name));
@@ -68,8 +71,9 @@ async function rethrowWithPasswordHint(error: unknown, dir: string, typed: reado
 }
 
 /**
- * During a rotation, a key has a certificate of each CA. Both are revoked if the key is compromised, or is that of the portal's CA.
- * @returns also the counterparts that stay valid
+ * Selects the certificates to revoke. During a CA rotation, a key has a certificate from each CA. Both are selected if
+ * the key is compromised or belongs to the portal's CA.
+ * @returns The `chosen` certificates, and the `spared` certificates for the same keys, which stay valid.
  */
 function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: RevocationReason, now: Date) {
   const named = selectLedgerEntries(ledgers, wanted, now);
@@ -82,9 +86,10 @@ function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: R
 }
 
 /**
- * A device can renew with any of its portal certificates, even a recently expired one, so all are revoked together.
- * @param names as they were typed: a user's name stands for all their devices
- * @returns the serial numbers that `chosen` lacks
+ * Finds the other certificates of the devices in `chosen`. A device can renew with any of its portal certificates, even
+ * a recently expired one, so all are revoked together.
+ * @param names The names as typed. A user's name selects all of the user's devices.
+ * @returns The serial numbers that `chosen` lacks.
  */
 function ofSameDevices(
   issued: readonly IssuedCertificate[],
@@ -118,7 +123,7 @@ async function entriesInUse(entries: readonly LedgerEntry[], dir: string): Promi
   return entries.filter((_, at) => isUsed[at]);
 }
 
-/** Says how users and members get new certificates. */
+/** Returns instructions for replacing the revoked certificates that users and members are currently using. */
 export async function describeReplacements(
   { plan, dir }: Workspace,
   revoked: readonly LedgerEntry[],

@@ -18,10 +18,10 @@ import { findProfile } from '../../plan/profiles.js';
 import type { Workspace } from '../../workspace.js';
 import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 
-// Finds the certificates that authenticate as a user: those with the user's name as common name, of any profile.
-// The gateway certificate in their kit counts too.
+// Finds the certificates that authenticate as a user: those with the user's name as common name, of any profile. The
+// gateway certificate in their kit counts too.
 
-/** A user, and the plan with the certificate profiles. */
+/** A user's name, and the plan that defines the certificate profiles. */
 export interface UserInPlan {
   readonly name: string;
   readonly plan: Plan;
@@ -29,10 +29,10 @@ export interface UserInPlan {
 
 export function authenticatesUser(plan: Plan, { subject, profile }: LedgerEntry): boolean {
   if (profile === 'root' || profile === 'intermediate') return false;
-  // The certificates of a member with this name belong to the member.
+  // If a member has this name, only client certificates count. The others belong to the member.
   if (plan.members.some(({ name }) => name === subject)) return profile === 'client';
   const found = findProfile(plan, profile);
-  // The profile may have been removed from the plan.
+  // A profile that was removed from the plan is assumed to allow client authentication.
   return found === undefined || resolveProfile(found.choice).extendedUsages.includes('clientAuth');
 }
 
@@ -45,7 +45,7 @@ export const certificatesIssuedTo = (ledger: Ledger, { name, plan }: UserInPlan,
 export const validUserCertificates = (ledger: Ledger, user: UserInPlan, now: Date): readonly LedgerEntry[] =>
   certificatesIssuedTo(ledger, user, now).filter((entry) => stateOf(entry, now) === 'issued');
 
-/** The revoked certificates of these users that have not expired, in the ledger of any trusted CA. */
+/** Returns these users' revoked certificates that have not expired, from the ledgers of all trusted CAs. */
 export async function revokedCertificatesOf(
   plan: Plan,
   dir: string,
@@ -61,7 +61,7 @@ export async function revokedCertificatesOf(
   });
 }
 
-/** Whether the user's client kit in DIR has a revoked certificate. `apply` does not replace that. */
+/** Whether the user's client kit in DIR has a revoked certificate. `apply` does not replace such a certificate. */
 export async function hasRevokedKit(dir: string, name: string): Promise<boolean> {
   const [certificate] = await readCertificates(join(dir, kitFiles(name).certificate)).catch(() => []);
   if (certificate === undefined) return false;
@@ -94,7 +94,6 @@ export async function certificatesOutsideKit(
   return withoutMemberCertificates(others, await findMemberCertificates({ plan: user.plan, dir, signal }, others));
 }
 
-/** The maximum number of certificates printed. */
 const shownMax = 10;
 
 export function describeCertificatesOutsideKit(name: string, others: readonly LedgerEntry[]): readonly string[] {

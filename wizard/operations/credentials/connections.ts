@@ -1,5 +1,5 @@
-// etcd checks a certificate only when a connection opens, and permissions only when a watch starts. Both outlast a
-// revocation until the member restarts.
+// etcd checks a certificate only when a connection opens, and permissions only when a watch starts. Open connections
+// and watches therefore survive a revocation until the member restarts.
 
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { openHistoryFile } from '../../access/history/file.js';
@@ -17,15 +17,18 @@ import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { tryAsRoot } from './observe.js';
 
-/** A process's start time is relative to the boot time, which Linux rounds down to a second. */
+/** The error in a process's start time. It is computed from the boot time, which Linux rounds down to a second. */
 const startTimeErrorSeconds = 1;
 
-/** What a user may still have open. etcd does not report whose connections and watches it has. */
+/**
+ * Connections or watches that a user may still have open after losing access. This is an estimate, because etcd does
+ * not report who owns them.
+ */
 export interface OpenConnections {
   /** `connections` can send any request that the user's roles allow. `watches` only receive events. */
   readonly kind: 'connections' | 'watches';
   readonly user: string;
-  /** Those that have run since before the revocation. */
+  /** The members that have been running since before the revocation. */
   readonly members: readonly string[];
 }
 
@@ -49,7 +52,10 @@ function findLosses({ log, store, authIsOn }: ConnectionFacts): Loss[] {
   });
 }
 
-/** Asks the members when they started, and whether they have watches. Those that do not respond are left out. */
+/**
+ * Finds the users who may still have connections or watches from before they lost access. It reads each member's start
+ * time and watch count, and skips members that do not respond.
+ */
 export async function findOpenConnections(
   plan: Plan,
   { dir, signal, only = plan.members }: Omit<MemberQuery, 'plan'>,
@@ -80,7 +86,7 @@ export async function findOpenConnections(
 
 const maxNames = 10;
 
-/** One sentence for each kind that occurs. */
+/** Returns one sentence about open connections and one about open watches, where there are any. */
 export function describeOpenConnections(
   open: readonly OpenConnections[],
 ): ReadonlyMap<OpenConnections['kind'], string> {
@@ -100,11 +106,14 @@ export function restartSteps(open: readonly OpenConnections[]): readonly NextSte
   return [{ text: `to close them, restart ${names.join(', ')}`, command: ['restart'] }];
 }
 
-/** A warning for each kind, with the remedy. */
+/** Returns a warning for each kind (connections or watches), with the command that closes them. */
 export const openConnectionWarnings = (open: readonly OpenConnections[]): readonly string[] =>
   [...describeOpenConnections(open).values()].map((what) => `${what}; ${renderHint(restartSteps(open))}`);
 
-/** Restarts the members that Quorate manages, one at a time. @returns whether all of the cluster's were restarted */
+/**
+ * Closes open connections by restarting the members that Quorate manages, one at a time.
+ * @returns Whether every member of the cluster was restarted.
+ */
 export async function closeConnections(workspace: Workspace): Promise<boolean> {
   const { dir, runtime } = workspace;
   const { restartMembers, resumeRestart } = await import('../../rollout/deliver.js');
@@ -113,7 +122,10 @@ export async function closeConnections(workspace: Workspace): Promise<boolean> {
   return (await locateUnplannedMembers(workspace))?.length === 0;
 }
 
-/** Like `findOpenConnections`, and reads the facts. @returns undefined if the store can't be read */
+/**
+ * Reads the access history and the store, and passes them to `findOpenConnections`.
+ * @returns Undefined if the store can't be read.
+ */
 export async function observeOpenConnections(
   workspace: Workspace,
   among?: readonly string[],

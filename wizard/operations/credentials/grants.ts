@@ -1,5 +1,5 @@
-// Applies the desired access from DIR, and records in the history what the store has then. So the history is complete after an
-// interrupted command, a restore, or a change with etcdctl.
+// Applies the desired access from DIR, and records the store's resulting state in the access history. This keeps the
+// history complete after an interrupted command, a restore, or a change with etcdctl.
 
 import type { EtcdClient } from '#cluster';
 import { currentUsername } from '#pki';
@@ -19,11 +19,13 @@ import { rootUserAndRole } from '../../plan/plan.js';
 
 export interface GrantsJob extends Omit<DirSiteOptions, 'copies'> {
   readonly now: Date;
-  /** Whether it runs without an administrator, so that it is not the author of what it observes. */
+  /**
+   * Whether the job runs without an administrator. The changes that it observes are then recorded without an author.
+   */
   readonly isUnattended?: boolean;
 }
 
-/** @throws ClusterError · WizardError `files-refused` */
+/** Updates the store's users and roles that `filter` selects, and records the result in the access history. */
 export async function updateGrants(client: EtcdClient, job: GrantsJob, filter: AccessFilter): Promise<AccessOutcome> {
   const { plan, dir, isUnattended } = job;
   const hasBegun = await openHistoryFile(dir).exists();
@@ -44,7 +46,10 @@ export async function updateGrants(client: EtcdClient, job: GrantsJob, filter: A
   return outcome;
 }
 
-/** Records the permissions that the history lacks. @param among by default all roles */
+/**
+ * Records the roles' permissions that the history lacks.
+ * @param among The roles to check. Defaults to all roles.
+ */
 async function logPermissions(
   site: AccessSite,
   log: AccessLog,
@@ -60,14 +65,16 @@ async function logPermissions(
   );
 }
 
-/** Records the present users and roles if the history has none, so that they are not taken for part of the next change. */
+/** Records the current users and roles if the history is empty, so that they are not attributed to the next change. */
 export async function beginHistory(client: EtcdClient, job: GrantsJob): Promise<void> {
   if ((await openHistoryFile(job.dir).read()).length === 0) await updateGrants(client, job, { level: 'decisions' });
 }
 
 /**
- * A removed user's password remains after a restore, or if the store was never pruned. It must not work for the name's new user, and a planned one has to.
- * @returns the users who got their kit's password
+ * Resets the passwords that users may have inherited from a removed user with the same name. The old password remains
+ * after a restore, or if the store was never pruned. It must stop working, and a password that the plan asks for must
+ * work.
+ * @returns The users whose password was set from their kit.
  */
 export async function resetInheritedPasswords(
   { auth }: EtcdClient,

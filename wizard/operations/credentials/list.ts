@@ -1,4 +1,4 @@
-// The one list of what a user can authenticate with, or get a certificate with.
+// Lists everything that a user can authenticate with or obtain a certificate with.
 
 import { isPending } from '../../access/records/decisions.js';
 import { certificateDeviceId, type Device } from '../../access/records/devices.js';
@@ -52,7 +52,7 @@ export function acceptedCertificates(verifications: readonly Verification[]): re
 export const isOpenConnection = (credential: Credential): credential is OpenConnections =>
   credential.kind === 'connections' || credential.kind === 'watches';
 
-/** The certificates of a device are not listed separately. */
+/** Lists the users' valid certificates and their devices. A device's certificates are not listed separately. */
 async function listCertificates(
   workspace: Workspace,
   names: readonly string[],
@@ -85,8 +85,8 @@ async function listCertificates(
 }
 
 /**
- * The names that Quorate has given a password, including former users. It works while the store has the user. The store does
- * not reveal whether other users have one.
+ * Returns the users to whom Quorate has given a password. Former users are included, because a password works as long
+ * as the store has the user. The store does not reveal whether other users have a password.
  */
 export async function namesWithPassword(plan: Plan, dir: string, now: Date): Promise<ReadonlySet<string>> {
   const { users, removed } = await readRoster(plan, dir, now);
@@ -110,12 +110,12 @@ const fromInvitation = ({ name: user, state, request, ends }: InvitationWithId):
     ? { kind: 'request', user, role: request.role }
     : { kind: 'invitation', user, validUntil: ends };
 
-/** What the portal accepts in exchange for a certificate or a role. */
+/** Lists the ways in which a user can get a certificate or a role from the portal. */
 function listEnrolments(plan: Plan, user: string, { store, history }: PortalView, now: Date): Credential[] {
   const { signIn, jobs = [] } = plan.portal ?? {};
   const isPlanned = usersOf(plan).some(({ name }) => name === user);
   const record = store?.people.find(({ name }) => name === user);
-  // A removal does not end the account at the provider.
+  // Removing a user does not disable their account at the OIDC provider.
   const hasAccount =
     record === undefined
       ? !isPlanned && history.some((event) => event.user === user && event.source === 'sign-in')
@@ -128,7 +128,7 @@ function listEnrolments(plan: Plan, user: string, { store, history }: PortalView
   ];
 }
 
-/** Changes nothing. @throws WizardError `files-refused` · PkiError */
+/** Lists the credentials of the named users, without changing anything. */
 export async function listCredentials(
   workspace: Workspace,
   names: readonly string[],

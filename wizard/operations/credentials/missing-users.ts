@@ -1,5 +1,5 @@
-// Users whose entries are missing from the plan. That may be an accident, such as checking out an older revision, and a
-// revocation is permanent, so only the commands that apply the whole plan revoke them.
+// Handles users whose entries are missing from the plan. That may be an accident, such as checking out an older
+// revision. A revocation is permanent, so only the commands that apply the whole plan revoke these users.
 
 import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { WizardError } from '../../errors/errors.js';
@@ -21,14 +21,14 @@ export async function warnOfMissingUsers(workspace: Workspace): Promise<void> {
   if (names.length > 0) report.warnOnce(`${describeMissing(names)}; ${remedy()}`);
 }
 
-/** @throws WizardError `plan-differs` */
+/** Throws `plan-differs` if users who are missing from the plan still have access. */
 export async function requireNoMissingUsers(workspace: Workspace): Promise<void> {
   const { plan, dir, now } = workspace;
   const names = await usersMissingFromPlan(plan, dir, now());
   if (names.length > 0) throw new WizardError('plan-differs', describeMissing(names), { hint: remedy() });
 }
 
-/** Revokes the missing users among `names`. Needs DIR's lock. */
+/** Revokes those users in `names` who are missing from the plan. The caller must hold DIR's lock. */
 export async function revokeMissingUsers(
   workspace: Workspace,
   names: readonly string[],

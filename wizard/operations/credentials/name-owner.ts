@@ -13,7 +13,10 @@ import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 
 type Owner = 'sign-in' | 'request';
 
-/** Reads the history and the portal's certificates too, because the store may be down or restored. */
+/**
+ * Maps each user name outside the plan to its owner. It also uses the history and the portal's certificates, because
+ * the store may be down or restored from a backup.
+ */
 export function ownersOutsidePlan(plan: Plan, view: PortalView): ReadonlyMap<string, Owner> {
   const { store, history, renewable, revocations } = view;
   const signedIn = [
@@ -45,7 +48,10 @@ export function nameOwnedError(name: string, owner: Owner): WizardError {
   });
 }
 
-/** Extends the plan's rule against confusable names to users outside it. @throws WizardError `answer-refused` */
+/**
+ * Extends the plan's rule against confusable names to users outside the plan. It throws `answer-refused` if a new name
+ * looks like the name of such a user.
+ */
 export function refuseLookAlikes(plan: Plan, names: readonly string[], owners: ReadonlyMap<string, Owner>): void {
   const existing = new Set([...owners.keys(), ...plan.access.users.map(({ name }) => name)]);
   const bySkeleton = new Map([...owners.keys()].map((name) => [confusableSkeleton(name), name]));
@@ -59,8 +65,8 @@ export function refuseLookAlikes(plan: Plan, names: readonly string[], owners: R
 }
 
 /**
- * A line that was added to the plan by hand, or came back with an older plan, may have a name that belongs to another user.
- * @throws WizardError `plan-refused`
+ * Refuses new users in the plan whose names belong to users of the portal. Such an entry may have been added by hand,
+ * or may have come back with an older plan.
  */
 export async function refuseTakenNames(plan: Plan, dir: string, now: Date): Promise<void> {
   const roster = await recordedRoster(dir);

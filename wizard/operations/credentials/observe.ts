@@ -23,17 +23,19 @@ const timeoutMs = 60_000;
 
 export interface UsersReport {
   readonly users: readonly UserReport[];
-  /** Those of the store, or else of the plan. */
+  /** The store's roles, or the plan's roles if the store could not be read. */
   readonly roles: UsersAndRoles['roles'];
   readonly held: UsersAndRoles['users'];
   /** Why the store could not be read. */
   readonly unknown?: string;
 }
 
-/** What the store has, or why that is unknown. */
+/** The store's users, roles and portal records, or the reason why they could not be read. */
 export type ObservedStore = Pick<AccessFacts, 'store' | 'records'> | { readonly unknown: string };
 
-/** Sends requests to the store as root, or says why it can't. */
+/**
+ * Calls `read` with a client that signs in as root. If the store is unavailable, it returns the reason as `unknown`.
+ */
 export async function tryAsRoot<Result>(
   workspace: Workspace,
   read: (client: EtcdClient, late: AbortSignal) => Promise<Result>,
@@ -60,7 +62,7 @@ export const observeStore = (workspace: Workspace, scope: AccessScope): Promise<
     return { store, records: stored?.records };
   });
 
-/** What these users can do now; undefined if the store can't be read. @throws WizardError `files-refused` */
+/** Returns the access that these users have now, or undefined if the store can't be read. */
 export async function observeUserAccess(
   workspace: Workspace,
   names: readonly string[],
@@ -73,7 +75,7 @@ export async function observeUserAccess(
   return 'unknown' in found ? undefined : found;
 }
 
-/** The access that is in effect, for these users or all. @throws WizardError `files-refused` */
+/** Reports the access that is in effect for the named users, or for all users if `names` is undefined. */
 export async function reportUsers(
   workspace: Workspace,
   history: AccessHistory,
@@ -89,7 +91,10 @@ export async function reportUsers(
   return { users, roles: facts.store.roles, held: facts.store.users, ...('unknown' in observed && observed) };
 }
 
-/** For commands that change access in other ways. @returns a function that tells what has changed since; nothing if the store was down */
+/**
+ * Reads the users' current access, so that a command that does not use `commitAccess` can report what it changed.
+ * @returns A function that lists the differences since this call. The list is empty if the store could not be read.
+ */
 export async function watchAccess(
   workspace: Workspace,
   users?: readonly string[],
@@ -98,7 +103,7 @@ export async function watchAccess(
     tryAsRoot(at, async (client, signal) =>
       readAccessFacts(await openDirSite(client, { ...at, now: at.now(), signal, copies: 'store' }), { users }),
     );
-  // The command may be what repairs root's kit.
+  // A failure is ignored, because the running command may be about to repair root's kit.
   const before = await read(openWorkspace(workspace, await planInEffect(workspace.plan, workspace.dir))).catch(
     () => undefined,
   );

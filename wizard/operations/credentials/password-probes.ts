@@ -1,4 +1,4 @@
-// Signs in with a replaced password and with its successor.
+// Probes that test whether a new password works and whether the old password is rejected.
 
 import { hasCode } from '#cluster';
 import type { Probe, ProbedMember } from '../../probes/members.js';

@@ -24,19 +24,21 @@ import { newPasswordProbe, oldPasswordProbe } from './password-probes.js';
 
 export interface ReplacedPassword {
   readonly user: string;
-  /** Why the store still accepts the old one; undefined if it does not. */
+  /** Why the password could not be set in the store, which still accepts the old password. Undefined on success. */
   readonly failure: string | undefined;
-  /** Tries the old password, or the new one if DIR no longer had the old. */
+  /**
+   * Tests that the old password is rejected. If DIR no longer had the old password, it tests that the new one works.
+   */
   readonly probe: Probe;
 }
 
-/** Whether an adopted etcd has just shown that it ignores the names in certificates. */
+/** Tests whether an adopted etcd ignores the user names in certificates, so that users need passwords. */
 export async function signsInByPasswordOnly(workspace: Workspace): Promise<boolean> {
   const { plan, dir } = workspace;
   if ((await adoptedLogin.read(dir)) === undefined) return false;
   const login = await tryAsRoot(workspace, async (_, late) => {
     const tls = await readAdminTls(dir);
-    // No etcd takes a certificate without a name for a user.
+    // A certificate without a common name proves nothing, because no etcd maps it to a user.
     if (tls.cert !== undefined && parseCertificate(tls.cert, dir).commonName === '') return undefined;
     const client = await connectToMembers(plan.members, tls);
     return tryCertificateLogin(client, late).finally(() => client.close());
@@ -44,14 +46,16 @@ export async function signsInByPasswordOnly(workspace: Workspace): Promise<boole
   return login === 'ignored';
 }
 
-/** Selects the users whose kit has a password or has lost one, whatever a pending edit of the plan says. */
+/**
+ * Selects the users whose kit has a password file, or is recorded as having one. Pending edits of the plan are ignored.
+ */
 export async function filterUsersWithPassword(
   { plan, dir, now }: Workspace,
   names: readonly string[],
 ): Promise<readonly string[]> {
   if (names.length === 0) return [];
   const recorded = byName((await readRoster(plan, dir, now())).users);
-  // Other names have no kit, and are not safe in a path.
+  // An invalid user name has no kit, and is not safe to use in a path.
   const valid = names.filter((name) => userNameRule(name) === undefined);
   const hasFile = await mapConcurrent(valid, (name) => pathExists(join(dir, kitFiles(name).password)));
   return valid.filter((name, at) => hasFile[at] || recorded.get(name)?.password);
@@ -62,7 +66,7 @@ export async function writePasswordFile(dir: string, user: string, password: str
   await replaceFile(join(dir, kitFiles(user).password), `${password}\n`, privateMode);
 }
 
-/** They have the hashes of the passwords. Other edits of the plan stay pending. */
+/** Updates the password hashes in the members' initial access files. Other edits of the plan stay pending. */
 async function rewriteInitialAccessFiles(workspace: Workspace): Promise<void> {
   const { plan } = workspace;
   const unchanged = { users: new Set<string>(), roles: new Set<string>() };
@@ -74,7 +78,10 @@ async function rewriteInitialAccessFiles(workspace: Workspace): Promise<void> {
   }
 }
 
-/** Generates a password into the client kit, and sets it in the store, which invalidates the user's tokens. Needs DIR's lock. */
+/**
+ * Generates a password, writes it to the user's client kit, and sets it in the store, which invalidates the user's
+ * tokens. The caller must hold DIR's lock.
+ */
 export async function replacePassword(workspace: Workspace, user: string): Promise<ReplacedPassword> {
   const { dir, now } = workspace;
   const password = generatePassword();

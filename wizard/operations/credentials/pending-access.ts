@@ -6,7 +6,7 @@ import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { warnOfOpenConnections } from './connections.js';
 
-// Passwords are not compared here, because each takes the store 0.1 s.
+// Reports pending access changes. Passwords are not compared, because the store takes 0.1 s to check each one.
 
 const maxShown = 10;
 

@@ -15,12 +15,15 @@ import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
 // User maintenance steps that several commands run, with their output.
 
 interface ReconcileOptions {
-  /** Whether to upload the roles of groups to a portal that lacks them. */
+  /** Whether to upload the mapping from groups to roles if the portal's copy is outdated. */
   readonly updatesPortal?: boolean;
   readonly earlierUsers?: UsersAtRevision | undefined;
 }
 
-/** Repeats user removals that a restore has undone, applies changed group roles, and lists the users who lack access. */
+/**
+ * Runs `reconcileUsers` and prints the result: removals repeated after a restore, changed group roles, and users who
+ * lack access.
+ */
 export async function reconcileUsersAndReport(
   workspace: Workspace,
   { updatesPortal = false, earlierUsers }: ReconcileOptions = {},
@@ -70,7 +73,7 @@ export async function reconcileUsersAndReport(
     updatesPortal && result.reached && plan.portal?.signIn !== undefined
       ? await (await import('../portal/group-roles.js')).uploadGroupRoles(workspace, result.signInOutdated)
       : 'skipped';
-  // Until the upload, the portal may have granted the previous roles again.
+  // Reconcile again, because the portal may have granted the previous roles until the upload.
   if (upload === 'uploaded') return { ...(await reconcileUsersAndReport(workspace)), upload };
   if (result.signInUnapplied) report.warn(`the changes to portal.signIn are not in force yet: ${command('apply')}`);
   else if (result.signInOutdated) {
@@ -87,7 +90,7 @@ export async function reconcileUsersAndReport(
 
 /**
  * Revokes the certificates of users who are about to be deleted from the store, unless the plan still has them.
- * @param declared the users that `--file` declares, who may have been removed before
+ * @param declared The users that `--file` declares. Any who were removed earlier are readmitted.
  */
 export async function revokePrunedUsers(
   workspace: Workspace,

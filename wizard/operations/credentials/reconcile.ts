@@ -24,7 +24,8 @@ import { validUserCertificates } from './certificates.js';
 import { resetInheritedPasswords, updateGrants } from './grants.js';
 import { revokeCertificatesOfRemovedUsers } from './revoke.js';
 
-// A restore rolls users and the portal's records back to the snapshot. This removes any access that it has reinstated.
+// A restore rolls users and the portal's records back to the snapshot. This module removes any access that a restore
+// has reinstated.
 
 export interface UserReconcileResult {
   /** False if the store did not respond; the work may then be incomplete. */
@@ -33,7 +34,7 @@ export interface UserReconcileResult {
   readonly unchecked: boolean;
   /** Removed users who were in the store, and were deleted from it. */
   readonly cameBack: readonly string[];
-  /** Users who had roles of a removed user of the same name, which were revoked. */
+  /** Users who had inherited the roles of a removed user with the same name. Those roles were revoked. */
   readonly inherited: readonly string[];
   /** Users of the plan whom the store lacks. */
   readonly missing: readonly string[];
@@ -41,18 +42,18 @@ export interface UserReconcileResult {
   readonly unknownToPortal: readonly string[];
   /** Users who signed in with single sign-on, and whom the store lacks. */
   readonly signedOut: readonly string[];
-  /** Serial numbers of certificates of removed users that only the portal knew. */
+  /** The serial numbers that were revoked: certificates of removed users that only the portal had recorded. */
   readonly revoked: readonly string[];
   readonly list: Pick<RevocationResult, 'listed' | 'delivered'>;
-  /** Signed-in users whose roles were changed to those of their groups. */
+  /** Single sign-on users whose roles were updated to match their groups. */
   readonly groupRoles: readonly { readonly name: string; readonly roles: readonly string[] }[];
-  /** Signed-in users whose groups are not recorded: they lose only roles that no group gives. */
+  /** Single sign-on users whose groups are not recorded. They lose only the roles that no group grants. */
   readonly unknownGroups: readonly string[];
-  /** Names in `portal.signIn.blocked` with which nobody is known to have signed in. */
+  /** Names in `portal.signIn.blocked` that no user is known to have signed in with. */
   readonly unknownBlocked: readonly string[];
   /** Whether the plan has changes to `portal.signIn` that were not applied. */
   readonly signInUnapplied: boolean;
-  /** Users of the portal whose roles were set as the history has them. */
+  /** Portal users whose roles were restored from the access history. */
   readonly caughtUp: readonly string[];
   readonly expired: readonly NewAccessEvent[];
   /** Whether the running portal uses other single sign-on settings than the plan. */
@@ -82,9 +83,8 @@ const connectTimeoutMs = 1_000;
 const timeoutMs = 30_000;
 
 /**
- * Deletes from the store the users whom DIR has removed, and makes the portal's records and the history agree with ledger and plan.
- * With nothing to do it only reads, and needs neither DIR's lock nor the CA key.
- * @throws WizardError `files-refused`, `busy` · PkiError
+ * Deletes the users that DIR records as removed from the store, and makes the portal's records and the history agree
+ * with the ledger and the plan. If there is nothing to do, it only reads, and needs neither DIR's lock nor the CA key.
  */
 export async function reconcileUsers(
   workspace: Workspace,
@@ -117,7 +117,7 @@ export async function reconcileUsers(
   };
 }
 
-/** What the store is compared with, besides the plan. */
+/** The facts from DIR, besides the plan, that the store is compared with. */
 interface KnownToDir {
   readonly view: PortalView;
   readonly removed: readonly RemovedUser[];
@@ -130,7 +130,7 @@ async function readAppliedPortal({ plan, dir }: Workspace): Promise<PortalSettin
   return readPortalFile(join(dir, portalFolder(plan.portal?.member)));
 }
 
-/** @returns undefined if the store fails to answer */
+/** Applies the recorded removals and group roles to the store. Returns undefined if a request to the store fails. */
 async function reconcileStore(
   workspace: Workspace,
   { view, removed, applied }: KnownToDir,
@@ -211,7 +211,10 @@ function summarizeChanges({ change, facts, expired }: AccessOutcome) {
   };
 }
 
-/** A removed user who has got a certificate from `quorate cert issue` since then stays in the store. */
+/**
+ * Clears `fromStore` for removed users who have since got a certificate from `quorate cert issue`, so that they stay in
+ * the store.
+ */
 async function withoutReadmitted(
   workspace: Workspace,
   removed: readonly RemovedUser[],

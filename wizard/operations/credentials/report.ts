@@ -9,7 +9,10 @@ import { describeCredential, isOpenConnection } from './list.js';
 
 const maxShown = 10;
 
-/** Open connections are left to the caller, which may be able to close them. */
+/**
+ * Reports the replaced passwords, and the credentials that still work. Open connections are left to the caller, which
+ * may be able to close them.
+ */
 export function reportWhatStillWorks({ report, dir }: Session, ended: EndedCredentials): void {
   const { passwords, unknownPasswords, stillWorks } = ended;
   for (const user of unknownPasswords)

@@ -30,8 +30,8 @@ import { describeMemberCertificate, type MemberCertificate, withoutMemberCertifi
 import { certificatesIssuedTo, certificatesSharedWithMembers, validUserCertificates } from './certificates.js';
 import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from './name-owner.js';
 
-// All user removals go through here: they are recorded in DIR and sent to the portal, and the certificates are revoked.
-// Each takes `now`, because all records of one removal must have the same time.
+// Every user removal goes through this module, which records it in DIR, sends it to the portal, and revokes the
+// certificates. The functions take `now`, because all records of one removal must have the same time.
 
 export interface RevokedUsers extends RevocationResult {
   readonly names: readonly string[];
@@ -71,7 +71,7 @@ export async function revokeCertificatesOfRemovedUsers(
   return revokeChosen(workspace, choose, now);
 }
 
-/** Revokes every certificate of a device's key, permanently. Safe to repeat. @throws WizardError `busy` · PkiError */
+/** Permanently revokes every certificate for a device's key. Safe to repeat. */
 export async function revokeDevice(
   workspace: Workspace,
   device: Device,
@@ -138,7 +138,10 @@ async function changeRoster(
   await writeRoster(dir, change(await readRoster(plan, dir, now)));
 }
 
-/** With its own certificate revoked, a member rejects its peers and its HTTP gateway. The name is held instead. */
+/**
+ * Returns the user's certificates that members also present, and warns that they stay valid. With its own certificate
+ * revoked, a member would reject its peers and its HTTP gateway. The user's name is blocked from reuse instead.
+ */
 async function keepMemberCertificates(workspace: Workspace, name: string): Promise<readonly MemberCertificate[]> {
   const kept = await certificatesSharedWithMembers(workspace, name);
   if (kept.length > 0) await recordRemovalOfAdoptedUsers(workspace.dir, [name]);
@@ -149,7 +152,7 @@ async function keepMemberCertificates(workspace: Workspace, name: string): Promi
   return kept;
 }
 
-/** @throws WizardError `answer-refused` */
+/** Throws `answer-refused` if a member presents a certificate that would sign in as one of these users. */
 async function refuseNamesOfMembers(workspace: Workspace, users: readonly { readonly name: string }[]): Promise<void> {
   for (const { name } of users) {
     const [shared] = await certificatesSharedWithMembers(workspace, name);
@@ -160,9 +163,8 @@ async function refuseNamesOfMembers(workspace: Workspace, users: readonly { read
 }
 
 /**
- * Revokes all certificates of users, permanently, except those that members present. Safe to repeat.
- * @param fromStore whether they are deleted from the store too, now and after any restore
- * @throws WizardError `busy` · PkiError
+ * Permanently revokes all certificates of these users, except those that members present. Safe to repeat.
+ * @param fromStore Whether to record that the users are also to be deleted from the store, now and after any restore.
  */
 export function revokeUsers(
   workspace: Workspace,
@@ -190,7 +192,10 @@ export function revokeUsers(
   });
 }
 
-/** Users who never had a certificate are removed without the CA key, and so are all while DIR lacks it. */
+/**
+ * Whether any of these users may have had a certificate, so that removing them needs the CA key. It is always false
+ * while an adopted cluster's CA has not been imported.
+ */
 async function hadCertificates(workspace: Workspace, names: readonly string[], now: Date): Promise<boolean> {
   const { plan, dir } = workspace;
   if (await needsCaImport(plan, dir)) return false;
@@ -200,7 +205,10 @@ async function hadCertificates(workspace: Workspace, names: readonly string[], n
   );
 }
 
-/** Lets removed users stay in the store, because they were declared again outside the plan. Their certificates stay revoked. */
+/**
+ * Lets removed users stay in the store, because they were declared again outside the plan. Their certificates stay
+ * revoked.
+ */
 export async function readmitUsers(workspace: Workspace, names: readonly string[], now: Date): Promise<void> {
   const isReadmitted = ({ name, fromStore }: RemovedUser): boolean => fromStore && names.includes(name);
   if (!(await readRoster(workspace.plan, workspace.dir, now)).removed.some(isReadmitted)) return;
@@ -212,7 +220,10 @@ export async function readmitUsers(workspace: Workspace, names: readonly string[
   );
 }
 
-/** Records the users whose files are written. All others stay recorded until they are revoked. Needs DIR's lock. */
+/**
+ * Adds the users whose files are being written to DIR's user roster. Other users stay in the roster until they are
+ * revoked. The caller must hold DIR's lock.
+ */
 export async function recordPlannedUsers(
   { plan, dir }: Workspace,
   planned: UserRoster['users'],
@@ -223,7 +234,10 @@ export async function recordPlannedUsers(
   if (!isDeepStrictEqual((await recordedRoster(dir))?.users, users)) await writeRoster(dir, { ...roster, users });
 }
 
-/** A deleted entry may be an accident, such as an older revision of the plan. Adding a user must not make it permanent. */
+/**
+ * Refuses to reuse the name of a user who is only missing from the plan. The entry may have been lost by accident, as
+ * with an older revision of the plan, and adding a user must not make that permanent.
+ */
 async function refuseMissingUsers({ plan, dir }: Workspace, among: readonly string[], now: Date): Promise<void> {
   const name = (await usersMissingFromPlan(plan, dir, now)).find((each) => among.includes(each));
   if (name === undefined) return;
@@ -233,10 +247,11 @@ async function refuseMissingUsers({ plan, dir }: Workspace, among: readonly stri
 }
 
 /**
- * Before names are given to new users: revokes the valid certificates that others still hold for them. Names in the
- * plan are not new.
- * @param issuedBy `portal` keeps those of `quorate cert issue`, which may have been issued for the new user
- * @throws WizardError `answer-refused` for a name that single sign-on or an approved request owns
+ * Revokes the valid certificates that earlier users still hold for these names. Call it before giving the names to new
+ * users. Names that are already in the plan are skipped. It throws `answer-refused` if a name belongs to single sign-on
+ * or to an approved request.
+ * @param issuedBy With `portal`, certificates from `quorate cert issue` do not count, because they may have been issued
+ * for the new user.
  */
 export async function revokeFormerHolders(
   workspace: Workspace,

@@ -15,7 +15,10 @@ export type StoreDeletion =
     }
   | { readonly failure: ClusterError | WizardError };
 
-/** Deleting a user ends their password and their tokens. A failure is returned, so that the caller can complete DIR's part. */
+/**
+ * Deletes users from the store, which invalidates their passwords and tokens. A failure is returned instead of thrown,
+ * so that the caller can finish its changes to DIR.
+ */
 export async function deleteStoreUsers(workspace: Workspace, names: readonly string[]): Promise<StoreDeletion> {
   const { plan, dir, signal } = workspace;
   const deleteAll = async (client: EtcdClient): Promise<StoreDeletion> => {

@@ -1,4 +1,4 @@
-// Tries at every member what `endCredentials` has ended.
+// Verifies at every member that the credentials which `endCredentials` ended no longer work.
 
 import { isDeepStrictEqual } from 'node:util';
 import { readRemovals } from '../../access/records/held-names.js';
@@ -11,7 +11,10 @@ import { unverified, type Verification } from '../../probes/verification.js';
 import type { Workspace } from '../../workspace.js';
 import type { EndedCredentials } from './end.js';
 
-/** Tries revocations, and tells the portal which names of removed users it no longer has to hold. */
+/**
+ * Tests that the members enforce the selected revocations. It then tells the portal which names of removed users may be
+ * used again.
+ */
 function confirmAndReleaseNames(
   workspace: Workspace,
   wanted: (revocation: UnconfirmedRevocation) => boolean,
@@ -45,11 +48,14 @@ export async function verifyEndedCredentials(
   return [...tried, ...untried];
 }
 
-/** For commands that apply the whole plan: tries every revocation that is not confirmed yet. */
+/** Tests every revocation that is not confirmed yet. Commands that apply the whole plan use it. */
 export const verifyAllRevocations = (workspace: Workspace): Promise<readonly Verification[]> =>
   confirmAndReleaseNames(workspace, () => true);
 
-/** For commands that remove users without reporting verifications. The portal holds their names until members are tried. */
+/**
+ * Tests pending revocations if the portal is blocking the reuse of a removed user's name, which it does until the
+ * members have been tested. For commands that remove users without reporting verifications.
+ */
 export async function releaseHeldNames(workspace: Workspace): Promise<void> {
   const { plan, dir, now } = workspace;
   if (plan.portal === undefined) return;

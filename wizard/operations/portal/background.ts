@@ -22,7 +22,10 @@ type Place = Pick<Session, 'dir' | 'signal'>;
 const startTimeoutMs = 30_000;
 const pollMs = 200;
 
-/** Not NAME.pid and NAME.log, since a member may be named `portal`. The record stays after a stop, so that `up` starts it again. */
+/**
+ * The file that identifies the portal's process. It does not follow the members' pattern of NAME.pid and NAME.log,
+ * because a member may be named `portal`. It stays after a stop, so that `up` starts the portal again.
+ */
 const recordPath = (dir: string): string => join(dir, runFolder, 'portal-process.json');
 export const portalLogPath = (dir: string): string => join(dir, runFolder, 'portal.out');
 
@@ -40,7 +43,11 @@ async function readRecord(dir: string): Promise<ProcessIdentity | undefined> {
 
 export const hadBackgroundPortal = async (dir: string): Promise<boolean> => (await readRecord(dir)) !== undefined;
 
-/** @param isStarting ends the wait early by returning false @returns whether the portal responds */
+/**
+ * Waits until the portal responds, or until the start timeout has passed.
+ * @param isStarting Return false from it to end the wait early.
+ * @returns Whether the portal responds.
+ */
 export async function waitForPortal(
   plan: Plan,
   { dir, signal }: Place,
@@ -54,7 +61,7 @@ export async function waitForPortal(
   return true;
 }
 
-/** @returns false if it was not running */
+/** Stops the background portal. Returns false if it was not running. */
 export async function stopBackgroundPortal(dir: string): Promise<boolean> {
   const record = await readRecord(dir);
   if (record === undefined || !mayBeAlive(record)) return false;
@@ -62,7 +69,10 @@ export async function stopBackgroundPortal(dir: string): Promise<boolean> {
   return true;
 }
 
-/** Returns once it responds. Needs DIR's lock. @throws WizardError `not-running` */
+/**
+ * Starts the portal in the background, and waits until it responds. The caller must hold DIR's lock.
+ * @throws {@link WizardError} `not-running` if the portal does not start.
+ */
 export async function startBackgroundPortal(plan: Plan, place: Place): Promise<void> {
   const { dir } = place;
   if (await isPortalRunning(plan, place)) return;
@@ -73,9 +83,10 @@ export async function startBackgroundPortal(plan: Plan, place: Place): Promise<v
     const { size } = await log.stat();
     const owner = await foreignOwner(dir);
     if (owner !== undefined) await chownTree(owner);
-    // With --folder it needs neither DIR's lock nor the passphrase of the CA key.
+    // With --folder, the portal needs neither DIR's lock nor the passphrase of the CA key.
     const args = [mainScriptPath, 'portal', '--folder', join(dir, portalFolder())];
-    // The portal runs in DIR. The variable is a list, so it can't hold a path with a colon.
+    // STATE_DIRECTORY is a colon-separated list, so it can't hold a path with a colon. A relative path avoids that, and
+    // works because the portal runs in DIR.
     const environment = { ...process.env, STATE_DIRECTORY: relative(dir, journalFolderIn(dir)) };
     const child = await spawnDetached({ file: process.execPath, args, environment }, dir, log.fd, owner);
     child.unref();

@@ -5,16 +5,16 @@ import { portalFiles } from '../../dir/layout.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { portalUrl } from '../../plan/plan.js';
 
-/** How a caller recognizes the portal. */
+/** The portal's address, and the hashes with which a client verifies it. */
 export interface PortalEndpoint {
-  /** `https://HOST:PORT`, or with a path behind a reverse proxy. Without a slash at the end. */
+  /** `https://HOST:PORT`, followed by a path if the portal is behind a reverse proxy. It has no trailing slash. */
   readonly url: string;
   /**
-   * SHA-256 of its public key in base64url: the part of links after `#`, which browsers don't send. Undefined if its certificate is from a
-   * public CA, or is that of a reverse proxy.
+   * The SHA-256 hash of the portal's public key, in base64url. Links carry it after `#`, which browsers don't send.
+   * Undefined if the certificate is from a public CA or belongs to a reverse proxy.
    */
   readonly pin: string | undefined;
-  /** SHA-256 of its certificate, as browsers show it. */
+  /** The SHA-256 fingerprint of the portal's certificate, as browsers show it. */
   readonly fingerprint: string;
 }
 
@@ -26,7 +26,10 @@ export const publicKeyPin = ({ publicKey }: X509Certificate): string =>
 /** The path of the portal's pages, without a slash at the end. */
 export const basePathOf = ({ url }: Pick<PortalEndpoint, 'url'>): string => new URL(url).pathname.replace(/\/$/, '');
 
-/** @throws PkiError if the portal's certificate is missing */
+/**
+ * Returns the portal's URL, with the pin and fingerprint of the certificate in `folder`.
+ * @throws {@link PkiError} if the portal's certificate is missing.
+ */
 export async function readPortalEndpoint(folder: string, settings: PortalSettings): Promise<PortalEndpoint> {
   const certificate = new X509Certificate(await readText(join(folder, portalFiles.certificate)));
   const pin = (settings.certificate ?? settings.url) === undefined ? publicKeyPin(certificate) : undefined;
@@ -40,13 +43,15 @@ export const portalLink = ({ url, pin }: PortalAddress, path: string): string =>
 /** Where a portal is, and the public key that it must have. */
 export type PortalAddress = Pick<PortalEndpoint, 'url' | 'pin'>;
 
-/** Reads `https://HOST:PORT/PATH/#PIN`, with port, path and pin being optional; undefined for another text. */
+/**
+ * Parses `https://HOST:PORT/PATH/#PIN`, where port, path and pin are optional. Returns undefined for any other text.
+ */
 export function parsePortalAddress(text: string): PortalAddress | undefined {
   const [, url, pin] = /^(https:\/\/[\w.:[\]-]+(?:\/[\w.-]+)*)\/?(?:#([\w-]{43}))?$/.exec(text.trim()) ?? [];
   return url === undefined ? undefined : { url, pin };
 }
 
-/** The parts of a link that ends in `/join/ID#PIN`, the pin being optional; undefined for another text. */
+/** Parses a link that ends in `/join/ID#PIN`, where the pin is optional. Returns undefined for any other text. */
 export function parseInvitationLink(link: string): (PortalAddress & { readonly id: string }) | undefined {
   const target = parsePortalAddress(link);
   const [, url, id] = /^(.*)\/join\/([\w-]+)$/.exec(target?.url ?? '') ?? [];

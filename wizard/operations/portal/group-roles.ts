@@ -1,4 +1,5 @@
-// A portal on a host undoes changes to the roles of groups until it has received them.
+// Uploads the mapping from groups to roles to a portal on a host. Until the portal has the new mapping, it reverts the
+// users' roles to the old one.
 
 import { isPortalRunning } from '../../access/records/synchronize.js';
 import { command } from '../../errors/hints.js';
@@ -7,12 +8,14 @@ import type { Workspace } from '../../workspace.js';
 import { waitForPortal } from './background.js';
 import { warnOfPortalError } from './start.js';
 
-/** `skipped`: there is nothing to upload, or it needs a deployment. */
+/** The result of an upload. `skipped` means that there was nothing to upload, or that a deployment is needed. */
 export type GroupRolesUpload = 'uploaded' | 'skipped' | 'failed';
 
 /**
- * Uploads `portal.signIn.roles` and `blocked`. Asks no question, because the store already has these changes.
- * @param isOutdated whether the portal has reported other settings. If it does not respond, its host is inspected.
+ * Uploads `portal.signIn.roles` and `blocked`. It does not ask for confirmation, because the store already has these
+ * changes.
+ * @param isOutdated Whether the portal reported outdated settings. If the portal does not respond, its host is
+ * inspected instead.
  */
 export async function uploadGroupRoles(workspace: Workspace, isOutdated: boolean): Promise<GroupRolesUpload> {
   const { plan, report, dir } = workspace;

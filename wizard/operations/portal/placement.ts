@@ -1,4 +1,4 @@
-// Detects a portal that would run on another machine than its address names.
+// Detects a plan in which the portal would run on this machine, although `portal.host` names another.
 
 import { command } from '../../errors/hints.js';
 import { canonicalHost } from '../../plan/address.js';

@@ -11,7 +11,9 @@ const curlPin = ({ pin }: Pick<PortalAddress, 'pin'>): string =>
 export const curlOptions = (target: Pick<PortalAddress, 'pin'>): string =>
   target.pin === undefined ? '-sS' : `-sSk --pinnedpubkey ${quoteShell(curlPin(target))}`;
 
-/** How often a user is asked for the code. The portal allows more tries, so that the command can be repeated. */
+/**
+ * How many times a user is prompted for the code. The portal allows more attempts, so that the command can be repeated.
+ */
 export const maxTypedCodes = 3;
 
 /** Defines variables after the first line of a shell script. */
@@ -20,7 +22,10 @@ export function withShellVariables(script: string, values: Readonly<Record<strin
   return script.replace('\n', () => `\n${variables.join(' ')}\n`);
 }
 
-/** Does the same as `quorate join`. @param path below which it sends the code or token, and the public key */
+/**
+ * Returns a shell script that does the same as `quorate join`.
+ * @param path The portal path under which the script sends the code or token, and the public key.
+ */
 export const joinScript = (
   target: PortalAddress,
   { cluster, curve }: Readonly<Record<'cluster' | 'curve', string>>,
@@ -38,14 +43,17 @@ export const joinScript = (
     suffix: kitFolderSuffix(target.url),
   });
 
-/** With -f, so that an error page is not run as a script. */
+/** Returns a curl command that downloads `path`. It passes -f, so that an error page is not run as a script. */
 const downloadCommand = (target: PortalAddress, path: string): string =>
   `curl ${curlOptions(target).replace('-', '-f')} ${quoteShellIfNeeded(target.url + path)}`;
 
-/** Run in the folder of a kit of the first release, this replaces its script and renews it. */
+/**
+ * Returns the command that replaces renew.sh in a kit from the first release, and renews the kit. The user runs it in
+ * the kit's folder.
+ */
 export const scriptUpgradeCommand = (target: PortalAddress): string =>
   `${downloadCommand(target, '/renew/script')} -o renew.sh && sh renew.sh --portal ${quoteShell(portalLink(target, '/'))}`;
 
-/** Accepts an invitation on a machine without Quorate. */
+/** Returns the shell command that accepts an invitation on a machine without Quorate. */
 export const joinCommandLine = (portal: PortalAddress, id: string): string =>
   `${downloadCommand(portal, `/join/${id}/script`)} | sh`;

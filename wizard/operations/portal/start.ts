@@ -1,4 +1,4 @@
-// Gets the portal running: in the background on this machine, or beside a member.
+// Starts the portal, either in the background on this machine or on a member's host.
 
 import { isPortalRunning } from '../../access/records/synchronize.js';
 import { withLock } from '../../dir/lock.js';
@@ -13,7 +13,11 @@ import { startPortalUnit } from '../deploy/hosts.js';
 import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
 import { hadBackgroundPortal, startBackgroundPortal, waitForPortal } from './background.js';
 
-/** Starts the installed portal's unit, which may have been stopped or have failed. @throws WizardError `host-failed`, `not-running` */
+/**
+ * Starts the installed portal's unit, which may have been stopped or have failed.
+ * @throws {@link WizardError} `host-failed` if the unit can't be started, or `not-running` if the portal does not
+ * respond.
+ */
 export async function startPortalOnHost(workspace: Workspace): Promise<void> {
   const { plan } = workspace;
   const member = plan.members.find(({ name }) => name === plan.portal?.member);
@@ -27,7 +31,9 @@ export async function startPortalOnHost(workspace: Workspace): Promise<void> {
   });
 }
 
-/** Asks again if the deployment would do more than upload files. */
+/**
+ * Deploys the portal's host and starts the portal. It asks for confirmation if that would do more than upload files.
+ */
 async function deployPortal(workspace: Workspace): Promise<void> {
   const { plan } = workspace;
   const { deploy } = await import('../deploy/deploy.js');
@@ -44,21 +50,24 @@ async function deployPortal(workspace: Workspace): Promise<void> {
   await startPortalOnHost(workspace);
 }
 
-/** Returns once it responds. @throws WizardError `not-running`, and like `deploy` */
+/**
+ * Starts the portal where the plan places it, and waits until it responds.
+ * @throws {@link WizardError} `not-running` if the portal does not start.
+ */
 export async function startPortal(workspace: Workspace, portal: PortalSettings): Promise<void> {
   const { plan } = workspace;
   workspace.report.progress('starting the portal');
   if (portal.member !== undefined) await deployPortal(workspace);
   else await withLock(workspace.dir, workspace, () => startBackgroundPortal(plan, workspace));
   workspace.report.done(`the portal is running at ${portalUrl(portal)}`);
-  // Its CA may expire years before the members' certificates.
+  // The portal's CA may expire years before the members' certificates.
   if (portal.member !== undefined && !isLongLived(plan) && (await findRenewalGap(plan, workspace)) !== undefined)
     workspace.report.warn(
       `renewal is not automatic. With the portal, the first certificate expires on ${await firstExpiryDay(plan, workspace.dir)}`,
     );
 }
 
-/** A `catch` handler for commands that succeed without the portal. */
+/** Returns a `catch` handler that turns a portal error into a warning, for commands that succeed without the portal. */
 export const warnOfPortalError =
   ({ report }: Session) =>
   (error: unknown): void => {
@@ -67,7 +76,10 @@ export const warnOfPortalError =
     if (error.hint !== undefined) report.hint(error.hint);
   };
 
-/** Starts the portal again if it has run in the background. The members are useful without it. */
+/**
+ * Starts the portal again if it previously ran in the background. A failure is only a warning, because the members are
+ * useful without the portal.
+ */
 export async function resumePortal(workspace: Workspace): Promise<void> {
   const { plan } = workspace;
   if (plan.portal === undefined || !(await hadBackgroundPortal(workspace.dir))) return;

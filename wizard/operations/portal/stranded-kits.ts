@@ -7,7 +7,10 @@ import type { Workspace } from '../../workspace.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
 import { scriptUpgradeCommand } from './script.js';
 
-/** How kits find the portal, according to its files; undefined if it has none, or they are incomplete. */
+/**
+ * Reads the URL and pin that kits use from the portal's files. Returns undefined if the files are missing or
+ * incomplete.
+ */
 export async function readPortalTarget(plan: Plan, dir: string): Promise<PortalAddress | undefined> {
   const folder = plan.portal && (await findExistingPortalFolder(plan, dir));
   if (folder === undefined) return undefined;
@@ -16,7 +19,10 @@ export async function readPortalTarget(plan: Plan, dir: string): Promise<PortalA
     .catch(() => undefined);
 }
 
-/** A portal that listens on all addresses keeps its loopback address. */
+/**
+ * Whether `url` still reaches the portal. A portal that listens on all addresses is also reachable at a loopback
+ * address.
+ */
 export function stillReaches(url: string, portal: PortalSettings): boolean {
   if (url === portalUrl(portal)) return true;
   const host = hostOfUrl(new URL(url));
@@ -24,7 +30,7 @@ export function stillReaches(url: string, portal: PortalSettings): boolean {
   return isEverywhere && isLoopback(host) && url === portalUrl({ ...portal, host });
 }
 
-/** Names the users whose kits can't renew since the portal's address or TLS key has changed. */
+/** Warns of the users whose kits can't renew because the portal's address or TLS key has changed since `before`. */
 export async function warnOfStrandedKits(workspace: Workspace, before: PortalAddress | undefined): Promise<void> {
   const { plan, report, dir, now } = workspace;
   const after = before && (await readPortalTarget(plan, dir));

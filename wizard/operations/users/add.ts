@@ -34,16 +34,16 @@ export interface AddedUsers extends AccessResult {
 }
 
 interface AddOptions {
-  /** All users who get what is requested for the first. */
+  /** The users to add, who all get the same access. Defaults to the name in the request. */
   readonly names?: readonly string[];
-  /** For a user who keeps their key: puts their certificate signing request into the kit. */
+  /** Puts the certificate signing request of a user who keeps their own key into the kit. */
   readonly placeCsr?: () => Promise<void>;
 }
 
 /**
  * Adds users to the plan, creates their client kits, and adds them to the store if the cluster runs. Safe to repeat.
- * Needs DIR's lock.
- * @throws WizardError `answer-refused` if the plan has one of them with other roles, `busy`, `plan-refused` · PkiError · ClusterError
+ * The caller must hold DIR's lock.
+ * @throws {@link WizardError} `answer-refused` if the plan already has one of them with other roles.
  */
 export async function addUsers(
   workspace: Workspace,
@@ -80,7 +80,7 @@ export async function addUsers(
   return { ...result, added };
 }
 
-/** Tries the kits of new users at every member. A key that is not in DIR can't be tried. */
+/** Tests the kits of new users at every member. If a user's key is not in DIR, only their roles are checked. */
 export async function verifyAddedUsers({ workspace, after, added }: AddedUsers): Promise<readonly Verification[]> {
   const probes: Probe[] = [];
   const untried: Verification[] = [];
@@ -96,7 +96,7 @@ export async function verifyAddedUsers({ workspace, after, added }: AddedUsers):
   return [...(await probeMembers(workspace, probes)), ...untried];
 }
 
-/** @throws WizardError `answer-refused` */
+/** Throws `answer-refused` if the user's kit has a revoked certificate. */
 async function refuseRevokedKit(dir: string, name: string): Promise<void> {
   if (!(await hasRevokedKit(dir, name))) return;
   const what = `${name} is a user already, whose certificate is revoked`;

@@ -15,7 +15,10 @@ import type { PlanPermission } from '../../plan/permissions.js';
 
 const refusal = (what: string, hint: string): WizardError => new WizardError('answer-refused', what, { hint });
 
-/** @throws {@link WizardError} `answer-refused` */
+/**
+ * Throws `answer-refused` if the user is for Kubernetes, which can't sign in with a password, and the cluster requires
+ * one.
+ */
 export function requireLogin({ application, needsPassword }: ApplicationUser): void {
   if (application !== 'kubernetes' || needsPassword !== true) return;
   throw refusal(
@@ -24,7 +27,7 @@ export function requireLogin({ application, needsPassword }: ApplicationUser): v
   );
 }
 
-/** @throws {@link WizardError} `answer-refused` */
+/** Throws `answer-refused` if the application would not work with this prefix and these permissions. */
 export function requireUsablePrefix(
   { name, application }: ApplicationUser,
   layout: KeyLayout,
@@ -39,7 +42,7 @@ export function requireUsablePrefix(
     );
   if (usablePart(layout, prefix, effectOf(permissions)) !== undefined) return;
   const { title, usesGateway } = applications[application];
-  // Up to 0.7.0, this was the way to get a kit for another HTTP client.
+  // Allow a read-only user, because up to 0.7.0 this was the way to get a kit for another HTTP client.
   if (usesGateway && permissions.every(({ access }) => access === 'read')) return;
   const [wanted = prefix] = candidatePrefixes(layout, permissions).map(quoteShellIfNeeded);
   const otherwise = usesGateway ? 'for another HTTP client, use --for http' : 'for another client, omit --for';

@@ -1,4 +1,4 @@
-// Chooses the prefix of an application that gets its first settings.
+// Chooses the key prefix for an application whose kit gets its first settings file.
 
 import { keyFromLatin1 } from '#cluster';
 import { readKitPrefix } from '../../artifacts/application-kit.js';
@@ -25,7 +25,7 @@ import type { AccessDecision } from './decision.js';
 import { roleAfter } from './file-scope.js';
 import { type AccessState, requireStore, rolesInEffect } from './state.js';
 
-/** Where to search for the keys of a user in the store: each of their ranges, as a prefix. */
+/** Returns each key range that the user has in the store as a prefix, in which to search for the application's keys. */
 function storedPrefixes({ facts: { store } }: AccessState, name: string): readonly PlanPermission[] {
   const roles = store.users.get(name) ?? [];
   if (roles.includes(rootUserAndRole)) return [{ access: 'readwrite', prefix: '' }];
@@ -54,7 +54,10 @@ function askForPrefix({ plan }: AccessState, user: ApplicationUser, layout: KeyL
   throw unknownPrefixError(user, layout, `add ${entry} to access.users`);
 }
 
-/** The choice is permanent, so a pending edit of the user or their roles must not affect it. */
+/**
+ * Returns the user's permissions once the decision is applied. Pending edits of the user or their roles are ignored,
+ * because the prefix that is chosen from the result is permanent.
+ */
 function permissionsAfter(decision: AccessDecision, user: User): readonly PlanPermission[] {
   const inEffect = [...(rolesInEffect(decision.state, user.name) ?? []), ...(decision.granted.get(user.name) ?? [])];
   const roles = user.roles.filter((role) => inEffect.includes(role));
@@ -75,11 +78,12 @@ async function choosePrefix(
     state.facts.store.users.has(user.name) || state.plan.access.users.some(({ name }) => name === user.name);
   const isAmbiguous = mayIncludeScope(layout, proposed);
   if (isAmbiguous && (await isAdopted(workspace.dir))) requireStore(state);
-  // A new user for `/db/shop/` may succeed the user of a running Patroni.
+  // Search for a new user too if the prefix is ambiguous, as `/db/shop/` is: the user may replace the user of a running
+  // Patroni.
   const searches = (exists || isAmbiguous) && state.unreachable === undefined;
   const used = searches ? await findUsedPrefixes(workspace, user, layout, permissions) : [];
   const [prefix = proposed] = used;
-  // Only Patroni's keys show where the prefix ends.
+  // If a prefix may include a scope, only Patroni's existing keys show where the prefix ends.
   const isCertain = !mayIncludeScope(layout, prefix) || (user.application === 'patroni' && used.length === 1);
   if (used.length > 1 || (exists && !isCertain)) askForPrefix(state, user, layout);
   requireUsablePrefix(user, layout, prefix, permissions);
@@ -87,8 +91,8 @@ async function choosePrefix(
 }
 
 /**
- * Adds `prefix` to the entries of the decision's applications, unless the plan or their kits have one.
- * @throws {@link WizardError} `answer-refused` if an application could not start, or its prefix is unknown.
+ * Sets `prefix` for each application user in the decision, unless the plan or the user's kit already has one. It throws
+ * `answer-refused` if an application could not start, or its prefix is unknown.
  */
 export async function decidePrefixes(workspace: Workspace, decision: AccessDecision): Promise<void> {
   for (const user of [...decision.users.values()]) {

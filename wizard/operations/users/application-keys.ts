@@ -5,14 +5,20 @@ import type { EffectivePermissions } from '../../client/permissions.js';
 import { prefixEnd } from '../../plan/permissions.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 
-/** Per permitted range. A Patroni cluster has about ten keys. */
+/** The most keys to read from each permitted range. A Patroni cluster has about ten keys. */
 const maxKeys = 10_000;
 
-/** `NAMESPACE/SCOPE/initialize` has no lease, so it remains while Patroni is down. Citus adds its group's number. */
+/**
+ * Matches Patroni's key `NAMESPACE/SCOPE/initialize`, which has no lease and so remains while Patroni is down. With
+ * Citus, the group's number follows the scope.
+ */
 const initializeKey = /^(\/|\/.+\/)[^/]+\/initialize$/;
 const citusInitializeKey = /^(\/.+\/)[^/]+\/\d+\/initialize$/;
 
-/** The namespaces of the Patroni clusters that these permissions can read. A key that fits two namespaces gives both. */
+/**
+ * Finds the namespaces of the Patroni clusters that these permissions can read. If a key fits two namespaces, both are
+ * returned.
+ */
 export async function findPatroniNamespaces(
   client: EtcdClient,
   held: EffectivePermissions,

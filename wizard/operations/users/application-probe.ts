@@ -19,7 +19,7 @@ import { confirmed, type Outcome, refuted, unverified } from '../../probes/verif
 interface Attempt extends Pick<ApplicationSettings, 'username' | 'password'> {
   readonly user: ApplicationUser;
   readonly tls: Required<TlsCredentials>;
-  /** The keys that the application requests. */
+  /** The prefix of the keys that the application requests. */
   readonly prefix: string;
   /** The user's permissions at this member. */
   readonly held: EffectivePermissions;
@@ -30,7 +30,10 @@ const wrongSettings = ({ name, application }: ApplicationUser, what: string): Ou
     { text: 'to update the settings and permissions from the plan', command: ['apply'] },
   ]);
 
-/** A write could disturb a running application, so its permission is compared instead. */
+/**
+ * Checks that the user's permissions cover the prefix. It does not try a write, which could disturb a running
+ * application.
+ */
 function checkPermission({ user, held, prefix }: Attempt): Outcome {
   const layout = keyLayouts[user.application];
   if (layout === undefined || usablePart(layout, prefix, held) !== undefined) return confirmed;
@@ -55,13 +58,16 @@ function tryOverGrpc(attempt: Attempt, { member, call }: ProbedMember): Promise<
   });
 }
 
-/** `status` is absent if there was no response; `body` then has the reason. */
+/** A response from the HTTP gateway. If there was none, `status` is absent and `body` has the reason. */
 interface GatewayResponse {
   readonly status?: number;
   readonly body: string;
 }
 
-/** Like Patroni, it sends no `Accept` header, on which etcd's authentication depends. */
+/**
+ * Posts a request to the HTTP gateway. Like Patroni, it sends no `Accept` header, because that header affects etcd's
+ * authentication.
+ */
 async function post(
   at: ProbedMember,
   tls: TlsCredentials,
@@ -123,7 +129,10 @@ async function tryAsPatroni(attempt: Attempt, at: ProbedMember, token: string | 
   );
 }
 
-/** A scope or zone is in the application's own configuration, so the one that the user may read is assumed. */
+/**
+ * Returns the prefix that the application requests. Its scope or zone is set in its own configuration, so this assumes
+ * the part that the user may read.
+ */
 function requestedPrefix(user: ApplicationUser, { prefix }: ApplicationSettings, held: EffectivePermissions): string {
   const layout = keyLayouts[user.application];
   if (layout === undefined) return '';

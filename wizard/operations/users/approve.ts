@@ -52,16 +52,15 @@ interface Approved extends AddedUsers {
   readonly spoken: string;
 }
 
-/** @throws PkiError `request-unreadable`, or a file system error */
+/** Reads and parses a certificate signing request. */
 export const readCsrFile = async (file: string): Promise<CertificateRequest> =>
   parseCertificateRequest(await readBytes(file, maxCsrBytes), file);
 
 /**
- * Issues a certificate for the request, and adds the user to the plan and the store. All checks run before anything is written. Safe to
- * repeat.
- *
- * @throws WizardError `plan-missing`, `plan-refused`, `answer-refused`, `busy` · PkiError `request-unreadable`,
- * `request-refused` with all reasons, `key-compromised`, `file-exists`, or a file system error
+ * Issues a certificate for the request, and adds the user to the plan and the store. All checks run before anything is
+ * written. Safe to repeat. It throws `answer-refused` if the request's user name can't be used. It also throws
+ * `request-refused` if the request breaks the CA's policy, `key-compromised` if its key is compromised, or
+ * `file-exists` if another request of this user was approved before.
  */
 export async function approveCsr(workspace: Workspace, { csr, ...access }: Approval): Promise<Approved> {
   const { plan, dir, now } = workspace;
@@ -82,9 +81,8 @@ const fingerprintsOf = ({ publicKey }: Pick<CertificateRequest, 'publicKey'>) =>
 const normalized = (fingerprint: string): string => fingerprint.replace(/\s/g, '').toLowerCase();
 
 /**
- * Compares the key with the fingerprint that the user reported.
- * @param told short, or complete as `SHA256:…`
- * @throws WizardError `answer-refused`
+ * Checks that the request's key has the fingerprint that the user reported.
+ * @param told The short fingerprint, or the full fingerprint in the form `SHA256:…`.
  */
 export function checkFingerprint(csr: Pick<CertificateRequest, 'publicKey' | 'where'>, told: string): void {
   const { fingerprint, spoken } = fingerprintsOf(csr);
@@ -102,7 +100,10 @@ export const describeCsr = (csr: CertificateRequest): readonly string[] => [
   ...csrNotes(csr, profiles.client, undefined),
 ];
 
-/** The user name in the request. @throws WizardError `answer-refused` */
+/**
+ * Returns the user name in the request. It throws `answer-refused` if the name is missing or invalid, or its user can't
+ * submit a request.
+ */
 function nameOf(csr: CertificateRequest, plan: Plan): string {
   const [name, ...more] = subjectValues(csr, 'CN');
   const again = 'ask the user to create a new request: quorate user request NAME';
@@ -121,7 +122,9 @@ function nameOf(csr: CertificateRequest, plan: Plan): string {
   );
 }
 
-/** Checks the request against the CA's policy before anything is written. Needs only the CA certificate, not the key. */
+/**
+ * Checks the request against the CA's policy before anything is written. Needs only the CA certificate, not the key.
+ */
 async function check(csr: CertificateRequest, plan: Plan, name: string, dir: string, now: Date): Promise<void> {
   const authority = await authorityState(join(dir, pkiFolder));
   if (authority.state === 'broken' || authority.state === 'waiting') throw authority.error;
@@ -136,7 +139,10 @@ async function check(csr: CertificateRequest, plan: Plan, name: string, dir: str
 const readCertifiedKey = async (dir: string, name: string): Promise<KeyObject> =>
   new X509Certificate(await readText(join(dir, kitFiles(name).certificate))).publicKey;
 
-/** An approved request is replaced only after a revocation: the new one may come from an impostor. */
+/**
+ * Refuses to replace an approved request until its certificate is revoked, because the new request may come from an
+ * impostor.
+ */
 async function checkEarlierRequest(
   dir: string,
   name: string,
@@ -162,11 +168,14 @@ async function placeRequest(dir: string, name: string, csr: CertificateRequest):
   const path = join(dir, kitFiles(name).csr);
   await ensureFolder(join(dir, kitFolder(name)));
   if ((await readTextIfPresent(path)) !== csr.pem) await replaceFile(path, csr.pem, publicMode);
-  // Apply would keep a revoked certificate. The ledger has a copy.
+  // Delete a revoked certificate, because an apply would keep it. The ledger has a copy.
   if (await hasRevokedKit(dir, name)) await rm(join(dir, kitFiles(name).certificate));
 }
 
-/** The key in the certificate that was written. @throws WizardError `unverified` if it is not that of the request */
+/**
+ * Returns the public key in the user's new certificate. It throws `unverified` if it differs from the key in the
+ * request.
+ */
 async function requireCertifiedKey(dir: string, name: string, csr: CertificateRequest): Promise<KeyObject> {
   const key = await readCertifiedKey(dir, name);
   if (keyIdOf(key) === keyIdOf(csr.publicKey)) return key;
@@ -176,10 +185,7 @@ async function requireCertifiedKey(dir: string, name: string, csr: CertificateRe
   });
 }
 
-/**
- * Checks that a request was signed with the key of the user's certificate.
- * @throws WizardError `answer-refused` · PkiError `request-unreadable`, or a file system error
- */
+/** Checks that a request was signed with the key of the user's certificate. */
 export async function verifyKeyPossession(dir: string, name: string, requestFile: string): Promise<void> {
   const csr = await readCsrFile(requestFile);
   const names = subjectValues(csr, 'CN');

@@ -1,4 +1,4 @@
-// `quorate user passwd`.
+// Implements `quorate user passwd`.
 
 import { join } from 'node:path';
 import { currentUsername, pathExists } from '#pki';
@@ -31,7 +31,7 @@ import { readAccessState } from './state.js';
 
 export interface PasswordChange {
   readonly password: string;
-  /** Its file in the client kit. Undefined for a user without one, whose password is not stored. */
+  /** The password's file in the client kit. Undefined for a user without a kit, whose password is not stored. */
   readonly file: string | undefined;
   readonly verifications: readonly Verification[];
 }
@@ -39,14 +39,14 @@ export interface PasswordChange {
 const findPlannedUser = (plan: Plan, name: string): User | undefined =>
   usersOf(plan).find((user) => user.name === name);
 
-/** Undefined unless DIR is the place for the user's password. */
+/** Returns the plan's user with this name if their password is kept in DIR, and otherwise undefined. */
 const findKitUser = (plan: Plan, name: string): User | undefined =>
   [...kitUsersOf(plan), ...usersOf(plan).filter(({ password }) => password)].find((user) => user.name === name);
 
 type Login = Pick<User, 'password' | 'needsPassword'>;
 
 function loginEdit(user: User, login: Login): PlanEdit {
-  // The plan need not declare root.
+  // The plan may have no entry for root, in which case one is added.
   return (text, { access }) =>
     access.users.some(({ name }) => name === user.name)
       ? withLogin(text, user.name, login)
@@ -75,14 +75,20 @@ async function saveInKit(
   await writePlanChange(change);
 }
 
-/** Gives a kit the password that the store already has, if the kit needs or has one. Needs DIR's lock. */
+/**
+ * Saves a password that the store already has in the user's kit, if the kit has or needs a password. The caller must
+ * hold DIR's lock.
+ */
 export async function keepPasswordInKit(workspace: Workspace, name: string, password: string): Promise<void> {
   const user = findKitUser(workspace.plan, name);
   if (user === undefined) return;
   if (user.password || (await signsInByPasswordOnly(workspace))) await saveInKit(workspace, user, password);
 }
 
-/** @returns the user's roles in the store @throws WizardError `not-running`, `no-such-user`, `answer-refused` */
+/**
+ * Checks that the user exists in the store and may have a password.
+ * @returns The user's roles in the store.
+ */
 async function requirePasswordUser(workspace: Workspace, name: string): Promise<readonly string[]> {
   const planned = findPlannedUser(workspace.plan, name);
   const observed = await observeStore(workspace, { users: [name], roles: [] });
@@ -91,7 +97,7 @@ async function requirePasswordUser(workspace: Workspace, name: string): Promise<
       hint: [{ text: 'to check the cluster', command: ['status'] }],
     });
   const isOfPortal = planned === undefined ? observed.records?.has(name) : planned.key === 'portal';
-  // A password would outlast the user's devices, and their account at the provider.
+  // A portal user gets no password, because it would outlast their devices and their account at the OIDC provider.
   if (isOfPortal && !planned?.password && !(await currentAdoptedUsers(workspace.dir)).includes(name))
     throw new WizardError('answer-refused', `${quoteIfNeeded(name)} signs in through the portal, and has no password`, {
       hint: [{ text: 'for a client that needs one', command: ['user', 'add', 'NAME', '--role', 'ROLE', '--password'] }],
@@ -107,7 +113,10 @@ async function requirePasswordUser(workspace: Workspace, name: string): Promise<
   });
 }
 
-/** Completes an interrupted recreation. Only the roles that the user had return, since the plan's may be a pending edit. */
+/**
+ * Gives a user their roles back after recreating the user was interrupted. It grants only the roles that the user had,
+ * because the plan's roles may be a pending edit.
+ */
 async function restoreRoles({ plan, dir, signal, now }: Workspace, name: string): Promise<void> {
   const roles = (await readRoster(plan, dir, now())).users.find((user) => user.name === name)?.roles ?? [];
   const job = { plan, dir, signal, now: now(), override: { redated: new Map() } };
@@ -124,12 +133,13 @@ async function change(workspace: Workspace, name: string, password: string): Pro
   const file = kitUser && join(dir, kitFiles(name).password);
   const previous = file && (await readPassword(file));
 
-  // The store comes first, because it may refuse. Only the plan can restore a user whose recreation is interrupted.
+  // The store comes first, because it may refuse. Only a user in the plan may be recreated, because no other user could
+  // be restored after an interruption.
   const mayRecreate = planned !== undefined;
   const setInStore = () =>
     withRootClient(plan, dir, ({ auth }) => setPassword(auth, { user: name, password, mayRecreate }, dir, signal));
   await (kitUser === undefined ? setInStore() : saveInKit(workspace, kitUser, password, setInStore));
-  // `apply` would end a password that is in a file, but not in the plan.
+  // Retire the old password file, because `apply` would invalidate a password that is in a file but not in the plan.
   if (kitUser === undefined && planned !== undefined) await moveToRetired(dir, kitFiles(name).password, now());
   if (planned !== undefined && roles.length === 0) await restoreRoles(workspace, name);
   await ensureHistory(workspace);
@@ -141,9 +151,8 @@ async function change(workspace: Workspace, name: string, password: string): Pro
 }
 
 /**
- * Replaces a password in the store and in the user's client kit, and tries it at every member. Safe to repeat.
- * @param password a valid one
- * @throws WizardError `not-running`, `no-such-user`, `answer-refused`, `unverified`, `busy` · ClusterError
+ * Replaces a password in the store and in the user's client kit, and tests it at every member. Safe to repeat.
+ * @param password A password that has already been validated. By default, one is generated.
  */
 export const changePassword = (
   workspace: Workspace,

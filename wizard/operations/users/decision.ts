@@ -1,4 +1,4 @@
-// One command's change of users and roles, as data. Pure: `commitAccess` makes it.
+// Describes one command's change to users and roles as data. This module is pure; `commitAccess` applies the change.
 
 import { isDeepStrictEqual } from 'node:util';
 import { currentUsername } from '#pki';
@@ -28,26 +28,31 @@ import { endDatesOf, parseExpiry } from '../../plan/until.js';
 import { withoutPermissions, withoutStoredPermissions, withPermission } from './prefixes.js';
 import { type AccessState, differsFromPlan, holdersOf } from './state.js';
 
-/** The plan and the store get the same change separately, so that a pending edit of a role stays pending. */
+/**
+ * A change to users and roles. It records the plan's change and the store's change separately, so that a pending edit
+ * of a role stays pending.
+ */
 export class AccessDecision {
   readonly state: AccessState;
-  /** New and changed entries of the plan. Undefined deletes one. */
+  /** The plan's new and changed users, by name. An undefined value deletes the entry. `roles` works the same way. */
   readonly users = new Map<string, User | undefined>();
   readonly roles = new Map<string, Role | undefined>();
-  /** The new permissions of roles in the store. Undefined deletes one. */
+  /** The new permissions of roles in the store. An undefined value deletes the role. */
   readonly storedRoles = new Map<string, readonly Permission[] | undefined>();
-  /** By user, the roles that the store gives, and takes away. */
+  /** The roles to grant in the store, by user. `revoked` has the roles to revoke. */
   readonly granted = new Map<string, readonly string[]>();
   readonly revoked = new Map<string, readonly string[]>();
-  /** The access that the command's arguments give. `commitAccess` adds nothing else, and by default nothing at all. */
+  /**
+   * The access that the command's arguments ask for. `commitAccess` adds no other access, and none at all by default.
+   */
   readonly allowed = { roles: new Set<string>(), permissions: [] as PlanPermission[] };
-  /** By user, the roles whose end date the arguments set. No other role lasts longer than before. */
+  /** The roles whose end date the command's arguments set, by user. No other grant is extended. */
   readonly redated = new Map<string, readonly string[]>();
   /** The users whose kits are created or completed, with the fields that the arguments set. */
   readonly kits = new Map<string, Partial<User>>();
-  /** For the roles that the history decides instead of the plan. */
+  /** History events for the grants that are recorded in the access history instead of the plan. */
   readonly events: NewAccessEvent[] = [];
-  /** Printed once the change is made. */
+  /** Lines to print once the change is made. */
   readonly notes: string[] = [];
   readonly #plannedUsers: ReadonlyMap<string, User>;
   readonly #plannedRoles: ReadonlyMap<string, Role>;
@@ -71,7 +76,7 @@ export class AccessDecision {
     return (this.roles.has(name) ? this.roles : this.#plannedRoles).get(name);
   }
 
-  /** In the plan or the store. */
+  /** Whether the role exists in the plan or in the store. */
   hasRole(name: string): boolean {
     return (this.role(name) ?? this.#storedRole(name)) !== undefined;
   }
@@ -80,7 +85,10 @@ export class AccessDecision {
     return this.role(role)?.permissions.map(fromPlanPermission) ?? [];
   }
 
-  /** Those of the store, with the plan's that it omits because wider ones cover them. Of a missing role, the plan's. */
+  /**
+   * Returns the role's permissions in the store, plus the planned permissions that the store omits because wider ones
+   * cover them. If the store lacks the role, it returns the planned permissions.
+   */
   permissionsInEffect(role: string): readonly Permission[] {
     const stored = this.#roleInEffect(role);
     const planned = this.plannedPermissions(role);
@@ -113,7 +121,10 @@ export class AccessDecision {
     this.#editRole(name, (planned) => withoutPermissions(planned, revoked, fromPlanPermission));
   }
 
-  /** Sets the user's entry, and gives them those of its roles that the command names. */
+  /**
+   * Sets the user's entry in the plan, and grants the `named` roles in the store. These default to all of the entry's
+   * roles.
+   */
   putUser(user: User, named: readonly string[] = user.roles): void {
     this.users.set(user.name, user);
     this.allow(named);
@@ -167,7 +178,10 @@ export class AccessDecision {
     if (role !== undefined) this.roles.set(name, { ...role, permissions: change(role.permissions) });
   }
 
-  /** An interrupted command may have created the role with only some permissions. The history then has none. */
+  /**
+   * Adds the planned permissions to a role that an interrupted command created with only some of them. Such a role has
+   * no permissions in the history, and no other holder.
+   */
   #completeRole(role: string, user: string): void {
     const { facts } = this.state;
     if (this.storedRoles.has(role) || !differsFromPlan(facts, role)) return;
@@ -177,7 +191,7 @@ export class AccessDecision {
   }
 }
 
-/** An empty `until` is none. */
+/** Returns the fields that differ, with their new values. An empty `until` counts as unset. */
 function changedFields(before: User, after: User): Record<string, unknown> {
   const fieldsOf = ({ until = {}, ...others }: User): Record<string, unknown> =>
     Object.keys(until).length === 0 ? others : { ...others, until };

@@ -1,4 +1,5 @@
-// The clients that an adopted cluster had before Quorate, when auth is enabled. They keep their own files.
+// Handles the clients that an adopted cluster had before Quorate, for when auth is enabled. They keep their own
+// certificates and keys.
 
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
@@ -22,9 +23,12 @@ import { changePlan } from '../change-plan.js';
 
 export interface ExistingClient extends KnownClient {
   readonly state: 'valid' | 'expired' | 'revoked';
-  /** Whether members present every known certificate with its name. A client may use the same one. */
+  /**
+   * Whether members present every known certificate with this client's name. A client may still use the same
+   * certificate.
+   */
   readonly isPresented: boolean;
-  /** Undefined if the file can't be read any more. */
+  /** When the certificate expires. Undefined if its file can no longer be read. */
   readonly notAfter: Date | undefined;
 }
 
@@ -51,7 +55,7 @@ async function examineClient(
   return { ...known, state: 'valid' };
 }
 
-/** Those found at adoption, and those in `paths`. Changes nothing. @throws WizardError `usage` */
+/** Lists the clients found at adoption and the clients in `paths`, without changing anything. */
 export async function findExistingClients(
   workspace: Workspace,
   paths: readonly string[],
@@ -65,7 +69,7 @@ export async function findExistingClients(
   return examined;
 }
 
-/** Keeps the clients for later commands, and adds their certificates to the ledger. */
+/** Records the clients in DIR for later commands, and adds their certificates to the ledger. */
 export async function recordExistingClients(
   { plan, dir, now }: Workspace,
   clients: readonly KnownClient[],
@@ -75,7 +79,10 @@ export async function recordExistingClients(
   await recordFoundCertificates(plan, dir, now());
 }
 
-/** The clients that have a certificate for the HTTP gateway, from an earlier `bootstrap` or by its hint. */
+/**
+ * Returns the clients that have a certificate for the HTTP gateway, issued by an earlier `bootstrap` or by following
+ * its hint.
+ */
 export async function findHttpClients(
   { dir }: Workspace,
   clients: readonly KnownClient[],
@@ -84,12 +91,12 @@ export async function findHttpClients(
   return new Set(clients.map(({ name }) => name).filter((name) => issued.includes(`${name}-gateway.crt`)));
 }
 
-/** The user that an existing client is to get. */
+/** The user to create for an existing client. */
 export interface ClientUser {
   readonly name: string;
-  /** An existing role, or a new one. */
+  /** The name of an existing role, or the definition of a new role. */
   readonly role: string | Role;
-  /** The HTTP gateway identifies clients by password only. */
+  /** Whether the client uses the HTTP gateway, which identifies clients only by password. */
   readonly usesHttp: boolean;
 }
 
@@ -118,7 +125,10 @@ export async function planClientUsers(workspace: Workspace, users: readonly Clie
   });
 }
 
-/** `app.key` beside `app.crt` is openssl's custom, and `app-key.pem` beside `app.pem` cfssl's. */
+/**
+ * Reads a client's certificate and key. Unless the key's path is known, it tries the usual names: openssl's `app.key`
+ * beside `app.crt`, and cfssl's `app-key.pem` beside `app.pem`.
+ */
 async function readClientCredentials({ file: certificate, key: given }: KnownClient) {
   if (given !== undefined) return readClientFiles({ certificate, key: given });
   const stem = certificate.replace(/(-cert)?\.\w+$/, '');
@@ -154,7 +164,7 @@ async function tryClientRead({ plan, dir, signal }: Workspace, known: KnownClien
   }
 }
 
-/** The clients for which a read with their own certificate and key has this result. */
+/** Tries a read with each client's own certificate and key, and returns the clients with the `wanted` result. */
 export async function selectByRead(
   workspace: Workspace,
   clients: readonly KnownClient[],

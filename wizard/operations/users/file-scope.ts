@@ -1,4 +1,5 @@
-// What DIR's files say after a decision: what was in effect before, with that decision, and without pending edits.
+// Works out what DIR's files contain after a decision: what was in effect before plus that decision, without pending
+// edits of the plan.
 
 import { byName } from '../../access/desired/facts.js';
 import { toPlanPermission } from '../../access/export.js';
@@ -25,7 +26,10 @@ import { rolesInEffect } from './state.js';
 /** The roles of each user when their files were last written. */
 type WrittenUsers = ReadonlyMap<string, { readonly roles: readonly string[] }>;
 
-/** The plan's entry if that is in effect. Otherwise the permissions in effect, without direct grants. */
+/**
+ * Returns a role as DIR's files should have it after the decision. That is the plan's entry if it is in effect, and
+ * otherwise the permissions in effect, without direct grants.
+ */
 export function roleAfter(decision: AccessDecision, name: string): Role | undefined {
   const { state, storedRoles } = decision;
   if (storedRoles.has(name) && storedRoles.get(name) === undefined) return undefined;
@@ -38,7 +42,8 @@ export function roleAfter(decision: AccessDecision, name: string): Role | undefi
     .filter((each) => coversPermissions(declared, toEffectivePermissions([each])));
   const isAsPlanned = arePermissionsEqual(toEffectivePermissions(inEffect), toEffectivePermissions(planned));
   if (isAsPlanned || name === rootUserAndRole) return decision.role(name);
-  // A narrowed permission of the plan lies within the one that it has yet to replace.
+  // A pending edit that narrows a permission looks as if it were in effect, because the old permission covers it. Leave
+  // it out.
   const applied = [
     ...(earlier ?? []),
     ...(state.facts.store.roles.get(name) ?? []),
@@ -56,7 +61,10 @@ export function roleAfter(decision: AccessDecision, name: string): Role | undefi
   };
 }
 
-/** The plan need not declare root. A user whose entry was deleted gets new roles through the history. */
+/**
+ * Returns the roles of a user who has no entry in the plan. That is either root, which the plan need not declare, or a
+ * user whose entry was deleted, who gets new roles through the history.
+ */
 function grantsWithoutEntry({ events }: AccessDecision, name: string): Pick<User, 'roles' | 'until'> {
   if (name === rootUserAndRole) return { roles: [rootUserAndRole] };
   const grants = events.filter(({ kind, user }) => kind === 'granted' && user === name);
@@ -64,7 +72,10 @@ function grantsWithoutEntry({ events }: AccessDecision, name: string): Pick<User
   return { roles: grants.flatMap(({ role }) => role ?? []), until: Object.fromEntries(dates) };
 }
 
-/** An added or deleted role counts once the store or the files have that edit. */
+/**
+ * Returns the user's roles and end dates after the decision. A role that was added or deleted by editing the plan
+ * counts only once the store or DIR's files have that edit.
+ */
 function grantsAfter(
   decision: AccessDecision,
   name: string,
@@ -75,7 +86,8 @@ function grantsAfter(
   const held = rolesInEffect(state, name) ?? written;
   const { open, ended } = state.facts.log.users.get(name) ?? unloggedUser;
   const isGranted = (role: string): boolean => granted.get(name)?.includes(role) === true;
-  // An expired role stays in the files, but must not return there because its end date was deleted.
+  // An expired role stays in the files. Deleting its end date from the plan is a pending edit, and must not make it
+  // active there again.
   const isRevived = (role: string): boolean => ended.has(role) && grantExpiry(planned, role) === undefined;
   const isApplied = (role: string): boolean => held.includes(role) || (written.includes(role) && !isRevived(role));
   const kept = written.filter((role) => held.includes(role) && !revoked.get(name)?.includes(role));
@@ -110,12 +122,12 @@ export async function fileScopeOf(
   const written = byName((await readRoster(plan, dir, now())).users);
   const removed = [...decision.users].flatMap(([name, user]) => (user === undefined ? name : []));
   const names = affectedUsers(decision, written).filter((name) => !removed.includes(name));
-  // A user who was added with an editor gets their kit with their first access.
+  // A user who was added by editing the plan gets their kit when a command first grants them access.
   const named = new Set(names.filter((name) => kits.has(name) || !(endsAccess || written.has(name))));
   const withPassword = new Set(await filterUsersWithPassword(workspace, names));
   const users = await mapConcurrent(names, async (name): Promise<User> => {
     const planned = decision.user(name);
-    // The files of a former user with this name say nothing about the new one.
+    // Ignore existing files for a new user, because they belong to a former user with the same name.
     const isNewUser = planned !== undefined && !state.facts.plan?.users.has(name);
     if (isNewUser) return planned;
     const ofKit = await readKitFields(dir, name, planned);

@@ -1,4 +1,5 @@
-// Decides `user grant` and `user revoke`. Only the user's own roles are edited, so no other user's access changes. Pure.
+// Decides `user grant` and `user revoke`. Only the user's own roles are edited, so no other user's access changes.
+// Pure.
 
 import { isDeepStrictEqual } from 'node:util';
 import { type RoleReport, reportAccess, type UserReport } from '../../access/desired/report.js';
@@ -50,13 +51,15 @@ const followsGroupsError = (user: string): WizardError =>
 interface Holder {
   readonly name: string;
   readonly owner: UserReport['owner'];
-  /** In the plan or the store. */
+  /** The user's roles in the plan or the store. */
   readonly grants: readonly RoleReport[];
   /** The roles that no other user has. */
   readonly own: readonly string[];
 }
 
-/** @throws WizardError `answer-refused` */
+/**
+ * Looks up the user whose access is to be changed. It throws `answer-refused` if the user is root or does not exist.
+ */
 function findHolder({ plan, facts, history, unreachable }: AccessState, name: string): Holder {
   if (name === rootUserAndRole) throw invalidAnswerError('root always has all permissions', 'choose another user');
   const approved = [...approvedUsers(history).keys()];
@@ -71,7 +74,10 @@ function findHolder({ plan, facts, history, unreachable }: AccessState, name: st
   throw invalidAnswerError(`there is no user ${quoteValue(name)}`, meant ?? `${command('user list')} shows all users`);
 }
 
-/** A user of single sign-on keeps a requested role beside those of their groups. */
+/**
+ * Refuses a grant to a user whose roles come from single sign-on, or who exists only in the store. A role that the user
+ * got by request is allowed, because a single sign-on user keeps it beside the roles of their groups.
+ */
 function requireGrantable({ name, owner, grants }: Holder, role?: string): void {
   if (grants.some((grant) => grant.role === role && grant.source === 'request')) return;
   if (owner === 'sign-in') throw followsGroupsError(name);
@@ -85,7 +91,7 @@ function requireGrantable({ name, owner, grants }: Holder, role?: string): void 
 const isAmong = (permissions: readonly PlanPermission[], wanted: Permission): boolean =>
   permissions.map(fromPlanPermission).some((each) => each.access === wanted.access && isSameRange(each, wanted));
 
-/** In the plan or the store. */
+/** Returns the role's permissions in the plan and in the store. */
 const permissionsOf = (decision: AccessDecision, role: string): readonly Permission[] => [
   ...decision.plannedPermissions(role),
   ...decision.permissionsInEffect(role),
@@ -94,8 +100,9 @@ const permissionsOf = (decision: AccessDecision, role: string): readonly Permiss
 type PrefixGrant = Pick<GrantRequest, 'permissions' | 'until'>;
 
 /**
- * Finds an own role that can take more permissions. An end date belongs to a role, so the dates have to match, and a reader
- * stays one. A role whose grant or end date is a pending edit is left alone, unless an interrupted run has planned it.
+ * Finds one of the user's own roles to which the permissions can be added. An end date applies to a whole role, so the
+ * dates have to match, and a read-only role stays read-only. A role whose grant or end date is a pending edit is
+ * skipped, unless an interrupted run has planned it.
  */
 function findExtensibleRole(
   decision: AccessDecision,
@@ -120,7 +127,11 @@ function findExtensibleRole(
     .find((role) => allowsWriting(role.permissions) || !allowsWriting(permissions))?.name;
 }
 
-/** @param existing a new role is created if it is undefined @returns the role's name */
+/**
+ * Grants permissions through one of the user's own roles.
+ * @param existing The role to extend. If it is undefined, a role is created.
+ * @returns The role's name.
+ */
 function grantThroughRole(
   decision: AccessDecision,
   holder: Holder,
@@ -136,7 +147,7 @@ function grantThroughRole(
   return name;
 }
 
-/** Deletes a role that would be empty. */
+/** Removes permissions from one of the user's own roles, and deletes the role if that leaves it empty. */
 function narrowOwnRole(decision: AccessDecision, user: string, role: string, revoked: readonly PlanPermission[]): void {
   decision.narrowRole(role, revoked);
   if (permissionsOf(decision, role).length > 0) return;
@@ -144,7 +155,10 @@ function narrowOwnRole(decision: AccessDecision, user: string, role: string, rev
   decision.deleteRole(role);
 }
 
-/** Granting a permission again replaces its end date, by moving it out of the user's other roles. */
+/**
+ * Grants the requested permissions. A permission that the user already has is moved out of their other own roles, so
+ * that the new end date replaces the old one.
+ */
 function grantPrefixes(decision: AccessDecision, holder: Holder, request: GrantRequest): void {
   const { permissions, roles } = request;
   const hasNothingElse = (role: string): boolean =>
@@ -157,7 +171,7 @@ function grantPrefixes(decision: AccessDecision, holder: Holder, request: GrantR
   }
 }
 
-/** @throws WizardError `answer-refused` */
+/** Decides the changes for `user grant`. */
 export function decideGrant(state: AccessState, request: GrantRequest): AccessDecision {
   const { user, roles, permissions, until } = request;
   const holder = findHolder(state, user);
@@ -173,7 +187,7 @@ export function decideGrant(state: AccessState, request: GrantRequest): AccessDe
   return decision;
 }
 
-/** @throws WizardError `answer-refused` */
+/** Throws `answer-refused` if the role root or a permission for another range would still give the revoked access. */
 function requireRevocable(
   decision: AccessDecision,
   user: string,
@@ -203,7 +217,10 @@ function revokeRole(decision: AccessDecision, { name, grants }: Holder, role: st
   decision.revokeRole(name, role);
 }
 
-/** The user keeps its other permissions, in a role of their own with the same end date. */
+/**
+ * Takes a shared role away from the user. The user keeps the role's other permissions in a role of their own, with the
+ * same end date.
+ */
 function leaveSharedRole(
   decision: AccessDecision,
   holder: Holder,
@@ -219,7 +236,8 @@ function leaveSharedRole(
   if (kept.permissions.length < rest.length) throw wholeRoleError(holder.name, role);
   revokeRole(decision, holder, role);
   const existing = findExtensibleRole(decision, holder, kept);
-  // Of a role that the plan has withdrawn, only the copy that an interrupted run has planned is kept.
+  // If the plan has withdrawn the role, the user gets no copy of it, unless an interrupted run has already planned that
+  // copy.
   const isPlanned =
     existing !== undefined &&
     coversPermissions(toEffectivePermissions(decision.plannedPermissions(existing)), rightsIn(kept.permissions));
@@ -231,7 +249,7 @@ function leaveSharedRole(
   }
 }
 
-/** Narrower permissions within a revoked one stay. */
+/** Revokes permissions from the user. Narrower permissions within a revoked range stay. */
 function revokePrefixes(decision: AccessDecision, holder: Holder, revoked: readonly PlanPermission[]): void {
   const { name, own, grants } = holder;
   const held = grants.filter(({ state }) => state !== 'pending');
@@ -243,7 +261,7 @@ function revokePrefixes(decision: AccessDecision, holder: Holder, revoked: reado
     if (isAffected(decision.permissionsInEffect(grant.role))) leaveSharedRole(decision, holder, grant, revoked);
 }
 
-/** @throws WizardError `answer-refused` */
+/** Decides the changes for `user revoke`. */
 export function decideRevocation(state: AccessState, { user, roles, permissions }: GrantRequest): AccessDecision {
   const holder = findHolder(state, user);
   const decision = new AccessDecision(state);

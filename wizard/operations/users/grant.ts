@@ -1,4 +1,5 @@
-// `user grant` and `user revoke`, for the commands and the library. Both are safe to repeat, and need DIR's lock.
+// `user grant` and `user revoke`, for the commands and the library. Both are safe to repeat, and the caller must hold
+// DIR's lock.
 
 import type { AccessFacts } from '../../access/desired/facts.js';
 import type { RoleReport } from '../../access/desired/report.js';
@@ -30,7 +31,10 @@ export interface GrantResult extends AccessResult {
   readonly verifications: readonly Verification[];
 }
 
-/** @param findWrong gets what a member allows the user, and returns what is missing or left over */
+/**
+ * Returns a probe that checks the user's permissions at a member.
+ * @param findWrong Receives what the member allows the user, and returns the permissions that are missing or left over.
+ */
 function permissionsProbe(
   user: string,
   kind: 'granted' | 'revoked',
@@ -52,7 +56,9 @@ function permissionsProbe(
 const requestedAccess = ({ store }: AccessFacts, { roles, permissions }: GrantRequest): EffectivePermissions =>
   roles.map((role) => effectiveRolePermissions(store, role)).reduce(unionPermissions, rightsIn(permissions));
 
-/** `read prefix /a/, through the role team`, for each of these roles that gives some of the requested access. */
+/**
+ * Describes each of `roles` that gives some of the requested access, as in `read prefix /a/, through the role team`.
+ */
 function describeOverlaps(facts: AccessFacts, request: GrantRequest, roles: readonly RoleReport[]): readonly string[] {
   return roles.flatMap(({ role }) => {
     const common = intersectPermissions(effectiveRolePermissions(facts.store, role), requestedAccess(facts, request));
@@ -61,14 +67,17 @@ function describeOverlaps(facts: AccessFacts, request: GrantRequest, roles: read
   });
 }
 
-/** Warns of the requested access that the user keeps beyond the requested end date. */
+/** Warns if the user keeps some of the requested access beyond the requested end date, through another role. */
 export function warnOfIneffectiveEndDate(report: Reporter, { facts }: AccessState, request: GrantRequest): void {
   const longer = heldRoles(facts, request.user).filter(({ until }) => endOf(until) > endOf(request.until));
   for (const kept of describeOverlaps(facts, request, longer))
     report.warn(`the end date has no effect on what ${request.user} has for longer: ${kept}`);
 }
 
-/** Prefixes need to know who else holds the user's roles. */
+/**
+ * Reads the access state. A request with permissions needs a reachable store, to find out who else holds the user's
+ * roles.
+ */
 async function readState(workspace: Workspace, { user, permissions }: GrantRequest): Promise<AccessState> {
   const state = await readStateOfUsers(workspace, [user]);
   if (permissions.length > 0) requireStore(state);
@@ -76,8 +85,9 @@ async function readState(workspace: Workspace, { user, permissions }: GrantReque
 }
 
 /**
- * @param isPermanent confirms that the grant has no end date
- * @throws WizardError `answer-refused`, `not-running` · ClusterError
+ * Grants roles or permissions to a user, and verifies them at every member.
+ * @param isPermanent Confirms that the grant has no end date, which suppresses the warning about that.
+ * @throws {@link WizardError} `answer-refused` if the grant is refused, or `not-running` if the store does not respond.
  */
 export async function grantAccess(
   workspace: Workspace,
@@ -110,13 +120,17 @@ function warnOfMissedAccess(report: Reporter, { before, after }: AccessResult, r
     ...formatPermissions(rightsIn(permissions.filter((each) => !overlap(had, rightsIn([each]))))),
   ];
   if (absent.length > 0) report.warn(`${user} did not have ${absent.join(', ')}`);
-  // Every other role overlaps with root.
+  // Leave out the role root, because every other role overlaps with it.
   const narrow = { ...request, roles: roles.filter((role) => role !== rootUserAndRole) };
   for (const kept of describeOverlaps(after.facts, narrow, heldRoles(after.facts, user)))
     report.warn(`${user} still has ${kept}`);
 }
 
-/** @throws WizardError `answer-refused`, `not-running` · ClusterError */
+/**
+ * Revokes roles or permissions from a user, and verifies that at every member.
+ * @throws {@link WizardError} `answer-refused` if the revocation is refused, or `not-running` if the store does not
+ * respond.
+ */
 export async function revokeAccess(workspace: Workspace, request: GrantRequest): Promise<GrantResult> {
   const { user, roles, permissions } = request;
   const decision = decideRevocation(await readState(workspace, request), request);

@@ -18,15 +18,15 @@ import type { AccessState } from './state.js';
 
 export interface Invitee {
   readonly name: string;
-  /** Without roles and permissions, an existing user keeps theirs. */
+  /** The roles to grant. If neither roles nor permissions are given, an existing user keeps their access. */
   readonly roles: readonly string[];
-  /** They are given in a role of the user's own. */
+  /** The permissions to grant, through a role of the user's own. */
   readonly permissions?: readonly PlanPermission[];
   /** When the access ends. Without it, an existing user keeps their end dates. */
   readonly until?: string | undefined;
-  /** Whether `until` was given as a duration, which means a later date in each run. */
+  /** Whether `until` was given as a duration, which resolves to a later date in each run. */
   readonly isDuration?: boolean;
-  /** Deletes those end dates instead. */
+  /** Deletes an existing user's end dates. */
   readonly isPermanent?: boolean;
 }
 
@@ -34,15 +34,15 @@ export const givesAccess = ({ roles, permissions = [] }: Invitee): boolean => ro
 
 export const setsEndDate = ({ until, isPermanent }: Invitee): boolean => until !== undefined || isPermanent === true;
 
-/** What the portal's records say about the names. */
+/** What the portal's records say about the invited names. */
 export interface KnownInvitees {
-  /** What decides the roles of the users that the plan lacks. */
+  /** Where the roles of each user outside the plan come from: single sign-on, or an approved request. */
   readonly owners: ReadonlyMap<string, 'sign-in' | 'request'>;
-  /** The users whose new invitation replaces the access of an unused one. */
+  /** The users who have an unused invitation, whose access the new invitation replaces. */
   readonly replaced: ReadonlySet<string>;
 }
 
-/** @throws WizardError `answer-refused` */
+/** Decides the changes to users and roles for these invitations. */
 export function decideInvitations(
   state: AccessState,
   invitees: readonly Invitee[],
@@ -60,14 +60,20 @@ export function decideInvitations(
   return decision;
 }
 
-/** A duration in a file counts from the user's first invitation, so a temporary user keeps their end date. */
+/**
+ * Drops a duration from a row of an invitation file if the user's access is already temporary. The duration counts from
+ * the first invitation, so the user keeps their end date.
+ */
 export function withFirstEndDate({ facts }: AccessState, row: Invitee): Invitee {
   const planned = facts.plan?.users.get(row.name);
   const isTemporary = planned?.roles.every((role) => grantExpiry(planned, role) !== undefined);
   return row.isDuration && isTemporary ? { ...row, until: undefined } : row;
 }
 
-/** A file may be older than the last decision about a user. @returns why its row is left out, if it is */
+/**
+ * Checks whether a row of an invitation file conflicts with a later decision about its user, since the file may be old.
+ * @returns Why the row is skipped, or undefined if it is not.
+ */
 export function findLaterDecision(
   { facts }: AccessState,
   row: Invitee,
@@ -84,7 +90,7 @@ export function findLaterDecision(
   return hasPassed || (setsEndDate(row) && planned.roles.some(differs)) ? 'has another end date' : undefined;
 }
 
-/** For a new user, or another device of an existing one. */
+/** Adds an invitation to the decision, for a new user or for another device of an existing user. */
 function addInvitee(decision: AccessDecision, invitee: Invitee, hasOtherOwner: boolean): void {
   const { name } = invitee;
   const { facts } = decision.state;
@@ -101,7 +107,10 @@ function addInvitee(decision: AccessDecision, invitee: Invitee, hasOtherOwner: b
   else if (planned !== undefined) decision.granted.set(name, []);
 }
 
-/** Correcting a prefix must not make temporary access permanent, so a new role ends with the last of the old ones. */
+/**
+ * Returns the end dates for replaced roles. A new role ends when the last of the old roles does, so that correcting a
+ * prefix does not make temporary access permanent.
+ */
 function inheritEndDates(
   planned: User,
   roles: readonly string[],
@@ -138,7 +147,10 @@ function replaceAccess(decision: AccessDecision, invitee: Invitee): void {
   decision.putUser({ ...planned, roles, until }, givesAccess(invitee) ? roles : roles.filter(wasGranted));
 }
 
-/** @param owner what decides the roles of an existing user with this name, if the plan does not */
+/**
+ * Refuses a name that is invalid, is root, or belongs to a user outside the plan whose roles this would change.
+ * @param owner Where the roles of an existing user with this name come from, if not from the plan.
+ */
 function checkName(invitee: Invitee, owner: Owner | undefined): void {
   const { name } = invitee;
   requireValidName(name);
@@ -147,7 +159,7 @@ function checkName(invitee: Invitee, owner: Owner | undefined): void {
   if (owner === 'sign-in' || (owner === 'request' && givesAccess(invitee))) throw nameOwnedError(name, owner);
 }
 
-/** An invitation neither restores nor changes the roles of a user who may have a kit. */
+/** Refuses an invitation that would restore or change the roles of an existing user, who may already have a kit. */
 function checkPlannedUser(invitee: Invitee, planned: User, now: Date): void {
   const { name, roles } = invitee;
   if (planned.roles.length > 0 && activeRoles(planned, now).length === 0)
@@ -168,7 +180,7 @@ function checkPlannedUser(invitee: Invitee, planned: User, now: Date): void {
     );
 }
 
-/** An invitation without roles is for another device of an existing user. */
+/** Checks an invitation without roles, which is valid only for another device of an existing user. */
 function checkAnotherDevice(
   { name, until, isPermanent }: Invitee,
   planned: User | undefined,

@@ -11,9 +11,10 @@ import { WizardError } from '../../errors/errors.js';
 import { applicationNames } from '../../plan/applications.js';
 import { userNameRule } from '../../plan/rules.js';
 
-// Packs a client kit into one encrypted file: JSON with the contents of its files, encrypted with age. `age -d` opens it as well.
+// Packs a client kit into one file: JSON with the contents of the kit's files, encrypted with age. `age -d` can open it
+// too.
 
-/** Low, because the generated passphrase is long enough to resist guessing. */
+/** The scrypt work factor. It is low, because the generated passphrase is long enough to resist guessing. */
 const workFactor = 14;
 const bytesMax = 1024 * 1024;
 
@@ -28,7 +29,10 @@ function packedPaths(name: string): readonly string[] {
   return [...new Set([ca, certificate, key, environment, readme, password, ...ofApplications])];
 }
 
-/** Allows only the file names of a client kit, because they become paths on the user's machine. */
+/**
+ * The schema of an archive. It allows only the file names of a client kit, because they become paths on the user's
+ * machine.
+ */
 const shape = z
   .strictObject({
     kit: z.literal(1),
@@ -42,7 +46,10 @@ const shape = z
 
 type KitArchive = z.infer<typeof shape>;
 
-/** Writes the client kit as one encrypted file. @returns the generated passphrase. @throws PkiError `file-exists` */
+/**
+ * Writes the client kit as one encrypted file.
+ * @returns The generated passphrase.
+ */
 export async function writePackedKit(dir: string, name: string, file: string): Promise<string> {
   const { environment } = kitFiles(name);
   const paths = packedPaths(name);
@@ -51,7 +58,8 @@ export async function writePackedKit(dir: string, name: string, file: string): P
     paths.flatMap((path, position) => {
       const text = texts[position];
       if (text === undefined) return [];
-      // `user kit` adapts the paths when it unpacks, and its earlier versions reject these lines.
+      // Drop the lines that relocate the kit's paths: `user kit` adapts the paths when it unpacks, and its earlier
+      // versions reject these lines.
       return [[basename(path), path === environment ? removeRelocation(text, name) : text] as const];
     }),
   );
@@ -61,8 +69,9 @@ export async function writePackedKit(dir: string, name: string, file: string): P
 }
 
 /**
- * Writes the kits of several users, or none. @param files by user
- * @returns the passphrases by user. @throws PkiError `file-exists`
+ * Packs the kits of several users. If one fails, the files that were already written are deleted.
+ * @param files The output file for each user.
+ * @returns The passphrase for each user.
  */
 export async function writePackedKits(
   dir: string,
@@ -89,7 +98,10 @@ export async function packKit(archive: KitArchive, passphrase: string): Promise<
   return encrypter.encrypt(JSON.stringify(shape.parse(archive)));
 }
 
-/** @throws WizardError `answer-refused` for a wrong passphrase, `files-refused` if it is not a packed kit */
+/**
+ * Decrypts and validates a packed kit. It throws `answer-refused` if the passphrase is wrong, or `files-refused` if the
+ * data is not a packed kit.
+ */
 export async function unpackKit(bytes: Uint8Array, passphrase: string, where: string): Promise<KitArchive> {
   if (bytes.length > bytesMax || !Buffer.from(bytes.subarray(0, 21)).equals(Buffer.from('age-encryption.org/v1')))
     throw noArchive(where);

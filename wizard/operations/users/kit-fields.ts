@@ -1,4 +1,4 @@
-// Reads the fields of a user's entry from their existing kit, since the plan's may have pending edits.
+// Reconstructs the fields of a user's plan entry from their existing kit, because the plan may have pending edits.
 
 import { basename, join } from 'node:path';
 import { listFolder, readText } from '#pki';
@@ -13,9 +13,10 @@ import { applicationNames } from '../../plan/values.js';
 type KitFields = Omit<User, 'name' | 'roles' | 'until' | 'password'>;
 
 /**
- * A field that this does not return is unset, until the plan is applied.
- * @param planned the user's entry, unless an edit has deleted it
- * @returns undefined if the user has no complete kit
+ * Reads the fields that the user's kit was written with. A field that is not returned counts as unset until the plan is
+ * applied.
+ * @param planned The user's entry in the plan, unless an edit has deleted it.
+ * @returns Undefined if the user has no complete kit.
  */
 export async function readKitFields(dir: string, name: string, planned?: User): Promise<KitFields | undefined> {
   const files = kitFiles(name);

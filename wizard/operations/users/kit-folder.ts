@@ -27,7 +27,10 @@ const pathsIn = (folder: string, name: string) => ({
   environment: join(folder, `${name}.env`),
 });
 
-/** Reads a client kit. @throws WizardError `files-refused` if it is none · PkiError for file system errors */
+/**
+ * Reads the client kit in a folder. It throws `files-refused` if the folder is not a client kit, or its settings have
+ * an unexpected line.
+ */
 export async function findKit(folder: string): Promise<KitFolder> {
   const names = await readdir(folder).catch((cause: Error) => {
     throw noKit(`${folder} can't be read: ${cause.message}`, cause);
@@ -67,7 +70,7 @@ function windowsLines(path: string): WizardError {
   return new WizardError('files-refused', what, { hint: `sed -i 's/\\r$//' ${quoteShellIfNeeded(path)}` });
 }
 
-/** For a kit that was changed after it was created. */
+/** Returns the error for a kit that was changed after it was created. */
 const tampered = (what: string): WizardError =>
   new WizardError('files-refused', what, {
     hint: "don't use this kit; ask for a new one, sent over a different channel",
@@ -77,8 +80,9 @@ const noKit = (what: string, cause?: unknown): WizardError =>
   new WizardError('files-refused', what, { hint: 'use the folder that contains NAME.crt, ca.crt and NAME.env', cause });
 
 /**
- * Copies the user's key into the kit, and changes the paths in the settings to this folder. Never overwrites another key. Safe to repeat.
- * @throws PkiError `file-exists`, `key-unreadable` · WizardError `files-refused` if the key is missing or doesn't match
+ * Copies the user's key into the kit, and changes the paths in the settings to this folder. Safe to repeat. It throws
+ * `files-refused` if the key is missing or doesn't match the certificate. It also throws `file-exists` if the kit has
+ * another key, which is never overwritten.
  */
 export async function installKitKey(
   { name, folder, key, certificate, shellFile }: KitFolder,
@@ -110,12 +114,12 @@ export async function installKitKey(
     settings,
   );
   if (own === settings) return;
-  // The README first, because the settings still contain the old path.
+  // Update the README first, because its old path is read from the settings, which still contain it.
   await updateReadme(folder, settings);
   await replaceFile(environment, own, privateMode);
 }
 
-/** Replaces the whole file, so that a shell sources nothing that was put into the kit on its way. */
+/** Rewrites the kit's loader script completely, so that a shell sources nothing that was added to it in transit. */
 async function updateLoader(folder: string, name: string): Promise<void> {
   const path = join(folder, kitLoaderFile);
   const loader = kitLoader(name, folder);

@@ -3,7 +3,7 @@ import { formatKey } from '../../access/format-keys.js';
 import type { EffectivePermissions } from '../../client/permissions.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 
-/** Limits the number of requests. */
+/** The most leases to check, since each takes a request. */
 const leasesMax = 1_000;
 
 /** Matching leases, and the number of leases that were not checked. */
@@ -12,7 +12,9 @@ export interface LeaseSearchResult {
   readonly unseen: number;
 }
 
-/** Finds leases with keys that a user with these permissions can write. The store does not record who created a lease. */
+/**
+ * Finds leases with keys that a user with these permissions can write. The store does not record who created a lease.
+ */
 export async function findWritableLeases(
   client: EtcdClient,
   { write }: EffectivePermissions,
@@ -36,7 +38,7 @@ export const formatLeaseId = (id: LeaseInfo['id']): string => formatHexId(id).pa
 
 const keysShown = 3;
 
-/** `7587a1b2c3d4e5f6: 42 s, /app/one, /app/two and 3 more` */
+/** Formats a lease as in `7587a1b2c3d4e5f6: 42 s, /app/one, /app/two and 3 more`. */
 export function describeLease({ id, ttlSeconds, keys }: LeaseInfo): string {
   const more = keys.length > keysShown ? ` and ${keys.length - keysShown} more` : '';
   return `${formatLeaseId(id)}: ${ttlSeconds} s, ${keys

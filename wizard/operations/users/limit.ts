@@ -14,7 +14,7 @@ import { rightsIn } from './prefixes.js';
 import { holdersOf } from './state.js';
 
 /**
- * Deletes each permission and grant from the decision with which a user would gain access that it does not allow. Access
+ * Removes from the decision every permission and grant that would give a user access beyond `decision.allowed`. Access
  * that a user already has may move to another role. The plan still gets the whole change, so the rest stays pending.
  */
 export function dropUnstatedAccess(decision: AccessDecision): void {

@@ -1,4 +1,4 @@
-// Turns what was asked for a user into their entry in the plan. Pure.
+// Turns a request for a user into that user's entry in the plan. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { NextStep } from '../../errors/hints.js';
@@ -25,18 +25,21 @@ export interface UserRequest {
   readonly until?: string | undefined;
   /** Deletes the end dates of an existing user. */
   readonly isPermanent?: boolean;
-  /** True generates one. */
+  /** The user's password, or true to generate one. */
   readonly password?: boolean | string;
   readonly longLived?: boolean;
 }
 
-/** For an administrator who tries to add Prometheus as a user. */
+/** Suggests `quorate monitoring` to an administrator who tries to add Prometheus as a user. */
 export const monitoringSteps = (name: string): readonly NextStep[] =>
   /prometheus/i.test(name)
     ? [{ text: "for Prometheus's certificate and settings", command: ['monitoring', 'FOLDER'] }]
     : [];
 
-/** `app` stands for the user's own application, as in `quorate init`. @throws WizardError `usage` */
+/**
+ * Parses the value of `--for`. `app` means the user's own application, as in `quorate init`, and gives undefined. It
+ * throws `usage` if the application is unknown.
+ */
 export function parseApplication(given: string | undefined): ApplicationName | undefined {
   const application = applicationNames.find((name) => name === given);
   if (application !== undefined || given === undefined || given === 'app') return application;
@@ -46,7 +49,10 @@ export function parseApplication(given: string | undefined): ApplicationName | u
   ]);
 }
 
-/** An existing user keeps their roles, and only gets the application's files. */
+/**
+ * Adds the application's usual access to a request that names none. An existing user keeps their roles, and only gets
+ * the application's files.
+ */
 function withUsualAccess({ access }: Plan, request: UserRequest): UserRequest {
   const { name, roles, permissions, application } = request;
   if (application === undefined || roles.length + permissions.length > 0) return request;
@@ -62,8 +68,9 @@ function withUsualAccess({ access }: Plan, request: UserRequest): UserRequest {
 }
 
 /**
- * A command that names no access gives an existing user none, because their entry may have a pending edit. It only completes
- * an interrupted run, which may have created the user without the application's usual role.
+ * Returns the roles to grant in the store. A command that names no access grants an existing user nothing, because
+ * their entry may have a pending edit. It only completes an interrupted run, which may have created the user without
+ * the application's usual role.
  */
 function namedRoles(decision: AccessDecision, request: UserRequest, { name, roles }: User): readonly string[] {
   const { state } = decision;
@@ -79,7 +86,7 @@ function namedRoles(decision: AccessDecision, request: UserRequest, { name, role
 export const haveSameRoles = (one: Pick<User, 'roles'>, other: Pick<User, 'roles'>): boolean =>
   isDeepStrictEqual(one.roles.toSorted(), other.roles.toSorted());
 
-/** @throws WizardError `answer-refused` */
+/** Throws `answer-refused` if the name is not a valid user name. */
 export function requireValidName(name: string): void {
   const finding = userNameRule(name);
   if (finding === undefined) return;
@@ -89,16 +96,22 @@ export function requireValidName(name: string): void {
   throw invalidAnswerError(finding.what, /[ :]/.test(name) ? `${hint}; ${byHand}` : hint);
 }
 
-/** The entry of a user who may exist already. @throws WizardError `answer-refused` if they differ from the request */
+/**
+ * Merges the requested entry with the plan's entry for that user, if there is one. It throws `answer-refused` if the
+ * existing user conflicts with the request.
+ */
 export function mergeUser(known: User | undefined, user: User): User {
   if (known === undefined) return user;
-  // This gives an existing client a kit.
+  // An existing client that has only its own certificate now gets a kit.
   if (known.key === 'existing' && (known.roles.length === 0 || haveSameRoles(known, user)))
     return { until: known.until ?? {}, ...(known.prefix && { prefix: known.prefix }), ...user };
   return updateKnownUser(known, user);
 }
 
-/** A repeated command may change end dates, and complete the kit for an application. */
+/**
+ * Updates an existing user's entry. A repeated command may only change end dates, or complete the kit for an
+ * application.
+ */
 function updateKnownUser(known: User, user: User): User {
   const { name, application, until } = user;
   const exists = `the plan already has the user ${name}`;
@@ -118,7 +131,7 @@ function updateKnownUser(known: User, user: User): User {
   return { ...dated, application, password: known.password || user.password };
 }
 
-/** @throws WizardError `answer-refused` */
+/** Throws `answer-refused` if the user was invited, and so gets kits from the portal. */
 function refuseInvitedUser(plan: Plan, name: string): void {
   if (!invitedUsersOf(plan).some((user) => user.name === name)) return;
   throw invalidAnswerError(
@@ -128,9 +141,8 @@ function refuseInvitedUser(plan: Plan, name: string): void {
 }
 
 /**
- * Several users share the role of the first.
- * @param fields what else their entries need
- * @throws WizardError `answer-refused`
+ * Decides the changes for `user add`. Several users share one role, which is named after the first.
+ * @param fields Further fields for each user's entry.
  */
 export function decideNewUsers(
   state: AccessState,

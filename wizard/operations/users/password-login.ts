@@ -1,4 +1,4 @@
-// An adopted etcd without --client-cert-auth knows its users by their passwords only.
+// Handles an adopted etcd without --client-cert-auth, which identifies users only by password.
 
 import { byName } from '../../access/desired/facts.js';
 import { signsIn } from '../../access/passwords.js';
@@ -15,7 +15,9 @@ import { type AccessState, requireStore } from './state.js';
 
 const flagHint = 'restart the members with --client-cert-auth and --trusted-ca-file';
 
-/** While auth is disabled, no password is in use. @throws WizardError `answer-refused` */
+/**
+ * Checks that `password` is the user's current password. It passes while auth is disabled, when no password is in use.
+ */
 async function requirePresentPassword({ plan, dir, signal }: Workspace, name: string, password: string): Promise<void> {
   if ((await withRootClient(plan, dir, ({ auth }) => signsIn(auth, name, password, signal))) !== false) return;
   throw invalidAnswerError(
@@ -25,9 +27,9 @@ async function requirePresentPassword({ plan, dir, signal }: Workspace, name: st
 }
 
 /**
- * What new users need in the plan, so that their kits sign in. The store does not reveal whether a user that Quorate
- * did not create has a password.
- * @throws WizardError `answer-refused` for an existing user, whose clients a kit's password would lock out
+ * Returns the plan fields that new users need for their kits to sign in. The store does not reveal whether a user that
+ * Quorate did not create has a password. It throws `answer-refused` if a kit's password could lock out the clients of
+ * an existing user.
  */
 export async function chooseLogin(
   workspace: Workspace,
@@ -40,7 +42,7 @@ export async function chooseLogin(
   const planned = byName(workspace.plan.access.users);
   const wasAdopted = await isAdopted(workspace.dir);
   const mayHavePassword = (name: string): boolean => !planned.has(name) || (wasAdopted && !planned.get(name)?.password);
-  // Such a password would replace the one in use at the next apply.
+  // Without the store this password can't be tested, and it would replace the password in use at the next apply.
   const isUntested = typeof password === 'string' || (usesGateway(request) && password !== true);
   if (wasAdopted && isUntested) requireStore(state);
   const taken = names.find((name) => facts.store.users.has(name) && mayHavePassword(name));
@@ -60,7 +62,7 @@ export async function chooseLogin(
   return {};
 }
 
-/** @throws WizardError `answer-refused` */
+/** Throws `answer-refused` if the cluster ignores the user names in certificates. */
 export async function requireCertificateLogin(workspace: Workspace): Promise<void> {
   if (!(await ignoresCertificateNames(workspace))) return;
   throw new WizardError(

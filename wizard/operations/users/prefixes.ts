@@ -24,7 +24,10 @@ export const isSameRange = (a: Permission, b: Permission): boolean => a.key === 
 export const overlap = (a: EffectivePermissions, b: EffectivePermissions): boolean =>
   !coversPermissions(noPermissions, intersectPermissions(a, b));
 
-/** It is recorded even if a wider permission covers it, because that one may be revoked next. */
+/**
+ * Adds a permission. It is recorded even if a wider permission covers it, because the wider permission may be revoked
+ * next.
+ */
 export function withPermission(held: readonly PlanPermission[], added: PlanPermission): readonly PlanPermission[] {
   const same = held.find((each) => isSameRange(fromPlanPermission(each), fromPlanPermission(added)));
   if (same === undefined) return [...held, added];
@@ -32,7 +35,7 @@ export function withPermission(held: readonly PlanPermission[], added: PlanPermi
   return [...held.filter((each) => each !== same), { ...same, access: 'readwrite' }];
 }
 
-/** What is left of permissions without those for exactly the ranges of `revoked`. */
+/** Removes the `revoked` access from the permissions in `held` that have exactly the same range. */
 export function withoutPermissions<Item extends { readonly access: Access }>(
   held: readonly Item[],
   revoked: readonly PlanPermission[],
@@ -53,9 +56,9 @@ export const withoutStoredPermissions = (
 ): Permission[] => withoutPermissions(held, revoked, (each) => each);
 
 /**
- * The permissions that would still give revoked access, since the store can't exclude keys from one. Those within a
- * revoked permission were granted separately, and stay.
- * @param all the permissions among which the revoked ones are looked for
+ * Finds the permissions that would still give revoked access, since the store can't exclude keys from a range. Narrower
+ * permissions within a revoked permission are no conflict, because they were granted separately.
+ * @param all The permissions in which to look for the revoked permissions.
  */
 export function findConflicts(
   held: readonly Permission[],
@@ -80,7 +83,10 @@ export function conflictHint(conflicts: readonly Permission[]): string {
   return `these options take only prefixes: edit the role in the plan, then run ${command('apply --live')}`;
 }
 
-/** Options take several prefixes, so a name that follows one is read as another. */
+/**
+ * Returns a warning for each prefix that is probably a mistake. For example, options take several prefixes, so a user
+ * or role name that follows a prefix is read as another prefix.
+ */
 export function findDoubtfulPrefixes(permissions: readonly PlanPermission[]): readonly string[] {
   const prefixes = permissions.flatMap((each) => ('prefix' in each ? each.prefix : []));
   const hasPaths = prefixes.some((prefix) => prefix.includes('/'));

@@ -17,7 +17,7 @@ export function invalidUserError(error: unknown): unknown {
   return invalidAnswerError(errors.map(({ what }) => what).join('; '), [...hints].join('; ') || 'check the arguments');
 }
 
-/** @throws WizardError `answer-refused` */
+/** Returns the plan's user with this name. It throws `answer-refused` if there is none. */
 export function requireUser(plan: Plan, name: string): User {
   const user = usersOf(plan).find((each) => each.name === name);
   if (user !== undefined) return user;
@@ -25,7 +25,7 @@ export function requireUser(plan: Plan, name: string): User {
   throw invalidAnswerError(`the plan has no user ${JSON.stringify(name)}`, `users: ${names.join(', ')}`);
 }
 
-/** @throws WizardError `answer-refused` */
+/** Returns the plan's role with this name. It throws `answer-refused` if there is none. */
 export function requireRole({ access: { roles } }: Plan, name: string): Role {
   const role = roles.find((each) => each.name === name);
   if (role !== undefined) return role;

@@ -41,7 +41,6 @@ import { type AccessState, readOfflineState, readStateOfUsers } from './state.js
 
 const timeoutMs = 10_000;
 
-/** The result of removing a user. */
 export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly revoked: readonly string[];
   readonly store: 'removed' | 'not-there' | { readonly unreachable: string };
@@ -49,7 +48,7 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   /** False if the portal may have issued certificates that DIR does not know yet. */
   readonly complete: boolean;
   readonly verifications: readonly Verification[];
-  /** Why the revocation list is not on all hosts. The caller throws it after its report. */
+  /** Why the revocation list is not on all hosts. The caller throws this error after reporting the result. */
   readonly uploadFailure: Error | undefined;
   /** Whether open watches were closed: etcd checks permissions only when a watch starts. */
   readonly watchesEnded: boolean;
@@ -68,8 +67,11 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
 }
 
 /**
- * Revokes the user's certificates, then removes the user from the store and the plan. A repeated call completes an interrupted one.
- * @throws WizardError `answer-refused` before anything is revoked, `no-such-user`, `busy`, `rotation` · PkiError · ClusterError if a running store rejects it
+ * Revokes the user's certificates, then removes the user from the store and the plan. A repeated call completes an
+ * interrupted one.
+ * @throws {@link WizardError} `no-such-user` if the user is unknown, or `answer-refused` if the change to the plan is
+ * refused. Nothing has been revoked in either case.
+ * @throws {@link ClusterError} if a running store rejects the removal.
  */
 export function removeUser(workspace: Workspace, name: string): Promise<UserRemoval> {
   const { dir, signal } = workspace;
@@ -77,7 +79,7 @@ export function removeUser(workspace: Workspace, name: string): Promise<UserRemo
   return withLock(dir, { signal }, () => remove(workspace, name, now));
 }
 
-/** @throws WizardError `usage` */
+/** Throws `usage` if the name is root, which can't be removed. */
 export function requireRemovableName(name: string): void {
   if (name === rootUserAndRole)
     throw usageError(
@@ -86,7 +88,11 @@ export function requireRemovableName(name: string): void {
     );
 }
 
-/** A store that does not respond may have any user. @throws WizardError `usage`, `no-such-user` */
+/**
+ * Checks that the plan, the history, the ledger or the store knows the user. Any valid name passes if the store does
+ * not respond, because the store may have that user. It throws `usage` if the name is invalid, or `no-such-user` if it
+ * is unknown.
+ */
 async function requireKnownUser(workspace: Workspace, state: AccessState, name: string, now: Date): Promise<void> {
   const { plan, dir } = workspace;
   const { facts, history, unreachable } = state;
@@ -103,7 +109,10 @@ async function requireKnownUser(workspace: Workspace, state: AccessState, name: 
   throw new WizardError('no-such-user', `there is no user ${name} in the plan, the ledger or the store`, { hint });
 }
 
-/** Only the store knows all holders of a role. Pure. */
+/**
+ * Decides to remove a user and their own roles. The roles are kept if the store is unreachable, because only the store
+ * knows all holders of a role. Pure.
+ */
 export function decideUserRemoval(state: AccessState, name: string): AccessDecision {
   const decision = new AccessDecision(state);
   decision.users.set(name, undefined);
@@ -112,7 +121,10 @@ export function decideUserRemoval(state: AccessState, name: string): AccessDecis
   return decision;
 }
 
-/** The steps before the plan's change, so that a repeated call finds the user there. */
+/**
+ * Ends the user's credentials, and looks for their leases. It runs before the plan changes, so that a repeated call
+ * still finds the user in the plan.
+ */
 async function endAccess(workspace: Workspace, name: string) {
   const { plan, engine, runtime } = workspace;
   const ended = await endCredentials(workspace, { kind: 'users', names: [name], fromStore: true });
@@ -123,7 +135,7 @@ async function endAccess(workspace: Workspace, name: string) {
   const search = roles === undefined ? noLeases : await searchLeases(workspace, name, roles);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && usersOf(plan).some((user) => user.name === name));
-  // On servers, a restart needs a separate confirmation.
+  // Only local members are restarted here, because a restart on servers needs a separate confirmation.
   const restarts = mayWatch && runtime.driver.control === 'processes';
   const watchesEnded = engine.closesRevokedConnections || (restarts && (await closeConnections(workspace)));
   return { ended, store, watchesEnded, ...search };
@@ -132,7 +144,7 @@ async function endAccess(workspace: Workspace, name: string) {
 async function remove(workspace: Workspace, name: string, now: Date): Promise<UserRemoval> {
   const { plan, dir, signal } = workspace;
   requireRemovableName(name);
-  // Certificates are revoked whatever is wrong with the store.
+  // Fall back to DIR's state on any error, so that certificates are revoked whatever is wrong with the store.
   const state = await readStateOfUsers(workspace, [name]).catch((error: Error) =>
     signal.aborted ? Promise.reject(error) : readOfflineState(workspace, error.message),
   );
@@ -142,7 +154,7 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   const { workspace: edited, difference } = await writeAccessChange(change);
   const { result: revoked, later, listed, delivered, complete } = ended;
   const hasCa = !(await needsCaImport(plan, dir));
-  // Other names have no kit, and are not safe in a path.
+  // An invalid user name has no kit, and is not safe to use in a path.
   const kit = userNameRule(name) === undefined ? await moveToRetired(dir, kitFolder(name), now) : undefined;
   await syncPortalRecords(edited.plan, dir, now);
   const uploadFailure = await deliverRevocations(edited);
@@ -170,7 +182,10 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   };
 }
 
-/** Certificates from before an adoption are revoked only if they were found, and no member presents them. */
+/**
+ * Whether the user may still have a certificate from before the adoption. Such a certificate is revoked only if it was
+ * found and no member presents it.
+ */
 async function hasUnrevokedCertificates(dir: string, name: string, now: Date): Promise<boolean> {
   return (await findNameRisks(dir, [name], now)).some(({ hasUnknownCertificate }) => hasUnknownCertificate);
 }
@@ -179,13 +194,16 @@ type LeaseSearch = LeaseSearchResult & Pick<UserRemoval, 'leasesError'>;
 
 const noLeases: LeaseSearch = { leases: [], unseen: 0, leasesError: undefined };
 
-/** The user is removed even if the leases can't be listed. */
+/**
+ * Finds the leases on keys that the user could write. A failure is returned as `leasesError`, so that the user is still
+ * removed.
+ */
 async function searchLeases(
   { plan, dir, signal }: Workspace,
   name: string,
   roles: readonly string[],
 ): Promise<LeaseSearch> {
-  // A lease outlasts the role with which it was created.
+  // Include the user's former roles, because a lease outlasts the role with which it was created.
   const former = accessLog(await openHistoryFile(dir).read()).users.get(name)?.ended;
   const search = async (client: EtcdClient, late: AbortSignal): Promise<LeaseSearch> => {
     const ended = (await client.auth.roleList({ signal: late })).filter((role) => former?.has(role));
@@ -200,7 +218,7 @@ async function searchLeases(
   }
 }
 
-/** @throws the failure of a store that responds */
+/** Summarizes what happened to the user in the store. It rethrows the failure unless the store was unreachable. */
 function storeOutcome(deletion: StoreDeletion): UserRemoval['store'] {
   if ('deleted' in deletion) return deletion.deleted.size > 0 ? 'removed' : 'not-there';
   if (isUnreachable(deletion.failure)) return { unreachable: deletion.failure.message };

@@ -18,7 +18,7 @@ import { userNameRule } from '../../plan/rules.js';
 
 export interface AccessRequestOptions {
   readonly name: string;
-  /** Absolute. */
+  /** The absolute path of the folder for the key and the request. */
   readonly folder: string;
   readonly keyType: KeyType;
   /** An existing key to use instead of a new one. It is not copied. */
@@ -28,15 +28,12 @@ export interface AccessRequestOptions {
 interface Requested {
   readonly keyPath: string;
   readonly csrPath: string;
-  /** The complete fingerprint of the key, and a short one to compare by phone. */
+  /** The key's complete fingerprint. `spoken` is a short form to compare by phone. */
   readonly fingerprint: string;
   readonly spoken: string;
 }
 
-/**
- * Creates a key and a certificate signing request on the user's machine, without DIR.
- * @throws WizardError `usage` · PkiError `file-exists`, `key-unreadable`, or a file system error
- */
+/** Creates a key and a certificate signing request on the user's machine, without DIR. */
 export async function requestAccess({ name, folder, keyType, keyFile }: AccessRequestOptions): Promise<Requested> {
   const finding = userNameRule(name);
   if (finding !== undefined) {

@@ -1,4 +1,4 @@
-// Keeps former users from gaining the access of new ones with the same names.
+// Keeps former users from gaining the access of new users with the same names.
 
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireRevocationRecords } from '../../dir/compromised-keys.js';
@@ -11,7 +11,7 @@ import { printRevokedUsers } from '../credentials/reconcile-report.js';
 import { revokeFormerHolders } from '../credentials/revoke.js';
 import { deliverRevocations } from '../deliver-certificates.js';
 
-/** Tries whether the revoked certificates with these names are rejected. @throws WizardError `answer-refused` */
+/** Tests that the members reject the revoked certificates with these names. */
 async function requireUnusedNames(workspace: Workspace, names: readonly string[], now: Date): Promise<void> {
   const { plan, dir } = workspace;
   const revoked = names.length === 0 ? [] : await revokedCertificatesOf(plan, dir, names, now);
@@ -23,7 +23,10 @@ async function requireUnusedNames(workspace: Workspace, names: readonly string[]
   await refuseReadmission(workspace, names);
 }
 
-/** Call it before the plan has these users. @param issuedBy as for `revokeFormerHolders` @throws WizardError `answer-refused` */
+/**
+ * Revokes the credentials that former users have for these names. Call it before the new users are added to the plan.
+ * @param issuedBy With `portal`, certificates from `quorate cert issue` do not count, as in `revokeFormerHolders`.
+ */
 export async function revokeAccessOfReusedNames(
   workspace: Workspace,
   names: readonly string[],

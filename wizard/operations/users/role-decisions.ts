@@ -21,7 +21,10 @@ const givenByPortal = (name: string): WizardError =>
     `first delete it from portal.requests and portal.signIn in the plan, and run ${command('apply')}`,
   );
 
-/** Adding a role that the store has with other permissions would change what its holders may do. */
+/**
+ * Decides the changes for `role add`. It refuses a role that users hold in the store with other permissions, because
+ * adding it would change what they may do.
+ */
 export function decideRoleAddition(state: AccessState, role: Role): AccessDecision {
   const { name, permissions } = role;
   const decision = new AccessDecision(state);
@@ -45,7 +48,7 @@ export function decideRoleAddition(state: AccessState, role: Role): AccessDecisi
   return decision;
 }
 
-/** A role that the store lacks is created as the plan has it. */
+/** Decides the changes for `role grant`. A role that the store lacks is created with all its planned permissions. */
 export function decideRoleWidening(state: AccessState, { name, permissions }: Role): AccessDecision {
   requireRole(state.plan, name);
   const decision = new AccessDecision(state);
@@ -54,7 +57,9 @@ export function decideRoleWidening(state: AccessState, { name, permissions }: Ro
   return decision;
 }
 
-/** Whatever the store has can be taken away. */
+/**
+ * Checks that the role exists. It need not be in the plan, because any role in the store can be narrowed or removed.
+ */
 function requireKnownRole({ plan, facts }: AccessState, name: string): void {
   if (!facts.store.roles.has(name) || name === rootUserAndRole) requireRole(plan, name);
 }

@@ -1,4 +1,4 @@
-// Creates, changes and removes one role. All of this is safe to repeat, and needs DIR's lock.
+// Creates, changes and removes one role. Each operation is safe to repeat, and the caller must hold DIR's lock.
 
 import { isFilesOnly, type Role } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
@@ -6,14 +6,22 @@ import { type AccessResult, commitAccess, requireInStore } from './commit.js';
 import { decideRoleAddition, decideRoleNarrowing, decideRoleRemoval, decideRoleWidening } from './role-decisions.js';
 import { readAccessState, requireStoreOnceStarted } from './state.js';
 
-/** The store may lack it afterwards. @throws WizardError `answer-refused` if it exists with other permissions, `not-running` */
+/**
+ * Adds a role. If the store is unreachable, the role may be added only to the plan.
+ * @throws {@link WizardError} `answer-refused` if the role exists with other permissions, or `not-running` if a cluster
+ * that has been started does not respond.
+ */
 export async function addRole(workspace: Workspace, role: Role): Promise<AccessResult> {
   const decision = decideRoleAddition(await readAccessState(workspace), role);
   if (!isFilesOnly(workspace.plan)) await requireStoreOnceStarted(workspace, decision.state);
   return commitAccess(workspace, decision);
 }
 
-/** @throws WizardError `answer-refused`, `not-running` */
+/**
+ * Adds permissions to a role.
+ * @throws {@link WizardError} `answer-refused` if the plan lacks the role, or `not-running` if the store does not
+ * respond.
+ */
 export async function grantPermissions(workspace: Workspace, role: Role): Promise<AccessResult> {
   const decision = decideRoleWidening(await readAccessState(workspace), role);
   await requireStoreOnceStarted(workspace, decision.state);
@@ -21,15 +29,19 @@ export async function grantPermissions(workspace: Workspace, role: Role): Promis
 }
 
 /**
- * Narrower permissions within a revoked one stay in effect throughout.
- * @throws WizardError `answer-refused` if any other permission of the role still grants it, `not-running`
+ * Removes permissions from a role. Narrower permissions within a revoked range stay in effect throughout.
+ * @throws {@link WizardError} `answer-refused` if another permission of the role still grants that access, or
+ * `not-running` if the store does not respond.
  */
 export async function revokePermissions(workspace: Workspace, role: Role): Promise<AccessResult> {
   const decision = decideRoleNarrowing(await readAccessState(workspace), role);
   return requireInStore(await commitAccess(workspace, decision, { endsAccess: true }));
 }
 
-/** @throws WizardError `answer-refused` while users have the role, `not-running` */
+/**
+ * Deletes a role from the plan and the store.
+ * @throws {@link WizardError} `answer-refused` if users have the role, or `not-running` if the store does not respond.
+ */
 export async function removeRole(workspace: Workspace, name: string): Promise<AccessResult> {
   return commitAccess(workspace, decideRoleRemoval(await readAccessState(workspace), name), { endsAccess: true });
 }

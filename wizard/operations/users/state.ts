@@ -1,4 +1,4 @@
-// What a command for users or roles reads before it decides.
+// Reads the state that a command for users or roles needs before it decides.
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
@@ -24,7 +24,7 @@ import type { Workspace } from '../../workspace.js';
 
 export interface AccessState {
   readonly plan: Plan;
-  /** With an empty store if that could not be read. */
+  /** The facts about users and roles. Their `store` is empty if the store could not be read. */
   readonly facts: AccessFacts;
   readonly history: AccessHistory;
   /** The users that were read from the store; undefined for all. */
@@ -36,7 +36,10 @@ export interface AccessState {
   readonly recordedRoles?: UsersAndRoles['roles'];
 }
 
-/** What a command knows besides the store. Until it names an end date, the history's is the latest that counts. */
+/**
+ * Returns the plan's facts with no grant marked as redated. Until a command sets an end date, no grant lasts beyond its
+ * end date in the history.
+ */
 const planWithoutExtensions = async (
   { access }: Plan,
   dir: string,
@@ -45,7 +48,10 @@ const planWithoutExtensions = async (
   redated: new Map(),
 });
 
-/** The initial access also has the changes that were saved while the cluster was stopped, so it takes precedence. */
+/**
+ * Reads the roles from the history and from the members' initial access files. Those files take precedence, because
+ * they also have the changes that were saved while the cluster was stopped.
+ */
 async function readRecordedRoles(plan: Plan, dir: string, history: AccessHistory): Promise<UsersAndRoles['roles']> {
   const { removedRoles } = accessLog(history);
   const logged = history.flatMap(({ kind, role = '', ranges = [] }) =>
@@ -54,7 +60,7 @@ async function readRecordedRoles(plan: Plan, dir: string, history: AccessHistory
   return new Map([...logged, ...(await readWrittenRoles(plan, dir))]);
 }
 
-/** What DIR knows alone. */
+/** Builds the access state from DIR alone, for when the store can't be read. */
 export async function readOfflineState({ plan, dir, now }: Workspace, unreachable: string): Promise<AccessState> {
   const history = await openHistoryFile(dir).read();
   const known = { ...(await readAuthorities(plan, dir, history, now())), ...(await planWithoutExtensions(plan, dir)) };
@@ -63,12 +69,13 @@ export async function readOfflineState({ plan, dir, now }: Workspace, unreachabl
   return { plan, facts, history, scope: [], authIsOn: false, unreachable, recordedRoles };
 }
 
-/** Long enough for an election. Later requests have the client's own limit. */
+/** The timeout of the first request, long enough for an election. Later requests use the client's own timeout. */
 const connectTimeoutMs = 15_000;
 
 /**
- * Reads all roles, and these users or all.
- * @throws ClusterError if a running cluster rejects it · WizardError `files-refused`
+ * Reads all roles, and the users in `scope` or else all users. If the store is unreachable, it returns the state from
+ * DIR alone.
+ * @throws {@link ClusterError} if a running cluster rejects a request.
  */
 export async function readAccessState(workspace: Workspace, scope?: readonly string[]): Promise<AccessState> {
   const { plan, dir, signal, now } = workspace;
@@ -110,7 +117,7 @@ export function findLeftoverRoles({ plan, store }: AccessFacts, users: readonly 
   return deleted.filter((role) => users.includes(/^(.+)-(reader|writer)\d*$/.exec(role)?.[1] ?? ''));
 }
 
-/** Reads the other users only if it may matter who holds a role. @throws like `readAccessState` */
+/** Reads the access state of the named users. It reads all users only if it may matter who else holds a role. */
 export async function readStateOfUsers(workspace: Workspace, names: readonly string[]): Promise<AccessState> {
   const { roles } = workspace.plan.access;
   if (roles.some(({ owner }) => owner !== undefined && names.includes(owner))) return readAccessState(workspace);
@@ -134,12 +141,15 @@ export const notRunningError = (what: string, reason: string): WizardError =>
     hint: `start the cluster, then run the same command again; ${command('status')} says how`,
   });
 
-/** @throws WizardError `not-running` */
+/** Throws `not-running` if the store could not be read. */
 export function requireStore({ unreachable }: AccessState): void {
   if (unreachable !== undefined) throw notRunningError('the cluster does not respond', unreachable);
 }
 
-/** Grants may be prepared in the plan of a cluster that Quorate has not started. @throws WizardError `not-running` */
+/**
+ * Requires a reachable store, unless Quorate has neither started nor adopted the cluster. Grants for such a cluster may
+ * be prepared in the plan. It throws `not-running` if the store is required but could not be read.
+ */
 export async function requireStoreOnceStarted({ dir, runtime }: Workspace, state: AccessState): Promise<void> {
   if ((await runtime.driver.startedMembers(dir)).length > 0 || (await isAdopted(dir))) requireStore(state);
 }

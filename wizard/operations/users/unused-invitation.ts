@@ -6,7 +6,10 @@ import { invitedUsersOf } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { validUserCertificates } from '../credentials/certificates.js';
 
-/** Those of these users who were invited, and have no credentials yet. None if the store does not respond. */
+/**
+ * Returns the users in `among` who were invited but have no credentials yet. The set is empty if the store does not
+ * respond.
+ */
 export async function findUnjoinedUsers(
   { plan, dir, now }: Workspace,
   { store, history, renewable }: PortalView,
