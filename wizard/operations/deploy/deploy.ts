@@ -31,7 +31,7 @@ import { checkRestoredEngine } from '../restore.js';
 import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
 
 export interface DeployOptions extends Pick<RolloutOptions, 'dryRun'> {
-  /** Called before anything is changed, with the members that join afterwards. Reject to abort. */
+  /** Called before anything is changed, with the planned rollout and the members that join after it. Throw to abort. */
   readonly review?: (rollout: PlannedRollout, added: readonly Member[]) => Promise<void>;
   readonly members: readonly Member[];
   readonly release?: ReleaseOptions;
@@ -50,7 +50,7 @@ export interface Deployment extends PlannedRollout {
   readonly error: WizardError | undefined;
 }
 
-/** Reconciles the hosts with DIR, starts the members, and lets added ones join. @throws like `rollOut` */
+/** Reconciles the hosts with DIR, starts the members, and then joins added members to the cluster. */
 export async function deploy(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
   const { plan, dir } = workspace;
   const { members, release = {}, restore = false, replaceCa = false, onlyCertificates = false } = options;
@@ -89,7 +89,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
   return { ...rollout, phases: all.flatMap(({ phases }) => phases), facts: all.flatMap(({ facts }) => facts), error };
 }
 
-/** @throws WizardError `unhealthy` unless there is one cluster, and it has these members */
+/** Throws `unhealthy` if the members form separate clusters, or if the cluster lacks one of `members`. */
 async function requireMembership(workspace: Workspace, members: readonly Member[]): Promise<void> {
   const live = await observeLiveMembers(workspace);
   rejectSplitCluster(live);
@@ -100,7 +100,9 @@ async function requireMembership(workspace: Workspace, members: readonly Member[
     });
 }
 
-/** Members with old data and members with restored data would form separate clusters. */
+/**
+ * Refuses a restore that would skip a member, because members with old and restored data would form separate clusters.
+ */
 function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {
   if (!deferred.some(({ step }) => step.kind === 'replace-data')) return;
   const failure = facts.find((each) => each.failure !== undefined)?.failure;
@@ -108,7 +110,7 @@ function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {
   throw failure ?? usageError('a restored snapshot replaces the data of all members at once', hint);
 }
 
-/** `0.2.0 -> 0.1.0`, for each change to an older version. */
+/** Lists the rollout's downgrades, in the form `0.2.0 -> 0.1.0`. */
 export function describeDowngrades({ phases }: PlannedRollout): readonly string[] {
   const found = phases.flat().flatMap((step) => {
     if (step.kind !== 'switch-release' || !step.canRollBack) return [];
@@ -119,7 +121,10 @@ export function describeDowngrades({ phases }: PlannedRollout): readonly string[
   return [...new Set(found)];
 }
 
-/** @returns whether the data is gone as well @throws like `uninstallMembers` */
+/**
+ * Uninstalls members from their hosts.
+ * @returns Whether their data was deleted too.
+ */
 export function removeFromHosts(
   workspace: Workspace,
   members: readonly Member[],
@@ -133,7 +138,7 @@ export function removeFromHosts(
   });
 }
 
-/** @throws WizardError `usage` if a file that was named is for another processor than the rest */
+/** Throws `usage` if the release was built for another architecture than `wanted`. */
 function requireArchitecture(release: Release | undefined, wanted: string | undefined): void {
   if (release?.architecture === undefined || wanted === undefined || release.architecture === wanted) return;
   throw usageError(
@@ -144,8 +149,8 @@ function requireArchitecture(release: Release | undefined, wanted: string | unde
 
 /**
  * Writes an installer for each member, for hosts without SSH.
- * @param wanted the hosts' architecture; by default that of a file in `options`, or else of this machine
- * @returns their paths
+ * @param wanted The hosts' architecture. Defaults to the architecture of a file in `options`, or else of this machine.
+ * @returns The paths of the installers.
  */
 export async function writeInstallers(
   workspace: Workspace,
@@ -186,7 +191,7 @@ export async function warnOfDropIns(workspace: Workspace): Promise<void> {
     workspace.report.warn(`${path} is not installed; move its lines to cluster.systemd in the plan`);
 }
 
-/** The members that are named, or all. @throws WizardError `usage` */
+/** Returns the named members, or all members if `names` is empty. It throws `usage` if a name is not in the plan. */
 export function selectMembersByName({ members }: Plan, names: readonly string[]): readonly Member[] {
   const unknown = names.find((name) => !members.some((member) => member.name === name));
   if (unknown !== undefined) {

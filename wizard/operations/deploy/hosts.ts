@@ -1,4 +1,4 @@
-// What the wizard and the portal do on hosts, outside of a rollout.
+// Host operations that the wizard and the portal commands run outside a rollout.
 
 import { withSay } from '../../dir/session.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
@@ -8,14 +8,20 @@ import { preflightNewCluster } from '../../runtime/hosts/new-cluster.js';
 import { connectAllOrThrow } from '../../runtime/ssh/connect.js';
 import type { Workspace } from '../../workspace.js';
 
-/** DIR need not exist. @throws WizardError `host-failed`, `host-unfit` */
+/**
+ * Runs the preflight checks on the hosts of a new cluster. DIR need not exist yet.
+ * @throws {@link WizardError} `host-failed` if a host can't be reached, or `host-unfit` if it fails a check.
+ */
 export const checkNewHosts = (workspace: Workspace, release: ReleaseOptions): Promise<void> =>
   preflightNewCluster(
     { ...workspace, report: withSay(workspace.report, () => {}), layout: workspace.runtime.layout.hostLayout() },
     release,
   );
 
-/** @throws WizardError `host-failed` */
+/**
+ * Starts the portal's systemd unit on a member's host, and waits for the portal.
+ * @throws {@link WizardError} `host-failed` if the host can't be reached or the portal does not start.
+ */
 export async function startPortalUnit(workspace: Workspace, member: Member): Promise<void> {
   const host = new Host({ ...workspace, layout: workspace.runtime.layout.hostLayout() }, member);
   await connectAllOrThrow([host], workspace.signal);

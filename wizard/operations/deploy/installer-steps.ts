@@ -1,4 +1,4 @@
-// The steps before and after an installer, for hints.
+// Supplies the hints about what to do before and after running an installer.
 
 import { command } from '../../errors/hints.js';
 import { type Member, plannedEtcdVersion } from '../../plan/plan.js';
@@ -6,7 +6,10 @@ import type { Workspace } from '../../workspace.js';
 import { hasRun } from '../member-state/has-run.js';
 import { observeLiveMembers } from '../member-state/live.js';
 
-/** The etcd that a new host's installer has to contain; undefined if the plan decides that. */
+/**
+ * Returns the etcd version that the cluster runs, which a new host's installer has to contain. Undefined if the plan
+ * sets the version, or if installers contain no etcd.
+ */
 export async function etcdVersionForNewHost(workspace: Workspace): Promise<string | undefined> {
   const { plan } = workspace;
   const installsEtcd = plan.cluster.engine === 'etcd' && plan.cluster.run === 'systemd';

@@ -7,7 +7,10 @@ import type { Workspace } from '../../workspace.js';
 import { type Change, refusedChange } from '../edits/change.js';
 import type { LiveMembers } from '../member-state/live.js';
 
-/** Names the edits behind a failed preflight check: a member was given another folder or server, where its data is not. */
+/**
+ * Explains a failed preflight check by the plan edits that caused it: a member was given another folder or server,
+ * which does not have its data.
+ */
 export function findDataLeftBehind(
   { plan }: Workspace,
   { list = [] }: LiveMembers,

@@ -1,4 +1,4 @@
-// Continues from an older copy of DIR, or from a new one, after the copy that deployed the hosts was lost.
+// Recovers the hosts' revocations into an older or a new copy of DIR, after the copy that deployed the hosts was lost.
 
 import { join } from 'node:path';
 import { readCertificate } from '#pki';
@@ -25,13 +25,13 @@ const identify = (workspace: Workspace) =>
   identifyHosts({ ...workspace, layout: workspace.runtime.layout.hostLayout() }, true);
 
 export interface RevocationRecovery {
-  /** The serials that were revoked in DIR. */
+  /** The serial numbers that were added to DIR's revocations. */
   readonly imported: readonly string[];
-  /** Hosts that were left out. */
+  /** The errors of the hosts that were skipped. */
   readonly failures: readonly WizardError[];
 }
 
-/** Imports the lists' revocations into DIR, and signs a list with a higher CRL number than theirs. */
+/** Imports the revocations in these CRLs into DIR, and signs a CRL with a higher number than any of them. */
 async function importLists(lists: readonly CrlSummary[], options: Workspace): Promise<readonly string[]> {
   const { dir } = options;
   const now = options.now();
@@ -54,7 +54,10 @@ async function importLists(lists: readonly CrlSummary[], options: Workspace): Pr
   return serials;
 }
 
-/** Imports the generations last, so that DIR still counts as outdated if this is interrupted. */
+/**
+ * Imports the hosts' revocations, and then their generation numbers. With this order, DIR still counts as outdated if
+ * the import is interrupted.
+ */
 async function importHosts(hosts: readonly IdentifiedHost[], options: Workspace): Promise<readonly string[]> {
   const found = hosts.flatMap(({ installation }) => installation ?? []);
   const lists = (await Promise.all(found.map(readInstalledCrl))).filter((list) => list !== undefined);
@@ -67,7 +70,8 @@ async function importHosts(hosts: readonly IdentifiedHost[], options: Workspace)
 }
 
 /**
- * Imports the hosts' revocations before `deploy --replace-ca`, because DIR may return to the old CA. Needs DIR's lock.
+ * Imports the revocations from hosts that trust another CA. It runs before `deploy --replace-ca`, because DIR may
+ * return to the old CA. The caller must hold DIR's lock.
  */
 export const importOtherCaRevocations = (options: Workspace): Promise<readonly string[]> =>
   withSshPool(options, async () =>
@@ -78,8 +82,9 @@ export const importOtherCaRevocations = (options: Workspace): Promise<readonly s
   );
 
 /**
- * Makes DIR the newest copy. On the hosts only their records change. Needs DIR's lock.
- * @throws WizardError `host-failed` if no host can be reached, `host-unfit` if they trust another CA
+ * Imports the hosts' revocations, and marks DIR as the newest copy. On the hosts, only Quorate's records change. The
+ * caller must hold DIR's lock. It throws `host-failed` if no host can be reached, or `host-unfit` if the hosts trust
+ * another CA.
  */
 export const recoverRevocationsFromHosts = (options: Workspace): Promise<RevocationRecovery> =>
   withSshPool(options, async () => {
@@ -105,7 +110,7 @@ export const recoverRevocationsFromHosts = (options: Workspace): Promise<Revocat
     return { imported, failures: [...unreachable, ...(await recordGeneration(own, options))] };
   });
 
-/** For hosts without SSH: recovers from one host's revocation list. @throws PkiError if it can't be read */
+/** Imports the revocations from a copy of one host's CRL, for hosts without SSH. */
 export const recoverRevocationsFromCrl = async (path: string, options: Workspace): Promise<RevocationRecovery> => ({
   imported: await importLists([await readCrlSummary(path)], options),
   failures: [],

@@ -1,4 +1,5 @@
-// Checks that every member has the same member list and auth state. A client of the whole cluster asks only one of them.
+// Checks that every member has the same member list and auth state. Each member is queried separately, because a client
+// of the whole cluster would ask only one of them.
 
 import { isDeepStrictEqual } from 'node:util';
 import { formatHexId } from '#cluster';
@@ -11,7 +12,7 @@ import type { Workspace } from '../../workspace.js';
 /** What one member reports. A field is undefined if its request failed. */
 export interface MemberView {
   readonly name: string;
-  /** Sorted, and separated by commas. */
+  /** The IDs in the member's list, sorted and separated by commas. */
   readonly memberIds: string | undefined;
   readonly authEnabled: boolean | undefined;
 }
@@ -31,7 +32,7 @@ const readView = ({ plan, dir, signal }: Workspace, member: Member): Promise<Mem
     return { name: member.name, memberIds: ids?.sort().join(', '), authEnabled: auth?.enabled };
   });
 
-/** Pure. */
+/** Describes how one member's view differs from the others, or returns undefined if they agree. Pure. */
 export function findDisagreement(
   { memberIds, authEnabled }: MemberView,
   all: readonly MemberView[],
@@ -43,7 +44,10 @@ export function findDisagreement(
   return undefined;
 }
 
-/** A disagreement counts only if the members repeat it, since their responses may straddle a change. */
+/**
+ * Reads and compares the views of the named members. A disagreement counts only if a second read confirms it, because
+ * the responses may straddle a change.
+ */
 export async function compareMemberViews(
   workspace: Workspace,
   names: readonly string[],

@@ -1,4 +1,4 @@
-// The certificates of a status report.
+// Builds the list of certificates in a status report.
 
 import { join } from 'node:path';
 import { daysLeft, type Finding, type KeyPairPaths, keyPairInspector, readCertificate } from '#pki';
@@ -14,7 +14,7 @@ import type { HostInstallation } from '../upkeep/on-host/installation.js';
 import { certificatePaths } from '../upkeep/on-host/installation.js';
 import type { CertificateReport, MemberReport } from './report.js';
 
-/** The names in the JSON output. */
+/** Returns the name that a certificate has in the JSON output. */
 function reportName({ kind, name, where }: InventoryEntry): string {
   if (kind === 'ca' || kind === 'portal-ca') return name.replace(/(cluster )?CA$/, 'authority');
   if (kind === 'file' && where.startsWith(kitsFolder)) return `user ${name}`;
@@ -40,7 +40,10 @@ export function reportEntry(entry: InventoryEntry, now: Date, reason = entry.rea
   };
 }
 
-/** Finds faults besides expiry in a file of the plan. The CA may be kept elsewhere: its absence is no fault of the certificate. */
+/**
+ * Returns a problem other than expiry with one of the plan's certificates. A missing CA is not a problem of the
+ * certificate, because the CA may be kept elsewhere.
+ */
 async function faultOf(
   { where, keyPath, reason }: InventoryEntry,
   dir: string,
@@ -54,7 +57,7 @@ async function faultOf(
   )?.message;
 }
 
-/** Omits the devices that renew on time, of which there may be thousands. */
+/** Builds a report for each certificate. It omits devices that renew on time, because there may be thousands. */
 export async function reportInventory(
   inventory: readonly InventoryEntry[],
   dir: string,

@@ -22,8 +22,9 @@ import type { MemberReport, StatusReport } from './report.js';
 import { areOperational, isServing } from './report.js';
 
 /**
- * Auth is planned once the store has its users: until then, playbooks wait for a healthy cluster to run `bootstrap`.
- * In an adopted cluster, the administrator decides when to enable it.
+ * Whether the auth state is acceptable for a healthy cluster. Auth may be disabled until the store has users, because
+ * playbooks wait for a healthy cluster before they run `bootstrap`. In an adopted cluster, the administrator decides
+ * when to enable it.
  */
 async function hasPlannedAuth(
   client: EtcdClient,
@@ -35,7 +36,10 @@ async function hasPlannedAuth(
   return users?.length === 0;
 }
 
-/** Asks twice: otherwise a member that was slow once would be shown with the version of its API. */
+/**
+ * Reads the members' Quorate versions. It retries once, or a member that was briefly slow would be shown with its etcd
+ * API version.
+ */
 async function readVersions(
   plan: Plan,
   dir: string,
@@ -49,7 +53,10 @@ async function readVersions(
     : new Map([...first, ...(await quorateVersions({ ...plan, members: late }, dir, signal))]);
 }
 
-/** Without a quorum there is no `list` of the cluster, but a member that responds has its own. */
+/**
+ * Compares the cluster's member list with the plan. Without a quorum `list` is undefined, so it uses the local list of
+ * a member that responds.
+ */
 async function compareWithPlan(
   { plan, dir, signal }: Workspace,
   responding: Plan,
@@ -60,9 +67,10 @@ async function compareWithPlan(
 }
 
 /**
- * Compares the members' responses. Healthy: all have a leader, one cluster ID, one member list and the planned auth state, and
- * there is no alarm.
- * @param inventory collected meanwhile, so that an unreachable host costs only one timeout
+ * Builds the status report from the members' responses. The cluster is healthy if all members have a leader, the same
+ * cluster ID, the same member list and the planned auth state, and there is no alarm.
+ * @param inventory The certificate inventory. It is collected concurrently, so that an unreachable host costs only one
+ * timeout.
  */
 export async function collectClusterStatus(
   workspace: Workspace,
@@ -114,7 +122,10 @@ export async function collectClusterStatus(
   });
 }
 
-/** Without a plan. @param installation the member on this machine, if it is of that cluster */
+/**
+ * Builds a status report from the client's endpoints, without a plan.
+ * @param installation The member installed on this machine, if it belongs to that cluster.
+ */
 export async function collectEndpointStatus(
   client: EtcdClient,
   installation: HostInstallation | undefined,
@@ -148,7 +159,9 @@ export async function collectEndpointStatus(
   };
 }
 
-/** Empty if no member serves. */
+/**
+ * Reads the hosts' upkeep reports from the store. If that fails, it returns the error, or nothing if no member serves.
+ */
 async function hostUpkeepIn(
   client: EtcdClient,
   cluster: string,

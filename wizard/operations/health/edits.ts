@@ -1,4 +1,4 @@
-// Edits of the plan that are not in effect. Pure.
+// Turns edits of the plan that are not in effect into findings. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
 import { endpointText } from '../../certificates/verify/live.js';
@@ -14,7 +14,10 @@ import type { Change } from '../edits/change.js';
 import { type Health, ifReadable } from './health.js';
 import { areOperational } from './report.js';
 
-/** Files, hosts, stopped members, the member list, auth and permissions have findings of their own, with released codes. */
+/**
+ * Whether another check already reports this change. Files, hosts, stopped members, the member list, auth and
+ * permissions have their own findings, whose codes have been released.
+ */
 function hasOwnFinding({ kind, action, outcome, warning }: Change, health: Health): boolean {
   const report = ifReadable(health.cluster)?.report;
   if (outcome === 'refused') return action === 'remove' && report?.unplannedMembers !== undefined;

@@ -8,7 +8,7 @@ import { applyLive, type DoctorFinding, doctorAdvisoryFinding, doctorWarningFind
 import type { Workspace } from '../../workspace.js';
 
 export interface FileDrift {
-  /** What `quorate apply` would do, except because of a move. */
+  /** The steps that `quorate apply` would take, except those that are needed only because DIR was moved. */
   readonly steps: readonly ApplyStep[];
   /** Set if DIR was moved, and its files still refer to the old folder. */
   readonly move: { readonly from: string; readonly needsRestart: boolean } | undefined;
@@ -45,7 +45,10 @@ function moveProblems({ move, startedBeforeMove }: FileDrift, dir: string): Doct
 const isAboutCertificate = ({ artifact: { kind }, action }: ApplyStep): boolean =>
   kind === 'key-pair' || kind === 'certificate' || (kind === 'authority' && action !== 'restrict');
 
-/** @param verified the paths for which the certificate checks have a more precise finding */
+/**
+ * Returns a finding for each file that differs from the plan, and for a moved DIR.
+ * @param verified The paths for which the certificate checks have a more precise finding.
+ */
 export function fileProblems(drift: FileDrift, dir: string, verified: ReadonlySet<string>): DoctorFinding[] {
   const differences = drift.steps.flatMap((step): DoctorFinding[] => {
     const { action, artifact, because } = step;

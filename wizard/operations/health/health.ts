@@ -28,17 +28,17 @@ export const ifReadable = <Value extends object>(value: Value | Unreadable): Val
 /** What the members report. */
 export interface ClusterHealth {
   readonly report: StatusReport;
-  /** Undefined unless a member has a leader. */
+  /** The store's users and roles. Undefined unless a member has a leader. */
   readonly access: LiveAccess | undefined;
   readonly openConnections: readonly OpenConnections[];
-  /** The revocations that were not confirmed before, as the serving members treat them now. */
+  /** The results of testing the unconfirmed revocations at the serving members. */
   readonly revocations?: readonly Verification[];
   /** How to make the members that accept a revoked certificate reject it. */
   readonly enforcement?: Hint | undefined;
   /** Whether enabling auth could lock out a Kubernetes API server. */
   readonly servesKubernetesWithoutAuth: boolean;
   readonly unfinishedRecovery: string | undefined;
-  /** Undefined if they could not be read. */
+  /** The requests that are waiting for approval. Undefined if they could not be read. */
   readonly waitingRequests?: readonly WaitingRequest[] | undefined;
 }
 
@@ -64,14 +64,14 @@ export interface Health {
   readonly missingUsers: readonly string[] | Unreadable;
   readonly rotation: { readonly stage: RotationStage; readonly replacesKeys: boolean };
   readonly overdueTasks: readonly string[];
-  /** ISO 8601. */
+  /** When the last backup was saved, in ISO 8601. */
   readonly lastBackup: string | undefined;
-  /** In ms since 1970: the latest one on this machine. */
+  /** When the latest backup on this machine was saved, in Unix milliseconds. */
   readonly lastLocalBackup: number | undefined;
-  /** Of the key that signs the shared copies of DIR. */
+  /** The fingerprint of the key that signs the shared copies of DIR. */
   readonly fingerprint: string | undefined;
   /** Set if another administrator has a newer copy of DIR. */
   readonly outdated: Finding | undefined;
-  /** The results of the checks that only the depth `full` runs. */
+  /** The results of the checks that run only at depth `full`. */
   readonly examination: readonly DoctorFinding[] | undefined;
 }

@@ -1,4 +1,4 @@
-// Where the hosts' backups are, from their reports and from which members respond. Pure.
+// Works out which backups the hosts have, from their upkeep reports and from which members respond. Pure.
 
 import { posix } from 'node:path';
 import { snapshotName } from '../../client/snapshot-save.js';
@@ -11,7 +11,7 @@ type BackupSettings = Pick<HostUpkeepSettings['backups'], 'folder' | 'command'>;
 
 /** When the newest backup on a member's host was saved. */
 function newestOn(member: MemberReport, report: UpkeepReport, { command }: BackupSettings): string | undefined {
-  // Release 0.4.0 only reports uploads, which a replaced host inherits.
+  // A report without a member ID is from release 0.4.0. It records only uploads, which a replaced host inherits.
   if (report.memberId === undefined) return command === undefined ? report.backupAt : undefined;
   // After a restore or a replacement, the report may be about another host.
   return member.id === undefined || member.id === report.memberId ? report.newestAt : undefined;
@@ -20,7 +20,10 @@ function newestOn(member: MemberReport, report: UpkeepReport, { command }: Backu
 const outcomeAt = ({ state }: MemberReport): Outcome =>
   state === 'unreachable' ? unverified('its member does not respond') : confirmed;
 
-/** A backup counts as good only if it has left the hosts, or if its host is known to be up. */
+/**
+ * Summarizes the hosts' upkeep reports. A backup counts as good only if it was copied off the hosts, or if its host is
+ * known to be up.
+ */
 export function describeHostUpkeep(
   cluster: string,
   settings: BackupSettings,

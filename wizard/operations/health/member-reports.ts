@@ -16,7 +16,9 @@ function stateOf(status: MemberStatus): MemberReport['state'] {
   return status.leader === status.header.memberId ? 'leader' : 'follower';
 }
 
-/** Through an SSH tunnel, a refused connection is closed or reset. */
+/**
+ * Whether the member's port refused the connection. Through an SSH tunnel, that shows as a closed or reset connection.
+ */
 const isRefused = ({ connectionFailure }: MemberReport): boolean =>
   connectionFailure === 'refused' || connectionFailure === 'closed';
 
@@ -66,12 +68,12 @@ export async function reportMember(client: EtcdClient, member: MemberIdentity): 
   return toMemberReport(member, response);
 }
 
-/** Explains members that are not healthy by their data, logs and pid files. */
+/** Adds a reason and a fix to each unhealthy member, based on its data, logs and pid file. */
 export async function withFaults(workspace: Workspace, members: readonly MemberReport[]): Promise<MemberReport[]> {
   const { plan, dir, runtime } = workspace;
   const stopped = await runtime.driver.stoppedMembers(dir);
   const ill = plan.members.filter(({ name }) => members.some((each) => each.name === name && !isWell(each)));
-  // A login to a host that is down would only cost another timeout.
+  // Only check hosts that are up, because logging in to a host that is down would cost another timeout.
   const withHostUp = ill.filter(({ name }) => members.some((each) => each.name === name && isRefused(each)));
   const lost = (await runtime.driver.findLostData?.(workspace, withHostUp)) ?? [];
   const faults = new Map([...(await runtime.driver.diagnose(dir, ill)), ...lost].map((fault) => [fault.name, fault]));

@@ -26,14 +26,17 @@ function memberProblem(member: MemberReport, repair: Hint): DoctorFinding | unde
   const { state, reason = state, next, command = ['recover'] } = member;
   const where = placeOf(member);
   if (member.ended !== undefined) return doctorErrorFinding('unreachable', where, 'not running', start);
-  // `recover` diagnoses the same faults, and asks before it acts.
+  // The default command is `recover`, which diagnoses the same faults and asks before it acts.
   if (next !== undefined) return { ...doctorErrorFinding('member-broken', where, reason, next), command };
   if (state === 'unreachable') return doctorErrorFinding('unreachable', where, 'does not respond', repair);
 
   return member.isDiverged ? doctorErrorFinding('members-diverged', where, reason, repair) : undefined;
 }
 
-/** @param repair the hint for problems whose cause is unknown */
+/**
+ * Returns findings for members that are down or diverged, for a missing leader, and for alarms.
+ * @param repair The hint for problems whose cause is unknown.
+ */
 export function availabilityProblems(members: readonly MemberReport[], repair: Hint): DoctorFinding[] {
   const states = members.map((member) => ({
     where: placeOf(member),
@@ -46,7 +49,10 @@ export function availabilityProblems(members: readonly MemberReport[], repair: H
 export const areStopped = (members: readonly MemberReport[]): boolean =>
   members.every(({ ended }) => ended !== undefined);
 
-/** Only the member's log can show why it is down. */
+/**
+ * The hint for a member that is down on a host without SSH. It lists several causes, because only the member's log
+ * shows which applies.
+ */
 const repairWithoutSsh = (plan: Plan): Hint => [
   { text: 'if its data or its host is lost', command: ['recover'] },
   { text: `otherwise, ${runtimeFor(plan).texts.restartMember()}` },
@@ -57,7 +63,7 @@ function runningProblems({ plan, cluster, manager, hasRun, awaitsTakeover }: Hea
   const { members = [], absentMembers = [] } = ifReadable(cluster)?.report ?? {};
   const awaitsDeployment = manager !== 'ssh' && ['systemd', 'static-pod'].includes(plan.cluster.run);
   const deploy: Hint = isFilesOnly(plan) ? runtimeFor(plan).texts.start : [{ command: ['deploy'] }];
-  // Until all members of a new cluster run, none serves.
+  // No member of a new cluster serves until all of them run.
   const notRunning = `not installed yet${isFilesOnly(plan) ? ' on all hosts' : ''}, or not running`;
   if (awaitsDeployment && !awaitsTakeover && !hasRun && members.every(({ state }) => state === 'unreachable'))
     return [doctorAdvisoryFinding('not-deployed', 'the cluster', notRunning, deploy)];
@@ -83,7 +89,7 @@ function membershipProblems({ plan, cluster, edits }: Health): DoctorFinding[] {
   const added = ifReadable(edits)?.added.map(({ name }) => name) ?? [];
   const joinHint = (name: string): Hint => {
     if (!runtimeFor(plan).layout.hasMemberFiles) return unplannedMembersHint(plan);
-    // Any other member has been in the cluster before.
+    // A member that was not just added has been in the cluster before, so it needs `recover`.
     return canChange && added.includes(name) ? applyLive : recover;
   };
   const remove = canChange ? unplannedMembersHint(plan) : recover;
@@ -97,7 +103,10 @@ function membershipProblems({ plan, cluster, edits }: Health): DoctorFinding[] {
   ];
 }
 
-/** Where a member is down, that explains why requests fail. */
+/**
+ * Notes the members that could not be compared with the others. It does so only for a healthy cluster, because a member
+ * that is down already explains failed requests.
+ */
 function uncomparedMembers({ cluster }: Health): DoctorFinding[] {
   const { healthy = false, members = [] } = ifReadable(cluster)?.report ?? {};
   const what = 'not verified that it has the same member list and auth state as the others';
@@ -118,7 +127,10 @@ export function memberProblems(health: Health): DoctorFinding[] {
   ];
 }
 
-/** Missing certificates are an error: until a host has the revocation list, its member accepts revoked ones. */
+/**
+ * Reports hosts with outdated files. Outdated certificates are an error, because a member accepts revoked certificates
+ * until its host has the revocation list.
+ */
 export const hostProblems = ({ pendingOnHosts, outdatedControlPlane }: Health): DoctorFinding[] => [
   ...pendingOnHosts.map(({ member, scope }) =>
     scope === 'certificates'

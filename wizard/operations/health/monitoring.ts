@@ -44,21 +44,20 @@ import { startPortalHint } from './services.js';
 // Files for Prometheus and Grafana.
 
 const profile = 'metrics-client';
-/** Without `.crt` and `.key`. */
+/** The path in DIR of Prometheus' certificate and key, without `.crt` or `.key`. */
 const certificateName = join(issuedFolder(profile), 'metrics');
 
 /** The port of Prometheus' node exporter. */
 const nodePort = 9100;
 
 interface MonitoringOptions extends Pick<Session, 'dir' | 'passphrases' | 'now' | 'signal'> {
-  /** Absolute, outside DIR. */
+  /** The output folder, as an absolute path outside DIR. */
   readonly folder: string;
 }
 
 /**
- * Writes what Prometheus and Grafana need, with a client certificate, which is renewed by each run.
- * @returns the paths, and when the certificate expires
- * @throws WizardError `files-refused` if there are other files with these names · PkiError
+ * Writes the files that Prometheus and Grafana need, including a client certificate that each run renews.
+ * @returns The paths, and when the certificate expires.
  */
 export async function writeMonitoringFiles(
   plan: Plan,
@@ -79,7 +78,9 @@ export async function writeMonitoringFiles(
   return { files: await withDirOwnership(folder, write), notAfter };
 }
 
-/** Whether the folder has a key that an earlier run wrote, and that DIR has replaced since. No other key is overwritten. */
+/**
+ * Whether the folder has a key that an earlier run wrote, and that DIR has replaced since. No other key is overwritten.
+ */
 async function hasSupersededKey(folder: string, dir: string): Promise<boolean> {
   const key = await readTextIfPresent(join(folder, monitoringFiles.key));
   const pem = await readTextIfPresent(join(folder, monitoringFiles.certificate));
@@ -90,10 +91,7 @@ async function hasSupersededKey(folder: string, dir: string): Promise<boolean> {
   return (await readKnownChains(dir)).some(({ certificate }) => isSignedBy({ pem }, certificate));
 }
 
-/**
- * Overwrites files only if an earlier run wrote the configuration beside them.
- * @throws WizardError `files-refused` if there are others with these names
- */
+/** Allows files to be overwritten only if an earlier run wrote the Prometheus configuration beside them. */
 async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
   const configuration = await readTextIfPresent(join(folder, monitoringFiles.configuration));
   if (configuration?.startsWith(monitoringFileHeader) === true) return;
@@ -105,13 +103,13 @@ async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
   throw new WizardError('files-refused', what, { folder, others, hint });
 }
 
-/** The key is kept, unless the plan has moved to another type. */
+/** Whether the plan asks for another key type. Only then does a renewal replace the key. */
 const hasOtherKeyType = ({ artifact, certificate }: ManagedCertificate): boolean =>
   artifact.kind === 'key-pair' && certificate !== undefined && certificateKeyType(certificate) !== artifact.keyType;
 
 /**
- * The certificate with which Prometheus reads metrics. Each run renews it, so that the same command helps when it is
- * about to expire and when the CA was replaced.
+ * Issues or renews the certificate with which Prometheus reads metrics. Every run renews it, so that the same command
+ * fixes both an approaching expiry and a replaced CA.
  */
 async function freshCertificate(options: MonitoringOptions, plan: Plan): Promise<Certificate> {
   const { dir, now } = options;

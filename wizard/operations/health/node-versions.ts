@@ -1,4 +1,4 @@
-// Finds an outdated Node.js in what runs on servers, whose own updates don't reach it. Pure.
+// Reports an outdated Node.js in the releases on servers, which the servers' own updates do not cover. Pure.
 
 import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.js';
 import { command, type Hint } from '../../errors/hints.js';
@@ -8,7 +8,7 @@ import { installerHint } from '../../runtime/installer-hints.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { type Health, ifReadable } from './health.js';
 
-/** Undefined where members don't run from a release. */
+/** Explains how to replace the members' Node.js. Returns undefined if the members do not run from a release. */
 function replacementHint({ plan, dir, manager }: Health): Hint | undefined {
   const { run, image } = plan.cluster;
   if (run === 'local' || run === 'external') return undefined;
@@ -28,7 +28,7 @@ export function nodeVersionProblems(health: Health): DoctorFinding[] {
   };
   const { members = [], hostUpkeep } = ifReadable(health.cluster)?.report ?? {};
   const ofMembers = members.flatMap(({ name, quorateVersion, nodeVersion }) => {
-    // With the included store, upkeep runs from the member's release.
+    // Upkeep's Node.js is checked only with etcd. With the included store, upkeep runs from the member's release.
     if (health.plan.cluster.engine === 'etcd')
       return outdated(name, 'its hourly upkeep last ran', hostUpkeep?.nodeVersions?.[name]);
     if (quorateVersion === undefined || nodeVersion !== undefined) return outdated(name, 'it runs', nodeVersion);

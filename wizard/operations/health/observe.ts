@@ -43,10 +43,10 @@ export const observeHealth = (workspace: Workspace, depth: HealthDepth): Promise
   withSharedRoot(workspace.dir, () => observe(workspace, depth));
 
 async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
-  // Logins to hosts would report their progress.
+  // Use a silent reporter, or logins to hosts would print their progress.
   const workspace: Workspace = { ...given, report: silentReporter };
   const { plan, dir, now, runtime, signal } = workspace;
-  // Before any request: comparing thousands of client kits would use up its timeout.
+  // Compare the files before any request starts, because checking thousands of client kits would use up its timeout.
   const files = await observeFiles(workspace).catch(asUnreadable);
   const running = openWorkspace(workspace, await withAddressesInEffect(plan, dir));
   const existing = await withoutUnappliedMembers(running);
@@ -103,14 +103,17 @@ interface Answers {
   readonly access: LiveAccess;
 }
 
-/** Both the report on the members and the comparison with the plan rest on these, so that they can't contradict each other. */
+/**
+ * Queries the members and their access once. The status report and the comparison with the plan both use this result,
+ * so that they can't contradict each other.
+ */
 async function askMembers(workspace: Workspace): Promise<Answers> {
   const { plan, dir, signal } = workspace;
   const live = await observeLiveMembers(workspace);
   return { live, access: await readLiveAccess(reachablePlan(plan, live), dir, signal) };
 }
 
-/** A member that so far is only an entry in the plan has no certificates or ports to check. */
+/** Leaves out members that so far exist only in the plan, because they have no certificates or ports to check. */
 async function withoutUnappliedMembers(workspace: Workspace): Promise<Workspace> {
   const { plan, dir } = workspace;
   const trees = await mapConcurrent(plan.members, ({ name }) => hasMemberTree(dir, name));
@@ -126,7 +129,7 @@ function asUnreadable(error: unknown): Unreadable {
   throw error;
 }
 
-/** Empty before the first `quorate apply`. */
+/** Collects the certificate inventory, which is empty before the first `quorate apply`. */
 async function observeInventory(workspace: Workspace): Promise<readonly InventoryEntry[]> {
   const { plan, dir } = workspace;
   const hasCertificates =

@@ -1,4 +1,4 @@
-// The one list of problems that `status`, `doctor` and the menu show. Pure.
+// Builds the list of problems that `status`, `doctor` and the menu all show. Pure.
 
 import { join } from 'node:path';
 import { needsRenewal } from '../../certificates/due.js';
@@ -23,7 +23,7 @@ import { revocationProblems } from './revocations.js';
 import { serviceFindings } from './services.js';
 import { upkeepProblems } from './upkeep.js';
 
-/** Errors first, then warnings, then notes. */
+/** Returns all findings: errors first, then warnings, then notes. */
 export function findProblems(health: Health, now: Date): readonly DoctorFinding[] {
   const { dir, rotation, examination = [] } = health;
   const files = ifReadable(health.files);
@@ -55,16 +55,16 @@ function pathsReportedElsewhere({ dir, inventory, examination = [] }: Health): R
 }
 
 function unreadableProblems({ files, missingUsers, cluster }: Health): DoctorFinding[] {
-  // A client kit of root that has not been written yet is reported as a missing file.
+  // If root's client kit is not written yet, that is already reported as a missing file, so skip the cluster's error.
   const awaitsApply = 'steps' in files && files.steps.length > 0;
   return [files, missingUsers, ...(awaitsApply ? [] : [cluster])].flatMap((each) =>
     'error' in each ? doctorErrorFinding('authority-unreadable', 'DIR', each.error.message, each.error.hint) : [],
   );
 }
 
-/** Where both have found the same problem, keeps one finding. */
+/** Merges the findings of the quick checks and the full examination, and drops duplicates. */
 function withExamination(quick: readonly DoctorFinding[], examination: readonly DoctorFinding[]): DoctorFinding[] {
-  // The examination has a finding for each port.
+  // The examination reports each unreachable port, which replaces the quick finding for the whole member.
   const isUnreachable = ({ code }: DoctorFinding): boolean => code === 'unreachable';
   const kept = examination.some(isUnreachable) ? quick.filter((each) => !isUnreachable(each)) : quick;
   const known = new Set(kept.map(findingKey));
@@ -73,7 +73,10 @@ function withExamination(quick: readonly DoctorFinding[], examination: readonly 
 
 const causedByClock: readonly DoctorCode[] = ['not-yet-valid', 'clock-differs', 'store-unreachable', 'unreachable'];
 
-/** If the clock is behind, not only the CA but every certificate seems not yet valid. Reports only the cause. */
+/**
+ * If this machine's clock is before the start of the CA's validity, every certificate seems not yet valid. This
+ * replaces the resulting findings with one about the clock.
+ */
 function withClockProblem(
   found: readonly DoctorFinding[],
   { inventory, dir }: Health,
@@ -104,7 +107,10 @@ const comparedWithDir: readonly DoctorCode[] = [
   'users-unplanned',
 ];
 
-/** Advice that follows from an outdated DIR would undo the other administrator's change. */
+/**
+ * If another administrator has a newer copy of DIR, reports that and replaces the hints that rely on this copy.
+ * Following those hints would undo the other administrator's change.
+ */
 function withOutdatedDir(found: readonly DoctorFinding[], { outdated }: Health): readonly DoctorFinding[] {
   if (outdated === undefined) return found;
   const { what, hint } = outdated;

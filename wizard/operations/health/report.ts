@@ -13,27 +13,27 @@ export interface MemberReport {
   /** The process id, for a member that `up` started on this machine. */
   readonly pid: number | undefined;
   readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'unreachable';
-  /** What is wrong with it. */
+  /** What is wrong with the member. */
   readonly reason?: string;
   readonly connectionFailure?: ConnectionFailure;
-  /** How its process exited, for a local member. */
+  /** How the member's process exited. Set only for a local member. */
   readonly ended?: StopReason;
-  /** The command that fixes it, if known. */
+  /** The command that fixes the problem, if known. */
   readonly next?: string;
   /** The arguments of the command in `next`, unless `recover` repairs the member. */
   readonly command?: readonly string[];
   readonly id?: string;
   readonly clusterId?: string;
-  /** Absent if unknown. */
+  /** Whether the member has auth enabled. Absent if unknown. */
   readonly authEnabled?: boolean;
-  /** Absent if it has no leader. */
+  /** The ID of the member's leader. Absent if it has no leader. */
   readonly leaderId?: string;
   readonly version?: string;
   /** Set for members of the included store, whose `version` is the etcd API version. */
   readonly quorateVersion?: string;
-  /** The Node.js that such a member reports. */
+  /** The Node.js version that a member of the included store reports. */
   readonly nodeVersion?: string;
-  /** The version that `quorate deploy` last saw on its host. */
+  /** The version that `quorate deploy` last saw on the member's host. */
   readonly release?: string;
   readonly term?: number;
   readonly index?: number;
@@ -42,35 +42,35 @@ export interface MemberReport {
   readonly dbSize?: number;
   readonly revision?: number;
   readonly isDiverged?: true;
-  /** Set if it serves, but did not report its member list or its auth state. */
+  /** Set if the member serves, but did not report its member list or its auth state. */
   readonly isUncompared?: true;
-  /** Absent if there are none. */
+  /** The alarms that the member reports. Absent if there are none. */
   readonly alarms?: readonly RaisedAlarm['kind'][];
 }
 
 export interface CertificateReport extends Partial<Pick<InventoryEntry, 'kind' | 'standing' | 'renewedBy'>> {
   readonly name: string;
-  /** For a certificate that Quorate has not issued: its holder and its file. */
+  /** A display name with the holder and the file, for a certificate that Quorate has not issued. */
   readonly label?: string;
-  /** A file in DIR, or the endpoint or host that uses it. */
+  /** The certificate's file in DIR, or the endpoint or host that uses it. */
   readonly path: string;
-  /** Whole days, negative when it has expired; undefined when it can't be read. */
+  /** Whole days until expiry, negative once expired. Undefined if the certificate can't be read. */
   readonly daysLeft: number | undefined;
-  /** ISO 8601; absent when it can't be read. */
+  /** The start of validity, in ISO 8601. Absent if the certificate can't be read. */
   readonly notBefore?: string;
   readonly notAfter?: string;
-  /** What else is wrong with it. */
+  /** What is wrong with the certificate, apart from expiry. */
   readonly reason?: string;
-  /** How to renew one that is due. */
+  /** How to renew the certificate, if it is due. */
   readonly next?: string;
 }
 
-/** It is confirmed if the host's member responds. */
+/** A backup on a member's host. Its outcome is `confirmed` if that member responds. */
 export type HostBackupReport = Outcome & {
   readonly member: string;
-  /** On its host. */
+  /** The path of the backup on its host. */
   readonly path: string;
-  /** ISO 8601. */
+  /** When the backup was saved, in ISO 8601. */
   readonly savedAt: string;
 };
 
@@ -86,22 +86,22 @@ export interface StatusReport {
   readonly absentMembers?: readonly string[];
   /** Why `hostUpkeep` is absent, although a member serves. */
   readonly hostUpkeepError?: string;
-  /** With `upkeep.onHosts`. */
+  /** What the hosts report about their upkeep. Present only if the plan has `upkeep.onHosts`. */
   readonly hostUpkeep?: {
     readonly lastBackup?: string;
-    /** Whether `lastBackup` is the last one that `backups.command` has copied. */
+    /** Whether `lastBackup` refers to the last backup that `backups.command` copied. */
     readonly isUploaded: boolean;
     /** The newest backup of each host, the latest first. */
     readonly backups: readonly HostBackupReport[];
     readonly failures: readonly { readonly member: string; readonly error: string }[];
-    /** By member: the Node.js of the last run on its host. Absent if no host has reported one. */
+    /** The Node.js version of the last upkeep run on each member's host. Absent if no host has reported one. */
     readonly nodeVersions?: Readonly<Record<string, string>>;
     /** The failures as text. */
     readonly errors: readonly string[];
   };
 }
 
-/** Whether it is due for renewal or has expired. */
+/** Whether the certificate is due for renewal or has expired. */
 export const isRenewalDue = ({ kind = 'file', standing, notBefore, notAfter }: CertificateReport, now: Date): boolean =>
   notBefore !== undefined &&
   notAfter !== undefined &&
@@ -115,7 +115,10 @@ export const isServing = ({ state }: MemberReport): boolean => state === 'leader
 export const areOperational = (members: readonly MemberReport[]): boolean =>
   members.every((member) => isWell(member) && member.alarms === undefined && member.isDiverged !== true);
 
-/** The JSON output keeps the name `authority`, and names with a serial number. */
+/**
+ * Returns a certificate's name for display. It can differ from `name`, because the JSON output keeps `authority` for
+ * the CA, and names that include a serial number.
+ */
 export const certificateLabel = ({ name, label }: CertificateReport): string =>
   label ?? (name === 'authority' ? 'CA' : name);
 

@@ -1,4 +1,4 @@
-// Access requests and keys that wait for an administrator.
+// Reports the access requests and keys that are waiting for an administrator's approval.
 
 import { openHistoryFile } from '../../access/history/file.js';
 import { readWaitingRequests } from '../../access/records/decisions.js';
@@ -9,11 +9,14 @@ import { formatTimestamp, pluralize } from '../../util/format.js';
 
 export interface WaitingRequest {
   readonly name: string;
-  /** When it expires, in ISO 8601. */
+  /** When the request expires, in ISO 8601. */
   readonly ends: string;
 }
 
-/** @throws ClusterError */
+/**
+ * Reads the pending requests from the portal's records.
+ * @throws {@link ClusterError} if a request to the store fails.
+ */
 export async function observeWaitingRequests(plan: Plan, dir: string, now: Date): Promise<readonly WaitingRequest[]> {
   if (!(await hasPortal(plan, dir))) return [];
   const history = await openHistoryFile(dir).read();
@@ -21,7 +24,7 @@ export async function observeWaitingRequests(plan: Plan, dir: string, now: Date)
   return waiting.map(({ name, ends }) => ({ name, ends }));
 }
 
-/** A note rather than a warning, because anonymous clients can send requests. */
+/** Reports pending requests as a note rather than a warning, because anonymous clients can send them. */
 export function requestFindings(waiting: readonly WaitingRequest[]): readonly DoctorFinding[] {
   const [first] = waiting.toSorted((a, b) => a.ends.localeCompare(b.ends));
   if (first === undefined) return [];

@@ -6,7 +6,10 @@ import { type Health, ifReadable } from './health.js';
 
 const code = 'revocation-not-enforced';
 
-/** Where no client needs a certificate, a revoked one makes no difference. */
+/**
+ * Whether a verification is a problem: it is unconfirmed, or the revoked certificate still connects. A member that asks
+ * for no client certificates is not a problem, because a revoked certificate makes no difference there.
+ */
 const isProblem = ({ claim, outcome }: Verification): boolean =>
   outcome !== 'confirmed' || claim === 'certificate-unusable';
 

@@ -1,4 +1,4 @@
-// What has to run besides the members: certificate renewal, and the portal.
+// Checks the services that have to run besides the members: certificate renewal and the portal.
 
 import { PkiError } from '#pki';
 import { askPortal, isPortalRunning } from '../../access/records/synchronize.js';
@@ -15,7 +15,10 @@ import { portalPlacementAdvice } from '../portal/placement.js';
 import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
 
 export interface ServiceStatus {
-  /** Absent unless members were installed on hosts. `problem` says why it is not scheduled. */
+  /**
+   * The state of automatic renewal. Absent unless members were installed on hosts. `problem` says why renewal is not
+   * scheduled.
+   */
   readonly renewal?: {
     readonly scheduled: boolean;
     /** Set if the user copies the files to the hosts, so that no timer can renew their certificates. */
@@ -26,11 +29,11 @@ export interface ServiceStatus {
     readonly remedy?: string | undefined;
     readonly firstExpiry?: string | undefined;
   };
-  /** Absent without a portal in the plan. */
+  /** The state of the portal. Absent if the plan has none. */
   readonly portal?: {
     readonly running: boolean;
     readonly remedy?: string;
-    /** Only beside etcd, where it does not run from the member's release. */
+    /** The portal's Node.js version. Set only on a host with etcd, where the portal has its own release. */
     readonly nodeVersion?: string;
   };
 }
@@ -41,7 +44,10 @@ export function startPortalHint(plan: Plan, dir: string): Hint {
   return isFilesOnly(plan) ? installerHint(dir) : [{ command: ['deploy'] }];
 }
 
-/** For a cluster that Quorate has not deployed: if it responds and was not adopted, its files were copied. */
+/**
+ * Whether the user installed the members by copying their files. That is assumed if a cluster that Quorate neither
+ * deployed nor adopted responds.
+ */
 async function hasCopiedFiles(plan: Plan, dir: string, responds: Promise<boolean>): Promise<boolean> {
   const { driver } = runtimeFor(plan);
   const hasHosts = isFilesOnly(plan) || driver.control === 'ssh';
@@ -67,8 +73,9 @@ async function observeRenewal(
 }
 
 /**
- * Leaves out what damaged files keep it from observing; other checks report those.
- * @param responds whether any member does
+ * Checks certificate renewal and the portal. It omits what it can't observe because of damaged files, which other
+ * checks report.
+ * @param responds Resolves to whether any member responds.
  */
 export async function observeServices(
   plan: Plan,

@@ -18,7 +18,10 @@ export interface HealthSummary
   readonly findings: readonly DoctorFinding[];
 }
 
-/** Pure. @throws WizardError `files-refused` if root's client kit could not be used */
+/**
+ * Builds the summary that `quorate status` prints. Pure. It throws `files-refused` if root's client kit could not be
+ * used.
+ */
 export function summarizeHealth(health: Health, now: Date): HealthSummary {
   const { cluster, services, lastBackup, fingerprint, outdated, pendingOnHosts } = health;
   if ('error' in cluster) throw cluster.error;
@@ -36,7 +39,10 @@ export function summarizeHealth(health: Health, now: Date): HealthSummary {
   };
 }
 
-/** The problems that are visible without DIR. Pure. @param installation the member on this machine */
+/**
+ * Lists the problems that are visible without DIR. Pure.
+ * @param installation The member installed on this machine, if any.
+ */
 export function findEndpointProblems(
   report: StatusReport,
   installation: HostInstallation | undefined,

@@ -1,4 +1,4 @@
-// Backups and other upkeep that fail, or no longer run. Pure.
+// Reports backups and other upkeep tasks that fail or no longer run. Pure.
 
 import { basename } from 'node:path';
 import { upkeepFiles } from '../../dir/layout.js';
@@ -12,10 +12,13 @@ import type { CertificateReport, HostBackupReport, StatusReport } from './report
 
 const hourMs = 3_600_000;
 
-/** The timer runs every hour. */
+/** How long a host may take to save its first backup. Its timer runs every hour. */
 const firstBackupWithinMs = 4 * hourMs;
 
-/** A host gets its `admin` certificate together with its timer. */
+/**
+ * Whether a host should have saved a backup by now. The age of its `admin` certificate shows that, because the
+ * certificate is installed together with the timer.
+ */
 const isFirstBackupLate = (certificates: readonly CertificateReport[], now: Date): boolean =>
   certificates.some(
     ({ path, notBefore }) =>
@@ -24,7 +27,10 @@ const isFirstBackupLate = (certificates: readonly CertificateReport[], now: Date
       now.getTime() - Date.parse(notBefore) > firstBackupWithinMs,
   );
 
-/** A folder that the plan names may be on another machine. */
+/**
+ * Notes that backups exist only on the hosts. A `hostFolder` in the plan suppresses the note, because it may be mounted
+ * from another machine.
+ */
 function offSiteProblems({ plan, lastLocalBackup = 0 }: Health, now: Date): DoctorFinding[] {
   const backups = backupSettings(plan);
   const hasLocalCopy = now.getTime() - lastLocalBackup < 2 * backups.everyHours * hourMs;
@@ -33,7 +39,7 @@ function offSiteProblems({ plan, lastLocalBackup = 0 }: Health, now: Date): Doct
   return [doctorInfoFinding('backups-on-hosts-only', 'backups', 'no backup leaves the hosts', hint)];
 }
 
-/** Whether the loss of a host has cost the backups, or would. */
+/** Reports if all backups are on hosts that do not respond, or if only one host has a recent backup. */
 function backupCopyProblems(
   backups: readonly HostBackupReport[],
   hosts: number,
@@ -55,7 +61,10 @@ function backupCopyProblems(
   return [doctorInfoFinding('backups-on-one-host', 'backups', what, hint)];
 }
 
-/** @param prefix of the systemd units on the hosts */
+/**
+ * Reports failed upkeep and late backups on the hosts.
+ * @param prefix The name prefix of the systemd units on the hosts.
+ */
 export function hostUpkeepProblems(
   { hostUpkeep, hostUpkeepError, certificates, members }: StatusReport,
   everyHours: number,

@@ -25,7 +25,10 @@ export function copyToControlPlaneHint(plan: Plan, dir: string): string {
 
 export const restartApiServerHint = `ssh root@HOST 'crictl stop $(crictl ps -q --name kube-apiserver)'    # the kubelet starts it again`;
 
-/** Uploads DIR/kubeadm to these hosts, if that is confirmed. @throws WizardError `host-failed` after it has tried all */
+/**
+ * Uploads DIR/kubeadm to these hosts if the user confirms.
+ * @throws {@link WizardError} `host-failed` if an upload fails. The other hosts are tried first.
+ */
 export async function uploadToControlPlane(workspace: Workspace, hosts: readonly string[]): Promise<void> {
   const { report } = workspace;
   if (hosts.length === 0) return;
@@ -54,7 +57,10 @@ export async function readBundleState(dir: string): Promise<BundleState> {
   return { apiServer: await currentControlPlaneCopy(dir), manifests: manifests.join() };
 }
 
-/** After a command that changed DIR: uploads the API server's files if they have changed, or says how to deliver them and the manifests. */
+/**
+ * Uploads the API server's files if they have changed since `before`, or says how to deliver them and the manifests.
+ * Call it after a command has changed DIR.
+ */
 export async function deliverBundles(workspace: Workspace, before: BundleState): Promise<void> {
   const { plan, report, dir } = workspace;
   const after = await readBundleState(dir);

@@ -1,4 +1,4 @@
-// The Kubernetes API server as a user of the store, and its files on the hosts of the control plane.
+// Adds the Kubernetes API server as a user of the store, and uploads its files to the control plane hosts.
 
 import { join } from 'node:path';
 import { ensureFolder, readText } from '#pki';
@@ -27,11 +27,11 @@ interface ControlPlane {
   /** The absolute path of the folder with the certificates. */
   readonly folder: string;
   readonly files: readonly string[];
-  /** For `kubeadm init`. */
+  /** The configuration for `kubeadm init`. */
   readonly configuration: string;
 }
 
-/** For `kubeadm init`. */
+/** Renders the configuration for `kubeadm init` that points the API server at this cluster. */
 export function controlPlaneConfiguration(plan: Plan, apiVersion: KubeadmVersion = kubeadmVersions[0]): string {
   const [caFile = '', keyFile = '', certFile = ''] = controlPlaneFiles.map(({ name }) =>
     join(controlPlaneFolder(plan), name),
@@ -45,7 +45,7 @@ export function controlPlaneConfiguration(plan: Plan, apiVersion: KubeadmVersion
   });
 }
 
-/** Adds the API server's user, and writes its certificates to DIR/kubeadm. Safe to repeat. @throws like `addUsers` */
+/** Adds the API server's user, and writes its certificates to DIR/kubeadm. Safe to repeat. */
 export async function addControlPlane(session: Session, apiVersion: KubeadmVersion): Promise<ControlPlane> {
   const { dir } = session;
   const request = { name: apiServerUser, roles: [rootUserAndRole], permissions: [] };

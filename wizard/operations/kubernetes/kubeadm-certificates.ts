@@ -1,4 +1,5 @@
-// Renews the certificates of the etcd that kubeadm runs, in its own folder. The keys stay on the host, and nothing restarts.
+// Renews the certificates of an etcd that kubeadm runs, in kubeadm's own folder. The keys stay on the host, and nothing
+// is restarted.
 
 import assert from 'node:assert';
 import pRetry from 'p-retry';
@@ -23,9 +24,9 @@ import { openRootShell, writeHostFiles } from '../../runtime/ssh/root-shell.js';
 import type { Workspace } from '../../workspace.js';
 
 export interface RenewedHostCertificate {
-  /** `MEMBER/PROFILE` */
+  /** The certificate's name, in the form `MEMBER/PROFILE`. */
   readonly name: string;
-  /** On the host. */
+  /** The path of the certificate on the host. */
   readonly path: string;
   readonly serial: string;
   readonly notAfter: Date;
@@ -62,8 +63,8 @@ async function reissue(
 }
 
 /**
- * Renews all certificates of etcd's CA on a member's host, and waits until a running member presents them.
- * @throws WizardError `host-failed`, `host-unfit`, `authority-differs`, `authority-incomplete`, `unhealthy` · PkiError
+ * Renews all certificates from etcd's CA on a member's host. If the member is running, it waits until the member
+ * presents them.
  */
 export async function renewKubeadmCertificates(
   workspace: Workspace,

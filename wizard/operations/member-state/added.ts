@@ -13,15 +13,14 @@ import type { LiveMembers } from './live.js';
 import { listEntryOf, observeLiveMembers } from './live.js';
 
 /**
- * The members that have to join. Started like the first ones, they would form a second, empty cluster.
- *
- * A member that has run before is never among them: if the cluster lacks it, that is for `quorate recover`. For the
- * others the cluster's member list decides. While the cluster is down, DIR does: the first members all had their files
- * before any of them was started.
+ * Finds the members that have to join the existing cluster. If they were started like the first members, they would
+ * form a second, empty cluster. A member that has run before never counts: if the cluster lacks it, it needs
+ * `quorate recover`. For other members, the cluster's member list decides. While the cluster is down, DIR decides,
+ * because the first members all had their files before any of them was started.
  */
 export async function findAddedMembers(workspace: Workspace, live?: LiveMembers): Promise<readonly Member[]> {
   const { plan, dir, runtime } = workspace;
-  // All members of the plan start a restored cluster.
+  // After a restore no member joins, because all members of the plan start the restored cluster together.
   if (!runtime.layout.hasMemberFiles || (await isReplacingData(dir))) return [];
   const started = await runtime.driver.startedMembers(dir);
   if (started.length === 0 && runtime.driver.control === 'processes') return [];
@@ -42,21 +41,24 @@ export async function findAddedMembers(workspace: Workspace, live?: LiveMembers)
   return added.flat();
 }
 
-/** A tool that generates the plan may have dropped `joins` again. */
+/**
+ * Whether the member is marked as joining. Its settings in DIR count too, because a tool that generates the plan may
+ * have dropped `joins` again.
+ */
 async function isMarked(dir: string, { name, joins }: Member): Promise<boolean> {
   return joins ?? (await readWrittenMember(dir, name))?.variables.get('ETCD_INITIAL_CLUSTER_STATE') === 'existing';
 }
 
 /**
  * Sets `joins` for added members before their files are written, so that they can't form a cluster however they are
- * started. Needs DIR's lock.
- * @returns the plan with that change
+ * started. The caller must hold DIR's lock.
+ * @returns The updated plan.
  */
 export async function markAddedMembers(workspace: Workspace): Promise<Plan> {
   const { plan, dir, runtime } = workspace;
   const trees = await mapConcurrent(plan.members, ({ name }) => hasMemberTree(dir, name));
   const hasStarted = (await runtime.driver.startedMembers(dir)).length > 0;
-  // Spares most commands the request to the members.
+  // This shortcut saves most commands from querying the members.
   if (!hasStarted && new Set(trees).size === 1) return plan;
   const added = await findAddedMembers(workspace);
   const undecided = plan.members
@@ -75,7 +77,7 @@ export async function markAddedMembers(workspace: Workspace): Promise<Plan> {
   return unmarked.length === 0 ? plan : editPlan(dir, (text) => unmarked.reduce(withJoiningMember, text));
 }
 
-/** The cluster as it is before these members join. */
+/** Returns the workspace without these members, to describe the cluster as it is before they join. */
 export function withoutMembers(workspace: Workspace, added: readonly Member[]): Workspace {
   const { plan } = workspace;
   const members = plan.members.filter(({ name }) => !added.some((member) => member.name === name));

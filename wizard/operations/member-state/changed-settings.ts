@@ -1,14 +1,14 @@
-// How the planned settings of a member differ from the present ones.
+// Compares a member's planned settings with its current settings.
 
 import type { Variables } from '#templates';
 import type { Member } from '../../plan/plan.js';
 import { readWrittenMember } from '../../runtime/written.js';
 import type { Workspace } from '../../workspace.js';
 
-/** These matter only at a member's first start. */
+/** Variables that matter only at a member's first start. */
 const firstStartVariables = /^ETCD_(INITIAL_CLUSTER|FORCE_NEW_CLUSTER$)/;
 
-/** The planned flags that differ from the present ones, such as `log-level debug`. An empty value is none. */
+/** Lists the planned flags that differ from `present`, such as `log-level debug`. An empty value counts as unset. */
 export function describeDifferentSettings(planned: Variables, present: ReadonlyMap<string, string>): readonly string[] {
   return [...new Set([...Object.keys(planned), ...present.keys()])]
     .filter((name) => name.startsWith('ETCD_') && !firstStartVariables.test(name))

@@ -20,10 +20,10 @@ import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 
 export interface ServingMember {
-  /** With the address at which it responded. */
+  /** The member, with the address at which it responded. */
   readonly member: Member;
   readonly status: MemberStatus;
-  /** Undefined for a learner, which does not list the members. */
+  /** The member list that it reports. Undefined for a learner, which does not list the members. */
   readonly list: readonly MemberInfo[] | undefined;
 }
 
@@ -32,18 +32,20 @@ export interface FailedRequest {
   readonly connection?: ConnectionFailure | undefined;
 }
 
-/** What a member has answered at one address. */
+/** A member's status at one address, or why the request failed. */
 export type MemberResponse = ServingMember | (FailedRequest & { readonly member: Member });
 
 export interface LiveMembers {
-  /** Those that know a leader. */
+  /** The members that respond and have a leader. */
   readonly serving: readonly ServingMember[];
   /** The cluster's member list; undefined if no voter serves. */
   readonly list: readonly MemberInfo[] | undefined;
 }
 
 export interface ObservedMembers extends LiveMembers {
-  /** Of each member of the plan, at the address where it responds, or else the plan's. */
+  /**
+   * A response for each member of the plan, from the address at which it responds, or else from its planned address.
+   */
   readonly responses: readonly MemberResponse[];
 }
 
@@ -67,19 +69,24 @@ async function askAt({ plan, dir, signal }: Workspace, member: Member): Promise<
   try {
     return await withRootClient(alone, dir, (client) => askWith(client, member, signal));
   } catch (error) {
-    // Without root's kit nothing can be asked. An apply creates it.
+    // A WizardError means that root's kit is missing, so no request can be sent. An apply creates the kit.
     if (!(error instanceof WizardError)) unanswered(error);
     return { member, failure: (error as Error).message, connection: connectionFailureOf(error) };
   }
 }
 
-/** A member whose address was changed in the plan runs at the previous one until it is restarted. */
+/**
+ * Queries a member at the address in its files in DIR, if the plan has another. A member keeps its previous address
+ * until it is restarted.
+ */
 async function askAtPreviousAddress(workspace: Workspace, member: Member): Promise<MemberResponse | undefined> {
   const written = await withWrittenAddress(workspace.dir, member);
   return clientUrl(written) === clientUrl(member) ? undefined : askAt(workspace, written);
 }
 
-/** The one observation that `status`, `doctor`, `plan` and `apply` rest on. */
+/**
+ * Queries every member for its status and member list. `status`, `doctor`, `plan` and `apply` all use this observation.
+ */
 export async function observeLiveMembers(workspace: Workspace): Promise<ObservedMembers> {
   const answers = await mapConcurrent(workspace.plan.members, (member) =>
     Promise.all([askAtPreviousAddress(workspace, member), askAt(workspace, member)]),
@@ -104,7 +111,7 @@ export const reachablePlan = (plan: Plan, { serving }: LiveMembers): Plan => ({
   members: serving.filter(({ status }) => !status.learner).map(({ member }) => member),
 });
 
-/** @throws WizardError `unhealthy` if the members report different cluster IDs, or list each other differently */
+/** Throws `unhealthy` if the members report different cluster IDs, or do not all list each other. */
 export function rejectSplitCluster({ serving }: LiveMembers): void {
   const isWith = (one: ServingMember, { status: { header } }: ServingMember): boolean =>
     one.status.header.clusterId === header.clusterId && (one.list?.some(({ id }) => id === header.memberId) ?? true);

@@ -1,5 +1,5 @@
-// Records when the files that a member reads at its start have changed. etcd does not report its settings, so only a
-// later start shows that it may have read new ones.
+// Records when a member's startup files last changed. etcd does not report its settings, so only a start after that
+// time shows that it may have read the new settings.
 
 import { hash } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
@@ -14,19 +14,19 @@ import { stripComments, stripInitialCluster } from '../../runtime/settings-text.
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 
-/** By member: when its settings in DIR last changed, in seconds since 1970. */
+/** When each member's settings in DIR last changed, in Unix seconds. */
 const changeTimes = new StateSection('settingsChangedAt', z.record(z.string(), z.number()));
 
 /**
- * The same for its previous settings, with their digest. If the last edit undid the one before it, DIR has had the
- * present settings once already: from `sameSince` until `changedAt`.
+ * The digest of each member's previous settings, and when they were written (`changedAt`). If the last edit undid the
+ * edit before it, DIR already had the current settings from `sameSince` until `changedAt`.
  */
 const previousSettings = new StateSection(
   'previousSettings',
   z.record(z.string(), z.object({ digest: z.string(), changedAt: z.number(), sameSince: z.number().optional() })),
 );
 
-/** A process's start time is relative to the boot time, which Linux rounds down to a second. */
+/** The error in a process's start time. It is computed from the boot time, which Linux rounds down to a second. */
 const startTimeErrorSeconds = 1;
 
 function startFilesOf({ plan, dir, runtime: { layout } }: Workspace, member: Member): readonly RuntimeFile[] {
@@ -45,7 +45,10 @@ interface SettingsChange {
   readonly to: string;
 }
 
-/** Undefined if the member has no files in DIR yet, or if only their comments or the list of first members differ from the plan. */
+/**
+ * Compares the member's startup files in DIR with the plan. Returns undefined if it has no files yet, or if they differ
+ * only in comments or in the list of initial members.
+ */
 async function findSettingsChange(workspace: Workspace, member: Member): Promise<SettingsChange | undefined> {
   const files = startFilesOf(workspace, member);
   const written = await mapConcurrent(files, ({ path }) => readTextIfPresent(join(workspace.dir, path)));
@@ -62,7 +65,10 @@ export const changesSettings = async (
   steps: readonly ApplyStep[],
 ): Promise<boolean> => steps.length > 0 && (await findSettingsChange(workspace, member)) !== undefined;
 
-/** Call with DIR's lock, before its files are written. */
+/**
+ * Records the time for each member whose startup files are about to change. Call it with DIR's lock, before the files
+ * are written.
+ */
 export async function recordSettingsChanges(workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, now } = workspace;
   if (!runtime.layout.hasMemberFiles || (await runtime.driver.manager(dir)) !== 'user') return;
@@ -81,8 +87,9 @@ export async function recordSettingsChanges(workspace: Workspace): Promise<void>
 }
 
 /**
- * An edit that is undone needs no restart, unless the member has started in between, and so may have read it.
- * @param startedAt in seconds since 1970
+ * Whether the member started before its settings last changed, and so needs a restart. An edit that was undone needs no
+ * restart, unless the member started in between and may have read it.
+ * @param startedAt When the member started, in Unix seconds.
  */
 export async function hasStartedBeforeChange(dir: string, member: string, startedAt = 0): Promise<boolean> {
   const start = startedAt + startTimeErrorSeconds;

@@ -12,13 +12,15 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 
 export interface MemberDifferences {
-  /** Without members that never started. */
+  /** The members of the cluster that the plan lacks, except those that never started. */
   readonly unplanned: readonly MemberInfo[];
   /** The members of the plan that the cluster lacks, as during a recovery. */
   readonly absent: readonly string[];
 }
 
-/** Needs no quorum. Finds no differences if no member responds. */
+/**
+ * Compares the cluster's member list with the plan. It needs no quorum, and finds no differences if no member responds.
+ */
 export async function compareMemberLists(
   client: EtcdClient,
   plan: Plan,
@@ -31,7 +33,10 @@ export async function compareMemberLists(
   return findMemberDifferences(plan, live);
 }
 
-/** @param live the cluster's member list, if it is known */
+/**
+ * Compares a member list with the plan.
+ * @param live The cluster's member list. If it is undefined, no differences are found.
+ */
 export function findMemberDifferences(plan: Plan, live: readonly MemberInfo[] | undefined): MemberDifferences {
   if (live === undefined) return { unplanned: [], absent: [] };
   const isSame = ({ name, peerUrls }: MemberInfo, member: Member): boolean =>
@@ -64,9 +69,10 @@ async function isAnyListening(members: readonly Parameters<typeof acceptsConnect
 }
 
 /**
- * Call before the plan's members become a new cluster. Any other member would keep serving the old one.
- * @returns false if no member responds, so that nothing could be compared
- * @throws WizardError `plan-differs`
+ * Checks that the plan has every member of the cluster. Call it before the plan's members become a new cluster, because
+ * any other member would keep serving the old cluster. It throws `plan-differs` if a member that the plan lacks may
+ * still be serving.
+ * @returns False if no member responds, so that nothing could be compared.
  */
 export async function requireAllMembersPlanned(
   plan: Plan,

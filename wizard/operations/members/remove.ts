@@ -26,7 +26,7 @@ import { revokeMemberCertificates } from './revoke.js';
 export interface Eviction {
   readonly wasLive: boolean;
   readonly revoked: readonly string[];
-  /** Where its data was moved, if it was on this machine. */
+  /** Where the member's data was moved, if it was on this machine. */
   readonly data: string | undefined;
 }
 
@@ -41,25 +41,26 @@ function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, n
   return live?.name === '' ? live : undefined;
 }
 
-/** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `decommissionMember` */
+/** Removes a member from the cluster, the plan and DIR. */
 export const removeMember = (workspace: Workspace, name: string): Promise<MemberRemoval> =>
   withMembershipLock(workspace, async () => {
     const { plan } = workspace;
     requireRemovablePod(plan, name);
     await refusePendingMoves(workspace, name);
-    // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
+    // Skip the edit for the last member. A plan without members is invalid, but `checkQuorumWithout` gives a better
+    // message.
     const isLast = plan.members.length === 1;
     if (!isLast) rejectPortalHostRemoval(plan, name);
     const change = await checkPlanChange(workspace, { edit: isLast ? noEdit : (text) => withoutMember(text, name) });
     await unlockCa(workspace);
     await ensureQuorum(workspace, name);
     const eviction = await decommissionMember(workspace, name);
-    // The plan comes last, so that a repeated call completes an interrupted one.
+    // The plan is written last, so that a repeated call completes an interrupted one.
     const next = await writePlanChange(change);
     return { ...eviction, plan: next.plan };
   });
 
-/** Evicts a member, and removes it from its host. */
+/** Removes a member from the cluster, revokes its certificates, and uninstalls it from its host. */
 async function decommissionMember(workspace: Workspace, name: string): Promise<Eviction> {
   const { plan, dir, runtime } = workspace;
   const wasLive = await removeFromCluster(workspace, name, plan.members);
@@ -71,7 +72,7 @@ async function decommissionMember(workspace: Workspace, name: string): Promise<E
   return { wasLive, revoked, data };
 }
 
-/** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be removed */
+/** Throws `answer-refused` if the portal runs on the host of the member that is about to be removed. */
 export function rejectPortalHostRemoval({ portal }: Plan, name: string): void {
   if (portal?.member !== name) return;
   const hint = `move the portal first: set portal.member in the plan to another member, and update portal.host or its DNS record; then run ${command('deploy')}`;
@@ -79,8 +80,10 @@ export function rejectPortalHostRemoval({ portal }: Plan, name: string): void {
 }
 
 /**
- * Safe to repeat. @param asked the members to send the request to @returns whether the cluster had the member
- * @throws WizardError `unhealthy` if the cluster would lose quorum · ClusterError
+ * Removes a member from the cluster's member list. Safe to repeat. It throws `unhealthy` if the cluster would lose
+ * quorum.
+ * @param asked The members to send the request to.
+ * @returns Whether the cluster had the member.
  */
 export function removeFromCluster(workspace: Workspace, name: string, asked: readonly Member[]): Promise<boolean> {
   const { plan, dir, runtime, signal, report } = workspace;
@@ -113,13 +116,19 @@ export function removeFromCluster(workspace: Workspace, name: string, asked: rea
   });
 }
 
-/** Backups that leave with their host must not count as the last good one. A store that rejects this can still remove the member. */
+/**
+ * Deletes the host's upkeep report, so that backups that leave with the host do not count as the last good backup. A
+ * failure is ignored, because a store that rejects this request can still remove the member.
+ */
 async function forgetHostBackups({ plan, signal }: Workspace, client: EtcdClient, name: string): Promise<void> {
   if (!hasHostUpkeep(plan) || backupSettings(plan).command !== undefined) return;
   await successfulResults([deleteUpkeepReport(client, plan.cluster.name, name, signal)], signal);
 }
 
-/** etcdctl takes an ID. Here it would pass for the name of a member that is already removed. */
+/**
+ * Rejects a member ID, as etcdctl takes, in place of a name. Otherwise it would be mistaken for the name of a member
+ * that is already removed.
+ */
 function rejectMemberId(members: readonly MemberInfo[], typed: string): void {
   const meant = members.find(({ id }) => /^[0-9a-f]+$/i.test(typed) && id === BigInt(`0x${typed}`));
   if (meant === undefined || members.some(({ name }) => name === typed)) return;
@@ -128,7 +137,7 @@ function rejectMemberId(members: readonly MemberInfo[], typed: string): void {
   });
 }
 
-/** Starts members that are known to be stopped, and leaves them running. @throws WizardError like `up` */
+/** Starts the members that are known to be stopped, because a removal needs a quorum. They are left running. */
 async function ensureQuorum(workspace: Workspace, leaving: string): Promise<void> {
   const { plan, dir, runtime, signal, report } = workspace;
   const stopped = await runtime.driver.stoppedMembers(dir);

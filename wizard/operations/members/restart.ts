@@ -11,7 +11,9 @@ import { votersForRestart } from '../../runtime/restart-quorum.js';
 import { formatNames, pluralize } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 
-/** Renewed certificates and revocations still go to the members, as with any other command. */
+/**
+ * The only scope that a restart applies. Renewed certificates and revocations reach the members, as with any command.
+ */
 const scope: ChangeScope = 'certificates';
 
 const votersIn = (observed: ObservedState): ObservedState => observed.filter(({ role }) => role === 'voter');
@@ -23,7 +25,7 @@ function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
   });
 }
 
-/** Why the rollout does not restart this member. */
+/** Returns the error that explains why the rollout does not restart this member. */
 function obstacleOf(name: string, { facts, deferred, observed }: PlannedRollout): WizardError {
   const failure = facts.find(({ member }) => member.name === name)?.failure;
   if (failure !== undefined) return failure;
@@ -40,7 +42,10 @@ function announcePause({ plan, report }: Workspace, observed: ObservedState): vo
     report.warn(`with ${pluralize(length, 'member')}, ${plan.cluster.name} serves no clients during a restart`);
 }
 
-/** Members that can't form a quorum would wait for the stopped ones until their time limit. */
+/**
+ * Refuses a restart if too many members would stay stopped for a quorum. The restarted members would wait for them
+ * until they time out.
+ */
 async function requireRunningMajority({ plan, dir, runtime }: Workspace, members: readonly Member[]): Promise<void> {
   const stopped = await runtime.driver.stoppedMembers(dir);
   const leftStopped = stopped.filter((name) => !members.some((member) => member.name === name));
@@ -53,9 +58,9 @@ async function requireRunningMajority({ plan, dir, runtime }: Workspace, members
 }
 
 /**
- * Starts those of the members that are stopped, and then restarts the others one at a time, the leader last.
- * Nothing is changed unless all of them can be restarted.
- * @returns their names, in that order
+ * Starts any of `members` that are stopped, and then restarts the others one at a time, the leader last. Nothing is
+ * changed unless all of them can be restarted.
+ * @returns The members' names, in the order in which they were started.
  */
 export async function restartInTurn(workspace: Workspace, members: readonly Member[]): Promise<readonly string[]> {
   await requireRunningMajority(workspace, members);
@@ -71,8 +76,8 @@ export async function restartInTurn(workspace: Workspace, members: readonly Memb
 }
 
 /**
- * The same order, for members that the user has to restart.
- * @throws {@link WizardError} `unhealthy` if that would cost the quorum
+ * Sorts members that the user has to restart: stopped members first, and the leader last. It throws `unhealthy` if
+ * restarting one of them would cost the quorum.
  */
 export async function orderForRestart(workspace: Workspace, members: readonly Member[]): Promise<readonly Member[]> {
   const { members: observed } = await observeCluster(workspace, workspace.plan.members, []);

@@ -22,9 +22,9 @@ function validCertificates(ledger: Ledger, name: string, now: Date): readonly Le
 }
 
 /**
- * Spares the peer certificates of abandoned hosts. Without them, hosts that return can't learn of their removal, and
- * may form a second cluster.
- * @param abandoned the members that are being abandoned now; earlier ones are recorded in DIR
+ * Revokes the certificates of the named members, except the peer certificates of abandoned hosts. Without those, hosts
+ * that return can't learn of their removal, and may form a second cluster.
+ * @param abandoned The members that are being abandoned now. Members abandoned earlier are recorded in DIR.
  */
 export async function revokeMemberCertificates(
   workspace: Workspace,
@@ -46,7 +46,7 @@ export async function revokeMemberCertificates(
   });
   const { plan, dir, runtime } = workspace;
   if (revoked.length > 0 && isFilesOnly(plan)) {
-    // So that `status` and `plan --live` keep saying it.
+    // Record the revocations as unconfirmed, so that `status` and `plan --live` keep repeating this warning.
     await expectRejection(workspace, plan, chosen);
     workspace.report.warn(
       `the other members accept the old certificates of ${names.join(', ')} until they have the new revocation list: ${runtime.texts.deliver(dir)}`,
@@ -63,7 +63,10 @@ export async function revokeMemberCertificates(
   return { revoked, spared };
 }
 
-/** The portal keeps its CA when it moves, because a new one would lock out every invited user. */
+/**
+ * Warns if an abandoned host has the key of the portal's CA. The portal keeps that CA when it moves, because a new CA
+ * would lock out every invited user.
+ */
 export async function warnOfLostPortalKey(
   { plan, dir, report }: Workspace,
   abandoned: readonly string[],

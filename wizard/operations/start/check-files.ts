@@ -27,7 +27,7 @@ function pairsOf(plan: Plan, dir: string): readonly BundlePaths[] {
 const faultsOf = async ({ certificate, key = '', ca }: BundlePaths, now: Date): Promise<readonly Finding[]> =>
   (await inspectKeyPair({ certificate, key, ca, now })).filter(({ severity }) => severity === 'error');
 
-/** Faults that `apply` doesn't fix have their own advice. */
+/** The faults that `apply` can't fix. Their own hints replace the advice to run it. */
 const beyondApply = new Set<Finding['code']>(['authority-expired', 'not-yet-valid', 'key-unreadable']);
 
 const faultsShownMax = 5;
@@ -40,8 +40,7 @@ function notApplied(dir: string): WizardError {
 const faultText = ({ path, message }: Finding): string => (message.includes(path) ? message : `${path}: ${message}`);
 
 /**
- * Checks every certificate that starting and bootstrapping needs: complete, from one CA, and valid now.
- * @throws WizardError `files-refused` with all faults
+ * Checks that every certificate needed to start and bootstrap the cluster is complete, from the same CA, and valid now.
  */
 export async function checkTlsFilesBeforeStart(plan: Plan, dir: string, now: Date): Promise<void> {
   const found = (await Promise.all(pairsOf(plan, dir).map((pair) => faultsOf(pair, now)))).flat();

@@ -1,4 +1,4 @@
-// Lets the members that were added to the plan join the running cluster.
+// Joins the members that were added to the plan to the running cluster.
 
 import { withRootClient } from '../../client/client.js';
 import { addLearner, initialClusterFor, promoteLearner } from '../../client/membership.js';
@@ -19,7 +19,10 @@ export interface Join extends PlannedRollout {
   readonly driver: RolloutDriver;
 }
 
-/** Checks their hosts and ports before the cluster changes. @throws WizardError `port-in-use`, `host-failed`, `host-unfit` */
+/**
+ * Checks the hosts and ports of added members before the cluster changes.
+ * @throws {@link WizardError} `port-in-use`, `host-failed` or `host-unfit` if a check fails.
+ */
 export async function prepareAddedMembers(
   workspace: Workspace,
   added: readonly Member[],
@@ -30,8 +33,8 @@ export async function prepareAddedMembers(
 }
 
 /**
- * Adds each member as a learner, starts it, and promotes it before the next one is added. A repeated call continues.
- * @throws like `rollOut`
+ * Adds each member as a learner, starts it, and promotes it before the next is added. A second call continues an
+ * interrupted one.
  */
 export async function joinAddedMembers(
   workspace: Workspace,
@@ -39,13 +42,13 @@ export async function joinAddedMembers(
   release: ReleaseOptions = {},
 ): Promise<readonly Join[]> {
   const { list = [] } = await observeLiveMembers(workspace);
-  // etcd allows one learner at a time, so one that an interrupted command has left comes first.
+  // etcd allows one learner at a time, so a learner left by an interrupted command comes first.
   const learners = workspace.plan.members.filter((member) => listEntryOf(list, member)?.learner === true);
   const queue = [...learners, ...added.filter(({ name }) => !learners.some((learner) => learner.name === name))];
   const rollouts: Join[] = [];
   for (const [at, member] of queue.entries())
     rollouts.push(await joinOne(withoutMembers(workspace, queue.slice(at + 1)), { ...member, joins: true }, release));
-  // Each has started with the member list of its time.
+  // Each member started with the member list as it was then, so deliver the final list.
   if (queue.length > 0) await deliverChanges(workspace, ['membership'], release);
   return rollouts;
 }

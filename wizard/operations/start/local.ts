@@ -27,31 +27,31 @@ import { checkTlsFilesBeforeStart } from './check-files.js';
 import { joinAddedMembers, prepareAddedMembers } from './join.js';
 
 export interface StartupResult {
-  /** The members that this call started, and that run. */
+  /** The members that this call started and that are still running. */
   readonly started: readonly StartedMember[];
-  /** Unavailable members; the others are a majority. */
+  /** The unavailable members. The remaining members form a majority. */
   readonly faults: readonly MemberFault[];
   /** The members that were restarted for changed settings, addresses or CA certificates. */
   readonly restarted: readonly string[];
   /** A line for each member whose restart has to wait. */
   readonly pending: readonly string[];
-  /** Only read if all members run. */
+  /** The cluster's alarms. They are read only if all members run. */
   readonly alarms?: Alarms;
 }
 
 const nameOf = ({ name }: StartedMember): string => name;
 
 /**
- * Starts the plan's members that are not running yet, waits until a majority responds, and applies users and roles. Broken members
- * are reported and do not stop the others. Without a majority, or if cancelled, the members that this call started are stopped again; their data is kept.
- * @throws WizardError not-local, files-refused, port-in-use, engine-missing, busy, member-failed, unhealthy, cancelled · ClusterError
+ * Starts the plan's members that are not running yet, waits until a majority responds, and applies users and roles.
+ * Broken members are reported and do not stop the others. Without a majority, or if cancelled, it stops the members
+ * that it started, and keeps their data.
  */
 export async function startCluster(given: UpOptions & Session): Promise<StartupResult> {
   const options = given.newCluster === true ? { ...given, plan: asFounded(given.plan) } : given;
   const { plan, dir, now } = options;
   runtimeFor(plan).driver.requireLocal();
   await checkTlsFilesBeforeStart(plan, dir, now());
-  // Two runs would both find the members idle and start them twice.
+  // Without the lock, two runs could both find the members stopped and start them twice.
   return withLock(dir, {}, async () => {
     if (await isReplacingData(dir))
       throw new WizardError('member-failed', 'a restore was interrupted, so members may have different data', {
@@ -84,7 +84,10 @@ async function refuseLostAddress(plan: Plan, dir: string): Promise<void> {
     throw new WizardError('port-in-use', first.why, { hint: first.next });
 }
 
-/** Nothing can reach these members, so they can't be moved by a rolling restart. */
+/**
+ * Stops the members that are moving from an address that this machine no longer has. Nothing can reach them, so a
+ * rolling restart can't move them.
+ */
 async function stopAtLostAddresses(plan: Plan, dir: string): Promise<void> {
   for (const member of plan.members) {
     if (!(await movesFromLostAddress(plan, dir, member))) continue;
@@ -99,10 +102,16 @@ const notJoined = ({ name }: Member): MemberFault => ({
   next: command('apply --live'),
 });
 
-/** All members bootstrap the new cluster, including those that joined the previous one later. */
+/**
+ * Clears `joins`, so that all members bootstrap the new cluster, including those that joined the previous cluster
+ * later.
+ */
 const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({ joins, ...member }) => member) });
 
-/** @param plan with the present addresses of members that will be moved */
+/**
+ * Starts the stopped members, waits until they are ready, and restarts those whose settings have changed.
+ * @param plan The plan with the current addresses of members that will be moved.
+ */
 async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<StartupResult> {
   const options = { ...target, plan, begins: target.newCluster === true || !(await hasBegun(target)) };
   const { dir, signal, report } = options;
@@ -116,11 +125,11 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
   try {
     await driver.perform(sound.map(({ name }) => ({ kind: 'start', member: name, scope: 'settings' })));
     const started = sound.flatMap(({ name }) => driver.started.get(name) ?? []);
-    // Loads the client while the members start.
+    // These imports are late, so that the client loads while the members start.
     const { waitUntilReady } = await import('../../runtime/local/ready.js');
     const { applyAccessAtStart } = await import('../../access/at-start.js');
     const found = await waitUntilReady(options, started, faults, (client) => applyAccessAtStart(client, options));
-    // The cluster has not accepted the new address of an unavailable member.
+    // Leave out unavailable members, because the cluster has not accepted their new addresses.
     await rememberMembers(
       dir,
       plan.members.filter(({ name }) => !found.some((fault) => fault.name === name)),
@@ -143,13 +152,13 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
   }
 }
 
-/** The rolling restart of the members that run with other settings than the plan's. */
+/** Runs a rolling restart of the members whose settings differ from the plan. */
 async function restartChanged(options: UpOptions & Session, faults: readonly MemberFault[]) {
   const { plan, leaving } = options;
-  // A membership change needs only a quorum.
+  // No member is restarted while one is leaving, because a membership change needs only a quorum.
   const members =
     leaving === undefined ? plan.members.filter(({ name }) => !faults.some((fault) => fault.name === name)) : [];
-  // A member that has stopped since its start has crashed, or was stopped by `quorate down`.
+  // Skip members that have stopped since they were started: they crashed, or `quorate down` stopped them.
   const request: RolloutRequest = { members, scopes: new Set(['certificates', 'settings']), skipsStopped: true };
   const driver = new LocalDriver(options, plan, request);
   const { deferred } = await (await import('../../rollout/rollout.js')).rollOut(openWorkspace(options, plan), request, {
@@ -158,7 +167,10 @@ async function restartChanged(options: UpOptions & Session, faults: readonly Mem
   return { restarted: [...driver.started.values()], pending: deferredLines(deferred) };
 }
 
-/** Adds the members that have stopped since they were ready. @throws WizardError `member-failed` unless a majority is left */
+/**
+ * Adds the members that have stopped since they were ready to `faults`. It throws `member-failed` if no majority is
+ * left.
+ */
 async function withStoppedMembers(
   plan: Plan,
   dir: string,
