@@ -9,7 +9,7 @@ import { isInFuture } from '../../util/clock-skew.js';
 
 export interface BackupFacts {
   readonly path: string;
-  /** In ms since 1970, from its name. */
+  /** When the backup was saved according to its file name, in Unix milliseconds. */
   readonly savedAt: number;
   readonly revision: number;
   readonly stamp: BackupStamp | undefined;
@@ -21,16 +21,22 @@ export type BackupChoice =
   | {
       readonly kind: 'chosen';
       readonly backup: BackupFacts;
-      /** All that have a later name. */
+      /** The backups with a later time in their name, and why each was not chosen. */
       readonly passedOver: readonly { readonly backup: BackupFacts; readonly reason: PassOverReason }[];
     }
   | { readonly kind: 'ambiguous'; readonly later: BackupFacts; readonly earlier: BackupFacts };
 
-/** A cluster ID returns when a backup is restored at its original addresses, and only DIR records that. */
+/**
+ * Returns when the stamp's cluster started. A restore at the original addresses reuses the cluster ID, and only DIR
+ * records that, so the restores count too.
+ */
 const startOfCluster = ({ clusterId, since, at }: BackupStamp, restores: readonly PastRestore[]): number =>
   Math.max(since, ...restores.filter((each) => each.clusterId === clusterId && each.at <= at).map((each) => each.at));
 
-/** Whether the backup with the later name also has the more recent data, or else why not. */
+/**
+ * `recent` if the backup with the later time in its name also has the more recent data. Otherwise it is the reason why
+ * not, or `unknown`.
+ */
 type Verdict = 'recent' | 'unknown' | PassOverReason;
 
 function compare(later: BackupFacts, earlier: BackupFacts, restores: readonly PastRestore[], now: Date): Verdict {
@@ -45,16 +51,22 @@ function compare(later: BackupFacts, earlier: BackupFacts, restores: readonly Pa
   return restore !== undefined && later.stamp.at < restore.at ? 'unknown' : 'replaced-cluster';
 }
 
-/** For backups that are not known to be of different clusters. @param restore the last one between them */
+/**
+ * Judges a later backup that has a lower revision, when the two are not known to be from different clusters.
+ * @param restore The last restore between the two backups, if any.
+ */
 function explainLowerRevision({ stamp }: BackupFacts, earlier: BackupFacts, restore: PastRestore | undefined): Verdict {
   if (stamp === undefined) return restore === undefined ? 'unknown' : 'recent';
-  // A quorum at a later time and a lower revision proves a restore.
+  // If the cluster had a quorum at a later time but a lower revision, it must have been restored.
   if (stamp.at > Math.max(earlier.savedAt, earlier.stamp?.at ?? 0)) return 'recent';
   if (restore === undefined) return 'lagging-member';
   return stamp.clusterId === restore.clusterId ? 'recent' : 'unknown';
 }
 
-/** @param backups the latest name first */
+/**
+ * Selects the backup with the most recent data, or reports two backups that can't be ordered.
+ * @param backups The candidates, sorted by the time in their names, latest first.
+ */
 export function selectBackup(
   backups: readonly [BackupFacts, ...BackupFacts[]],
   restores: readonly PastRestore[],

@@ -17,7 +17,7 @@ import { successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 
 interface BackupContents {
-  /** The file itself, or its decrypted copy, which the next call overwrites. */
+  /** The path of the plain snapshot: the backup itself, or a decrypted copy that the next `readBackup` overwrites. */
   readonly snapshot: string;
   readonly revision: number;
   readonly stamp: BackupStamp | undefined;
@@ -28,7 +28,12 @@ export const plainName = (path: string): string => basename(path).replace(/\.age
 
 export const decryptedPath = (dir: string): string => join(dir, runFolder, 'decrypted.db');
 
-/** @throws WizardError `files-refused`, `usage` · ClusterError */
+/**
+ * Decrypts a backup if necessary, verifies its checksum, and reads its revision and stamp.
+ * @throws {@link WizardError} `files-refused` if it has no checksum or is from a cluster with another name, or `usage`
+ * if it is encrypted and `identity` is missing.
+ * @throws {@link ClusterError} if the snapshot is damaged.
+ */
 export async function readBackup(
   { plan, dir, signal }: Workspace,
   path: string,
@@ -64,21 +69,24 @@ export async function readBackup(
   return { snapshot, revision, stamp, isForeign: await isForeignStamp(dir, stamp) };
 }
 
-/** Whether it names a CA that this cluster never had. */
+/** Whether the backup's stamp names a CA that this cluster never had. */
 export const isForeignStamp = async (dir: string, stamp: BackupStamp | undefined): Promise<boolean> =>
   isForeignAuthority(await readClusterAuthorities(dir), stamp?.authority);
 
 export const describeForeignBackup = (cluster: string, path: string): string =>
   `${path} is a backup of another cluster named ${cluster}: it was saved under a CA that this one never had`;
 
-/** Undefined also for a damaged file, which is for the restore to report. */
+/** Reads a snapshot's stamp. Returns undefined if it has none, or if the file is damaged, which the restore reports. */
 export async function readSnapshotStamp({ plan, signal }: Workspace, file: string): Promise<BackupStamp | undefined> {
   const key = backupStampKey(plan.cluster.name);
   const [range] = await successfulResults([readSnapshotRange(file, key, { signal })], signal);
   return parseBackupStamp(range?.values.get(key));
 }
 
-/** Judges by the file's name, and by the hosts' reports in it. @param records its keys below `upkeepPrefix` */
+/**
+ * Whether a backup is from a cluster with another name, judging by its file name and the hosts' reports in it.
+ * @param records The backup's keys and values below `upkeepPrefix`.
+ */
 export function isOfOtherCluster(cluster: string, path: string, records: ReadonlyMap<string, string>): boolean {
   const name = plainName(path);
   const hasOtherName = /-\d{8}T\d{6}Z\.db$/.test(name) && snapshotTime(cluster, name) === undefined;

@@ -1,4 +1,4 @@
-// Finds backups on this machine and on the members' hosts. One on a host has the path MEMBER:FILE.
+// Finds backups on this machine and on the members' hosts. A backup on a host has the path MEMBER:FILE.
 
 import { rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -19,15 +19,15 @@ import type { Workspace } from '../../workspace.js';
 
 export interface ListedBackup {
   readonly path: string;
-  /** Absent on this machine. */
+  /** The member whose host has the backup. Absent for a backup on this machine. */
   readonly member?: string;
-  /** In ms since 1970, from its name. */
+  /** When the backup was saved according to its file name, in Unix milliseconds. */
   readonly savedAt: number;
   readonly bytes: number;
   readonly revision?: number | undefined;
-  /** Whether it is of another cluster with the same name. */
+  /** Whether the backup is from another cluster with the same name. */
   readonly isForeign: boolean;
-  /** Why it can't be read. */
+  /** Why the backup can't be read. */
   readonly error?: string;
 }
 
@@ -39,7 +39,7 @@ interface HostBackups {
 export const latestFirst = <Backup extends { readonly savedAt: number }>(backups: readonly Backup[]): Backup[] =>
   backups.toSorted((a, b) => b.savedAt - a.savedAt);
 
-/** Undefined unless the hosts save backups, and Quorate logs in to them. */
+/** Opens access to the hosts' backups. Returns undefined unless the hosts save backups and Quorate logs in to them. */
 async function openDisks(workspace: Workspace): Promise<HostDisks | undefined> {
   return hasHostUpkeep(workspace.plan) ? workspace.runtime.driver.openHostDisks?.(workspace) : undefined;
 }
@@ -91,14 +91,14 @@ export async function describeLocalBackups({ plan, dir, signal, report }: Worksp
   return described;
 }
 
-/** Undefined for a path on this machine. */
+/** Parses a backup path of the form MEMBER:FILE. Returns undefined for a path on this machine. */
 export function parseHostPath({ cluster, members }: Plan, path: string): { member: Member; name: string } | undefined {
   const member = members.find(({ name }) => path.startsWith(`${name}:`));
   const name = path.slice(path.indexOf(':') + 1);
   return member !== undefined && snapshotTime(cluster.name, name) !== undefined ? { member, name } : undefined;
 }
 
-/** The path of what the user has typed: a file or folder, or else a name from `quorate snapshot list`. */
+/** Resolves the user's argument to a path. It may be a file, a folder, or a name from `quorate snapshot list`. */
 export async function locateBackup(workspace: Workspace, typed: string): Promise<string> {
   const { plan, dir } = workspace;
   if (await pathExists(typed)) return resolve(typed);
@@ -115,7 +115,10 @@ const fetchedFolder = (dir: string): string => join(dir, runFolder, 'fetched');
 export const removeFetchedBackups = (dir: string): Promise<void> =>
   rm(fetchedFolder(dir), { recursive: true, force: true });
 
-/** Downloads a host's backup, once. @returns its path on this machine @throws WizardError `host-failed`, `files-refused` */
+/**
+ * Downloads a backup from a host, unless it is a local file or was already downloaded.
+ * @returns The backup's path on this machine.
+ */
 export async function fetchBackup(workspace: Workspace, path: string): Promise<string> {
   const { plan, dir, report } = workspace;
   const remote = parseHostPath(plan, path);

@@ -30,7 +30,7 @@ import {
 
 export interface VerifiedBackup {
   readonly path: string;
-  /** Its decrypted copy, or the file itself. */
+  /** The path of the plain snapshot: the backup itself, or its decrypted copy. */
   readonly snapshot: string;
   readonly revision: number;
   readonly keys: number;
@@ -38,7 +38,7 @@ export interface VerifiedBackup {
 
 type BackupFile = Pick<BackupFacts, 'path' | 'savedAt'>;
 
-/** Each backup is read in full, and off-site storage may hold years of them. */
+/** Limits on the comparison, because each backup is read in full, and off-site storage may hold years of them. */
 const maxCompared = 200;
 const maxComparedBytes = 8 * 1024 ** 3;
 
@@ -57,7 +57,7 @@ const describe = ({ path, revision }: BackupFacts): string => `${basename(path)}
 
 const recoverCommand = ({ path }: BackupFile): string => command('recover --backup', path);
 
-/** etcd does not start with a damaged log, even if its database is intact. */
+/** Suggests restoring etcd's database file, which may be intact when a damaged log keeps etcd from starting. */
 const restoreDatabase: NextStep = {
   text: 'with etcd and no backup, try a copy of member/snap/db',
   command: ['snapshot', 'restore', 'FILE', '--skip-hash-check'],
@@ -76,12 +76,12 @@ function rejectBackup({ dir, signal }: Workspace, path: string, error: unknown, 
   if (!(error instanceof ClusterError || (error instanceof WizardError && error.hint === undefined))) throw error;
   throw new WizardError('files-refused', error.message.replace(decryptedPath(dir), path), {
     cause: error,
-    // Such as how to unpack it.
+    // Prefer the store's own hint, which may say how to unpack the file.
     hint: error.code === 'snapshot-refused' && !path.endsWith('.age') ? (storeErrorHint(error) ?? hint) : hint,
   });
 }
 
-/** The latest name first. */
+/** Lists the cluster's backups in a folder, sorted by the time in their names, latest first. */
 async function listBackups(folder: string, cluster: string): Promise<readonly BackupFile[]> {
   return (await listFolder(folder))
     .flatMap((name) => {
@@ -94,7 +94,7 @@ async function listBackups(folder: string, cluster: string): Promise<readonly Ba
 const warnOfForeignBackup = ({ plan, report }: Workspace, { path }: BackupFile): void =>
   report.warn(`passed over ${basename(path)}: it is from another cluster named ${plan.cluster.name}`);
 
-/** Reports the backups that it leaves out. */
+/** Reads older backups for comparison, up to the limits. It reports the backups that it skips. */
 async function readOlderBackups(
   workspace: Workspace,
   files: readonly BackupFile[],
@@ -125,8 +125,9 @@ async function readOlderBackups(
 }
 
 /**
- * Each one has to be downloaded, so this takes only the latest of each host, and those that a wrong clock may have put
- * before it. A member's data goes back only through a restore, which makes its earlier backups obsolete.
+ * Selects the hosts' backups to compare. Each has to be downloaded, so it takes only each host's latest, plus any that
+ * a wrong clock has dated in the future. That is enough, because a member's data goes back only through a restore,
+ * which makes its earlier backups obsolete.
  */
 async function listHostCandidates(workspace: Workspace): Promise<readonly BackupFile[]> {
   const { backups, unreachable } = await listHostBackups(workspace);
@@ -138,7 +139,7 @@ async function listHostCandidates(workspace: Workspace): Promise<readonly Backup
   return backups.filter((backup) => !past.some((later) => hides(later, backup)));
 }
 
-/** The first of these files that is this cluster's, with the files after it. */
+/** Reads the first of `files` that belongs to this cluster, and returns it with the files that follow it. */
 async function readLatestBackup(
   workspace: Workspace,
   files: readonly BackupFile[],
@@ -206,9 +207,10 @@ async function findPath(
 }
 
 /**
- * @param place a backup, or a folder from which the backup with the most recent data is chosen. If the one with the
- * latest name can't be read, the operator has to name another. By default, the plan's backup folder and the hosts
- * @throws WizardError `files-refused`, `usage`
+ * Chooses and verifies the backup to recover from. Of several backups, it chooses the one with the most recent data. If
+ * the backup with the latest name can't be read, the operator has to name another. It throws `files-refused` if no
+ * usable backup is found, or `usage` if a backup needs `identity`.
+ * @param place A backup, or a folder of backups. Defaults to the plan's backup folder and the hosts.
  */
 export async function chooseBackup(
   workspace: Workspace,

@@ -1,4 +1,4 @@
-// Expired certificates without which a cluster can't work or be administered.
+// Finds and renews expired certificates that a cluster needs in order to work or to be administered.
 
 import { PkiError } from '#pki';
 import { fetchServedCertificates } from '../../certificates/inventory/served.js';
@@ -18,7 +18,7 @@ import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { validPlan } from '../guard.js';
 
-/** In DIR, or as these members present them. */
+/** Returns the names of root's and the members' expired certificates, whether in DIR or presented by `members`. */
 export async function findExpiredCertificates(
   { plan, dir, now, signal }: Workspace,
   members: readonly Member[],
@@ -41,7 +41,10 @@ export async function renewDueCertificates(workspace: Workspace): Promise<void> 
   if (users.length > 0) report.say(`send the new client kits in users/ to: ${users.join(', ')}`);
 }
 
-/** For a long-lived cluster, in which no timer renews it. A failure is a warning: the command may not need the kit. */
+/**
+ * Renews root's kit in a cluster with long-lived certificates, where no timer renews it. A failure is only a warning,
+ * because the command may not need the kit.
+ */
 export async function renewRootKit(session: Session): Promise<void> {
   const { dir, now, report, signal } = session;
   const plan = await validPlan({ dir });

@@ -1,4 +1,4 @@
-// Runs the steps of a recovery that change members, on the executor of rollouts.
+// Runs the steps of a recovery that change members, using the rollout executor.
 
 import assert from 'node:assert';
 import { join } from 'node:path';
@@ -15,15 +15,17 @@ import { newCopyFolder } from './repair.js';
 
 export interface MemberStepOptions {
   readonly release: ReleaseOptions;
-  /** Restored data has the format of this version, so all members get its release. */
+  /**
+   * Whether the recovery restores a snapshot. Restored data has this version's format, so all members get its release.
+   */
   readonly restore: boolean;
-  /** Whether the steps install anything, for which releases have to be built. */
+  /** Whether the steps install anything, in which case releases have to be built. */
   readonly installs: boolean;
   /** The members to send requests to first. */
   readonly serving: readonly string[];
 }
 
-/** The members of one version of the plan, as they were inspected when it was opened. */
+/** Runs recovery steps on the members of one version of the plan. The members are inspected once, in `open`. */
 export class MemberSteps {
   readonly #workspace: Workspace;
   readonly #driver: RolloutDriver;
@@ -70,7 +72,10 @@ export class MemberSteps {
     return this.#facts.filter(({ member }) => names.includes(member.name));
   }
 
-  /** Also uploads and tests the releases that hosts lack, which no member uses yet. */
+  /**
+   * Runs the preflight checks on the members' hosts. It also uploads and tests missing releases, without switching to
+   * them.
+   */
   async check(names: readonly string[]): Promise<void> {
     const staging = planFileUpdate(this.#factsOf(names), 'all')
       .flat()
@@ -98,7 +103,11 @@ export class MemberSteps {
     return this.#driver.data.copy(name, folder);
   }
 
-  /** Copies the data of stopped members to DIR/retired. @returns the copy of `kept` @throws WizardError `unhealthy` if one is ahead of `kept` */
+  /**
+   * Copies the data of stopped members to DIR/retired. It throws `unhealthy` if another member's log is ahead of the
+   * log of `kept`.
+   * @returns The path of the copy of the member `kept`.
+   */
   async saveData(names: readonly string[], kept: string): Promise<string> {
     const { engine, report } = this.#workspace;
     const parent = await newCopyFolder(this.#workspace);

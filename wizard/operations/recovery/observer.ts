@@ -15,7 +15,7 @@ import { findExpiredCertificates } from './expired.js';
 import { addressOf, findLiveClusters, toListedMember } from './live-clusters.js';
 import { readStoredData } from './stored-data.js';
 
-/** Members that run may be starting, or in an election. */
+/** How long to wait for a leader, because running members may be starting or in an election. */
 const settleTimeoutMs = 8_000;
 const pollMs = 500;
 
@@ -27,7 +27,7 @@ export interface InspectedMember extends DataFacts {
 
 interface Inspection {
   readonly members: readonly InspectedMember[];
-  /** Undefined if another tool starts the members. */
+  /** Access to the members' data. Undefined if another tool starts the members. */
   readonly data: MemberDataAccess | undefined;
 }
 
@@ -116,7 +116,7 @@ export class ClusterObserver {
     for (;;) {
       const clusters = await this.#clusters();
       const serving = clusters.filter((cluster) => cluster.serving.length > 0);
-      // While the leader changes, the members of one cluster name different ones.
+      // While the leader changes, the members of one cluster may report different leaders.
       const isSettled = serving.length === 1 || (serving.length === 0 && !mayHaveQuorum);
       if (isSettled || performance.now() > deadline) return clusters;
       report.progress('waiting for a leader');
@@ -124,14 +124,18 @@ export class ClusterObserver {
     }
   }
 
-  /** Adds what these members have on their disks, and the clusters at any further addresses that it names. */
+  /**
+   * Adds the named members' stored data to the observation. It also looks for clusters at any new addresses in that
+   * data.
+   */
   async readData(observed: ObservedCluster, names: readonly string[]): Promise<ObservedCluster> {
     const known = this.#otherAddresses.length;
     const members: MemberState[] = [];
-    // One at a time, because each needs twice its size in DIR.
+    // Read one member at a time, because each needs twice the size of its data in DIR.
     for (const member of observed.members)
       members.push(names.includes(member.name) ? await this.#withData(member) : member);
-    // A serving member's revision has to be read after the data that is compared with it.
+    // Query the clusters again if there are any, because a serving member's revision has to be read after the data that
+    // it is compared with.
     const isCurrent = this.#otherAddresses.length === known && observed.clusters.length === 0;
     return { ...observed, members, clusters: isCurrent ? observed.clusters : await this.#clusters() };
   }

@@ -1,4 +1,4 @@
-// What the operator's choices change in the plan, and in DIR's keys.
+// Applies the operator's recovery choices to the plan, and to the members' keys in DIR.
 
 import { join } from 'node:path';
 import { type LedgerEntry, pathExists } from '#pki';
@@ -21,7 +21,7 @@ import { openWorkspace, type Workspace } from '../../workspace.js';
 import { revokeMemberCertificates } from '../members/revoke.js';
 import { inspectMembers } from './observer.js';
 
-/** By name: the member that takes its place, or undefined if none does. */
+/** Maps a member's name to its replacement, or to undefined if it is removed without one. */
 export type MemberReplacements = ReadonlyMap<string, Member | undefined>;
 
 export const replacementEdit =
@@ -52,7 +52,7 @@ export const fatesOf = (workspace: Workspace, replacements: MemberReplacements):
     ]),
   );
 
-/** The replacements that are the member's own host at a new address. */
+/** Finds the replacements that are really the member's own host at a new address. */
 async function findMovedHosts(
   workspace: Workspace,
   replacements: MemberReplacements,
@@ -63,7 +63,8 @@ async function findMovedHosts(
   const { members } = await inspectMembers(openWorkspace(workspace, target), candidates);
   const moved = members.map(async ({ member, installedPeerUrl }) => {
     const before = workspace.plan.members.find(({ name }) => name === member.name);
-    // Otherwise its data is from an earlier time as this member, or it is a clone of a host that still runs.
+    // Both tests are needed: the data may be from an earlier time as this member, or the host may be a clone of one
+    // that still runs.
     return before !== undefined && installedPeerUrl === peerUrl(before) && !(await acceptsConnections(before))
       ? [member]
       : [];
@@ -72,14 +73,18 @@ async function findMovedHosts(
 }
 
 export interface Amendment {
-  /** Adds the members and addresses that the plan file lacks, and that discard no data. */
+  /** Adds the members and addresses that the plan file lacks, where that discards no data. */
   readonly edit: PlanEdit;
   readonly names: readonly string[];
-  /** Those that remain. */
+  /** The replacements that are left after `edit`, which excludes hosts that have only moved. */
   readonly replacements: MemberReplacements;
 }
 
-/** @throws WizardError `plan-refused` if the choices would make the plan invalid */
+/**
+ * Finds the plan changes that discard no data: members that an interrupted recovery took out, and hosts that have
+ * moved.
+ * @throws {@link WizardError} `plan-refused` if the choices would make the plan invalid.
+ */
 export async function findAmendment(workspace: Workspace, replacements: MemberReplacements): Promise<Amendment> {
   const { plan, dir } = workspace;
   const awaited = await membersAwaitingRebuild(plan, dir);
@@ -102,7 +107,10 @@ export async function findAmendment(workspace: Workspace, replacements: MemberRe
   };
 }
 
-/** Certificates first: apply issues one for a key that has none, but refuses a certificate without its key. */
+/**
+ * A member's certificates and keys, in the order in which they are retired. Certificates come first, because an apply
+ * issues a certificate for a lone key, but refuses a certificate without its key.
+ */
 const keyPairFiles = [
   memberFiles.serverCertificate,
   memberFiles.peerCertificate,
@@ -113,9 +121,9 @@ const keyPairFiles = [
 ];
 
 /**
- * The next apply creates new keys.
- * @param notified the members whose peer certificates stay valid, like those that an earlier recovery spared
- * @returns the certificates that stay valid
+ * Retires the members' keys and revokes their certificates. The next apply creates new keys.
+ * @param notified The members whose peer certificates stay valid, as do any that an earlier recovery spared.
+ * @returns The certificates that stay valid.
  */
 export async function revokeMemberKeys(
   workspace: Workspace,
@@ -124,7 +132,7 @@ export async function revokeMemberKeys(
 ): Promise<readonly LedgerEntry[]> {
   if (names.length === 0) return [];
   const now = workspace.now();
-  // In this order, so that an interrupted command leaves no revoked certificate to be installed.
+  // Move the files away before revoking, so that an interrupted command leaves no revoked certificate to be installed.
   for (const name of names)
     for (const file of keyPairFiles) await moveToRetired(workspace.dir, join(memberFolder(name), file), now);
   const { revoked, spared } = await revokeMemberCertificates(workspace, names, notified);

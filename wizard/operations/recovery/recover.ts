@@ -1,4 +1,4 @@
-// observe -> plan -> confirm -> execute, until the cluster is healthy.
+// The recovery loop: observe, plan, confirm and execute, until the cluster is healthy.
 
 import { previewPlanEdit } from '../../dir/plan-store.js';
 import { rebuildStateSection } from '../../dir/rebuild-record.js';
@@ -36,20 +36,23 @@ export interface RecoveryRequest
   readonly replacements: MemberReplacements;
   /** Chooses and verifies the backup, if one is needed. */
   readonly findBackup: () => Promise<Backup & SnapshotFile>;
-  /** Called before each repair. Reject to abort. */
+  /** Called before each repair. Throw to abort. */
   readonly review: (recovery: PlannedRecovery) => Promise<void>;
   /** Stops after the first `review`. */
   readonly dryRun?: boolean;
 }
 
-/** Each problem is repaired once, and a few members may fail one after the other. */
+/** A bound on the recovery loop. Each problem needs one repair, but a few members may fail in succession. */
 const maxRepairs = 12;
 
 /** Whether the cluster continues from data that may lack acknowledged writes. */
 export const mayRollBack = ({ steps }: Recovery): boolean =>
   ['log', 'member', 'backup', 'staged'].includes(possibleLoss(steps).kind);
 
-/** @returns undefined for a healthy cluster @throws WizardError for a refusal */
+/**
+ * Observes the cluster and plans the next repair. It throws if the planner refuses to repair it.
+ * @returns Undefined if the cluster is healthy.
+ */
 async function decide(
   workspace: Workspace,
   choices: RecoveryChoices,
@@ -89,9 +92,9 @@ const isRepeated = (previous: Recovery, { problem, subjects }: Recovery): boolea
   subjects.every((name) => previous.subjects.includes(name));
 
 /**
- * Repairs one problem after the other. Nothing records how far it got: after an interruption, any command can take over.
- * Needs DIR's lock, unless it is a dry run.
- * @returns the repairs @throws WizardError, and what `review` throws · ClusterError · PkiError
+ * Repairs the cluster's problems one at a time. No progress is recorded, so any command can take over after an
+ * interruption. The caller must hold DIR's lock, unless this is a dry run.
+ * @returns The repairs, in order.
  */
 export async function recoverCluster(
   session: Workspace,
@@ -137,7 +140,8 @@ export async function recoverCluster(
     });
     failure = await runner.run(steps).catch((error: unknown) => {
       if (signal.aborted) throw interruptedError(error);
-      // Some losses only show when a member starts.
+      // Some data loss only shows when a member starts. After a failed start, observe the cluster again instead of
+      // failing.
       if (problem !== 'stopped') throw error;
       return error;
     });

@@ -1,4 +1,5 @@
-// `quorate snapshot restore` for the cluster of DIR: decides whether the snapshot replaces data, or becomes the first.
+// `quorate snapshot restore` for DIR's cluster. The snapshot either replaces the members' data or becomes their first
+// data.
 
 import { basename, join } from 'node:path';
 import { recordClusterAuthorities } from '../../dir/cluster-authorities.js';
@@ -14,18 +15,21 @@ import { describeForeignBackup, isForeignStamp, readSnapshotStamp } from './back
 import { fetchBackup, locateBackup, removeFetchedBackups } from './backup-locations.js';
 
 export interface ClusterRestore {
-  /** Whether the user can be asked, or has agreed, to replace the members' data. */
+  /** Whether the members' data may be replaced, because the user has agreed or can be asked. */
   readonly mayReplace: boolean;
   /** Stops the members, moves their data aside, and starts them on the snapshot. */
   readonly replaceData: () => Promise<void>;
-  /** Called instead, once the data was created for members that are not started. */
+  /** Called instead of `replaceData`, after data was created for members that are not running. */
   readonly onRestored: (result: RestoreResult) => void;
 }
 
-/** `deploy`: the caller installs the data on the hosts. `start`: the user starts the members. */
+/**
+ * What is left to do after a restore. With `deploy`, the caller installs the data on the hosts. With `start`, the user
+ * starts the members.
+ */
 export type StepAfterRestore = 'none' | 'deploy' | 'start';
 
-/** @throws like `restoreAllMembers`, and what `replaceData` throws */
+/** Restores a snapshot for all members of the plan, and returns what is left to do. */
 export async function restoreCluster(
   workspace: Workspace,
   options: RestoreOptions,
@@ -44,7 +48,8 @@ export async function restoreCluster(
   if (replaces) await replaceData();
   else onRestored(await restoreAllMembers(workspace, options));
   beginWork();
-  // The next backups have the snapshot's stamp, until a host writes its own.
+  // The next backups carry the snapshot's stamp until a host writes its own, so the stamp's CA has to count as this
+  // cluster's.
   if (inherited.length > 0) await recordClusterAuthorities(dir, inherited);
 
   if (replaces) return 'none';
@@ -68,7 +73,7 @@ async function checkMemberList(workspace: Workspace): Promise<void> {
   );
 }
 
-/** The CA of a snapshot from another cluster with the same name, which it warns of. */
+/** If the snapshot is from another cluster with the same name, warns of that and returns that cluster's CA. */
 async function findInheritedAuthorities(workspace: Workspace, file: string): Promise<readonly string[]> {
   const { plan, dir, report } = workspace;
   const stamp = await readSnapshotStamp(workspace, file);
@@ -77,7 +82,7 @@ async function findInheritedAuthorities(workspace: Workspace, file: string): Pro
   return [stamp.authority];
 }
 
-/** Where the data that replaces each member's own is created. */
+/** Returns the folder in which each member's restored data is created. */
 export const replacementTargets = ({ plan, dir, runtime }: Workspace): RestoreResult['targets'] =>
   plan.members.map((member) => ({
     name: member.name,

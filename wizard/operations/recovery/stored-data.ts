@@ -14,7 +14,7 @@ import { kubernetesPrefix } from '../restore.js';
 
 type Copy = (folder: string) => Promise<void>;
 
-/** The copies of commands that were killed. */
+/** Deletes the data copies that killed commands have left behind. */
 async function removeLeftovers(folder: string): Promise<void> {
   for (const name of await listFolder(folder)) {
     const pid = Number(/^data-(\d+)$/.exec(name)?.[1]);
@@ -23,13 +23,16 @@ async function removeLeftovers(folder: string): Promise<void> {
   }
 }
 
-/** Copies data, and calls `work` with a snapshot of its store. Both are deleted afterwards. */
+/**
+ * Copies a member's data into DIR, and calls `work` with a snapshot of it. The copy and the snapshot are deleted
+ * afterwards.
+ */
 export async function withSnapshotOfData<Result>(
   { dir, engine, signal }: Workspace,
   copy: Copy,
   work: (snapshot: string, folder: string) => Promise<Result>,
 ): Promise<Result> {
-  // A dry run does not hold DIR's lock.
+  // The folder is named after the process, because a dry run does not hold DIR's lock.
   const scratch = join(dir, runFolder, `data-${process.pid}`);
   const folder = join(scratch, 'copy');
   const snapshot = join(scratch, 'snapshot.db');
@@ -46,7 +49,10 @@ export async function withSnapshotOfData<Result>(
   }
 }
 
-/** @throws if the data can't be copied, or is damaged */
+/**
+ * Reads the cluster ID, last log entry, revision and member list from a copy of a member's data.
+ * @throws If the data can't be copied, or is damaged.
+ */
 export const readStoredData = (
   workspace: Workspace,
   copy: Copy,

@@ -8,7 +8,10 @@ import type { Workspace } from '../../workspace.js';
 import { describeAbsentMembers } from '../member-state/unplanned.js';
 import { findResponders } from './live-clusters.js';
 
-/** What `quorate recover` has left to do. @param absent the members of the plan that the running cluster lacks */
+/**
+ * Describes what `quorate recover` still has to do, or returns undefined if there is nothing.
+ * @param absent The members of the plan that the running cluster lacks.
+ */
 export async function findUnfinishedRecovery(
   workspace: Workspace,
   absent: readonly string[] = [],

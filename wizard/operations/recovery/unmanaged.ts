@@ -1,11 +1,11 @@
-// The way to a backup for members that Quorate does not start.
+// Hints for recovering members that Quorate does not start.
 
 import type { Hint, NextStep } from '../../errors/hints.js';
 import { hasHostUpkeep, isFilesOnly } from '../../plan/plan.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import type { Workspace } from '../../workspace.js';
 
-/** Where to get a backup, and how to restore it. Quorate can't download one without SSH. */
+/** Explains where to get a backup and how to restore it. Quorate can't download a backup without SSH. */
 export function restoreByHandSteps({ plan }: Pick<Workspace, 'plan'>): readonly NextStep[] {
   const restore = ['snapshot', 'restore', 'FILE'];
   if (!hasHostUpkeep(plan)) return [{ text: 'to create their data from a backup', command: restore }];
@@ -13,7 +13,10 @@ export function restoreByHandSteps({ plan }: Pick<Workspace, 'plan'>): readonly 
   return [{ text: `copy the newest ${files} from a surviving host to this machine, then`, command: restore }];
 }
 
-/** @param hasQuorum with one, no backup is needed */
+/**
+ * Explains how to repair members that Quorate does not start.
+ * @param hasQuorum Whether the cluster has a quorum, in which case no backup is needed.
+ */
 export function unmanagedHint(workspace: Workspace, hasQuorum: boolean): Hint {
   const restart = workspace.runtime.texts.restartMember();
   if (!isFilesOnly(workspace.plan)) return restart;

@@ -1,4 +1,5 @@
-// Abandons a CA rotation. The old CA signs again, and the new one is dropped as `--finish` would drop the old one.
+// Cancels a CA rotation. The old CA signs again, and the new CA is dropped in the same way as `--finish` drops the old
+// CA.
 
 import { join } from 'node:path';
 import type { Ledger, LedgerEntry } from '#pki';
@@ -31,7 +32,7 @@ import { probeProfile } from './probe.js';
 import { dropCa, invalidity } from './rotate.js';
 
 interface CancelOptions extends Workspace {
-  /** Called before the first change. Reject to abort. */
+  /** Called before the first change. Throw to abort. */
   readonly confirmCancel: (hasNewKits: boolean) => Promise<void>;
   readonly syncPortal: () => Promise<unknown>;
 }
@@ -41,12 +42,17 @@ function refuse(why: string, ...alternatives: readonly NextStep[]): never {
   throw new WizardError('rotation', `the rotation can't be cancelled: ${why}`, { hint });
 }
 
-/** Earlier versions issued their probes as healthcheck-client, for a day. */
+/**
+ * Whether a ledger entry is a CA or a rotation probe. Earlier releases issued probes for one day with the profile
+ * healthcheck-client.
+ */
 const isCaOrProbe = ({ profile, notBefore, notAfter }: LedgerEntry): boolean =>
   ['root', 'intermediate', probeProfile.name].includes(profile) ||
   (profile === 'healthcheck-client' && Date.parse(notAfter) - Date.parse(notBefore) < 2 * dayMs);
 
-/** The valid certificates of the new CA that an apply can't replace: those of the portal, and of `cert issue`. */
+/**
+ * Finds the new CA's valid certificates that an apply can't replace, because the portal or `cert issue` issued them.
+ */
 async function findDependents({ plan, dir, now }: Workspace): Promise<readonly LedgerEntry[]> {
   const { certificate: ca } = await readSigningCa(dir);
   const paths = desiredArtifacts(plan, dir).flatMap((each) => ('request' in each ? join(dir, each.path) : []));
@@ -95,10 +101,10 @@ async function requireCancellable(options: CancelOptions, stage: RotationStage):
     );
 }
 
-/** Every intermediate state is a stage from which the command can be repeated. */
+/** Makes the old CA the signing CA again. If this is interrupted at any point, the command can be repeated. */
 async function restoreOldCa(options: CancelOptions, stage: RotationStage): Promise<void> {
   const { dir, now } = options;
-  // A higher list number lets deploy recognize a copy of DIR from before this step.
+  // A higher CRL number lets `deploy` recognize a copy of DIR from before this step.
   await syncRevocationsBetweenCas({ ...options, now: now() }, true);
   if (stage === 'leaves-replaced') {
     await moveWithinDir(dir, pkiFolder, nextPkiFolder);
@@ -109,7 +115,11 @@ async function restoreOldCa(options: CancelOptions, stage: RotationStage): Promi
   await moveWithinDir(dir, nextPkiFolder, droppedPkiFolder);
 }
 
-/** @returns false if there was no rotation @throws WizardError `rotation`, `busy`, `cancelled` · PkiError */
+/**
+ * Cancels the CA rotation in progress, under DIR's lock. It throws `rotation` if the rotation can no longer be
+ * cancelled.
+ * @returns False if there was no rotation.
+ */
 export const cancelCaRotation = (options: CancelOptions): Promise<boolean> =>
   withLock(options.dir, options, async () => {
     const { dir } = options;

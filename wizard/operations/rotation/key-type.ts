@@ -1,4 +1,4 @@
-// Checks before a rotation that changes the key type.
+// Checks that run before a CA rotation that changes the key type.
 
 import { join } from 'node:path';
 import { certificateKeyType, isMlDsa, mlDsaRequirement, readCertificate } from '#pki';
@@ -10,7 +10,7 @@ import { command } from '../../errors/hints.js';
 import { isStopped } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
 
-/** A portal of an earlier release would stop renewing all kits. */
+/** Refuses a new key type while the portal runs an earlier release, which would then stop renewing all kits. */
 async function requireCurrentPortal({ plan, dir }: Workspace): Promise<void> {
   if (plan.portal === undefined || !(await hasPortal(plan, dir))) return;
   const { member } = plan.portal;
@@ -21,7 +21,7 @@ async function requireCurrentPortal({ plan, dir }: Workspace): Promise<void> {
   throw new WizardError('rotation', what, { hint: `${upgrade}, then run the same command again` });
 }
 
-/** Asks each running member which signature algorithms it accepts from clients. */
+/** Refuses a change to ML-DSA keys if a running member does not accept that signature algorithm from clients. */
 async function requireMlDsaMembers({ plan, dir, signal }: Workspace): Promise<void> {
   if (!isMlDsa(plan.pki.keyType) || (await isStopped(plan, dir))) return;
   const unable: string[] = [];
@@ -34,7 +34,7 @@ async function requireMlDsaMembers({ plan, dir, signal }: Workspace): Promise<vo
   throw new WizardError('rotation', what, { hint: `run the members with ${mlDsaRequirement} first` });
 }
 
-/** @throws WizardError `rotation` if a running member or portal can't follow a change of the key type */
+/** Throws `rotation` if a running member or portal does not support the change of key type. */
 export async function requireKeyTypeSupport(workspace: Workspace): Promise<void> {
   await requireCurrentPortal(workspace);
   await requireMlDsaMembers(workspace);

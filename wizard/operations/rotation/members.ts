@@ -9,11 +9,11 @@ import type { Member } from '../../plan/plan.js';
 import { deliverChanges, restartMembers } from '../../rollout/deliver.js';
 import type { Workspace } from '../../workspace.js';
 
-/** Members reload changed files within a second, or later if the machine is busy. */
+/** How long to wait for members to reload changed files. They take up to a second, or longer if the machine is busy. */
 const reloadWithinMs = 20_000;
 const pollMs = 250;
 
-/** The sets of files that members get during a rotation, in their order. */
+/** The names, for messages, of the rotation steps in which members get new files. */
 const steps = {
   trust: 'step 1 of 3 (trust both CAs)',
   switch: "step 2 of 3 (present the new CA's certificates)",
@@ -21,7 +21,10 @@ const steps = {
   cancel: 'the cancellation (stop trusting the new CA)',
 } as const;
 
-/** A stopped member would miss a stage of the rotation. @throws WizardError `rotation` if only some members run */
+/**
+ * Checks that the members are either all running or all stopped, because a stopped member would miss a stage of the
+ * rotation. It throws `rotation` if only some members run.
+ */
 export async function requireUniformState({ plan, dir, runtime }: Workspace): Promise<'running' | 'stopped'> {
   const stopped = await runtime.driver.stoppedMembers(dir);
   if (stopped.length === plan.members.length) return 'stopped';
@@ -33,8 +36,8 @@ export async function requireUniformState({ plan, dir, runtime }: Workspace): Pr
 }
 
 /**
- * Delivers the certificates in DIR, which restarts members that don't reload their CA, and waits until `hasLoaded` is true for every member.
- * @throws WizardError `rotation` with the members that have not loaded them · like `deliverChanges`
+ * Delivers the certificates in DIR, which restarts members that don't reload their CA, and waits until `hasLoaded` is
+ * true for every member. It throws `rotation` if some members have not loaded the certificates in time.
  */
 export async function waitForReload(
   workspace: Workspace,
@@ -63,7 +66,10 @@ export async function waitForReload(
   }
 }
 
-/** etcd checks revocations only for new connections, and is not restarted for a CA under the same root. */
+/**
+ * Restarts etcd members to close connections that were opened with the old CA, or tells the user to. etcd checks
+ * revocations only for new connections, and a new CA under the same root causes no other restart.
+ */
 export async function closeOldConnections(workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, report } = workspace;
   if (engineFor(plan).closesRevokedConnections) return;
@@ -72,8 +78,8 @@ export async function closeOldConnections(workspace: Workspace): Promise<void> {
 }
 
 /**
- * Members that do not run with `pki.peerDomain` yet would reject the peer certificates of a CA that forbids the default name.
- * @throws WizardError `rotation`
+ * If the new CA forbids the default peer name, checks that all members run with `pki.peerDomain`. Otherwise they would
+ * reject the new CA's peer certificates.
  */
 export async function requirePeerDomainRolledOut(workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, report } = workspace;

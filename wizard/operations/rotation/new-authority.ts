@@ -34,18 +34,21 @@ export interface NewAuthorityOptions {
   readonly dir: string;
   readonly now: () => Date;
   readonly passphrases: PassphraseSource;
-  /** The new CA. Without it, the one from `cert ca-request` is used, or one is created. */
+  /** The new CA. If it is absent, the CA from `cert ca-request` is used, or else a CA is created. */
   readonly supplied?: SuppliedCa | undefined;
   /** Replace every key and password in DIR. Applies until the rotation is finished. */
   readonly newKeys: boolean;
-  /** Called once before a rotation starts, even without warnings. Reject to abort. */
+  /** Called once before a rotation starts, even without warnings. Throw to abort. */
   readonly confirmWarnings: ConfirmWarnings;
 }
 
-/** Puts the new CA in place. @returns lines for the user */
+/** Installs the new CA in DIR, and returns lines to print. */
 export type InstallNextCa = () => Promise<readonly string[]>;
 
-/** Chooses and checks the new CA, without changing anything. @throws WizardError `rotation`, `cancelled` · PkiError */
+/**
+ * Chooses and checks the new CA, without changing anything.
+ * @returns A function that installs the CA.
+ */
 export async function prepareNextCa(options: NewAuthorityOptions): Promise<InstallNextCa> {
   const { plan, dir, supplied, confirmWarnings } = options;
   const existing = await readSigningCa(dir);
@@ -82,7 +85,7 @@ async function prepareSupplied(
 
 async function prepareRequested(options: NewAuthorityOptions, chain: AuthorityChain): Promise<InstallNextCa> {
   const { plan, dir, now, newKeys, confirmWarnings } = options;
-  // It may have expired since it was installed.
+  // Validate the chain again, because it may have expired since it was installed.
   const { certificate, issuers } = chain;
   validateAuthorityChain({
     certificates: [certificate, ...issuers],
@@ -109,7 +112,10 @@ export async function hasCa(dir: string, folder: string, { certificates }: Suppl
   return found.state === 'whole' && found.certificate.fingerprint === certificates[0].fingerprint;
 }
 
-/** Creates the new CA, with the passphrase of the present one. @returns its name */
+/**
+ * Creates the new CA, with the passphrase of the current CA.
+ * @returns The new CA's common name.
+ */
 async function createNextAuthority(
   options: NewAuthorityOptions,
   wanted: AuthorityArtifact,

@@ -25,13 +25,18 @@ export async function replacePasswordFiles(plan: Plan, dir: string): Promise<voi
   }
 }
 
-/** Sets the passwords of the client kits in the store. @returns a line for each change */
+/**
+ * Sets the passwords in the store to those in the client kits.
+ * @returns An output line for each change.
+ */
 export const setPasswords = (plan: Plan, dir: string, signal: AbortSignal): Promise<readonly string[]> =>
   withRootClient(plan, dir, async ({ auth }) =>
     updatePasswords(auth, await findPasswordDifferences(auth, usersOf(plan), dir, signal), dir, signal),
   );
 
-/** Issues the certificates in DIR/issued again, with new keys. Skips revoked ones, and those of the new CA. */
+/**
+ * Reissues the certificates in DIR/issued with new keys. It skips those that are revoked or already from the new CA.
+ */
 export async function reissueAdHocCertificates(plan: Plan, options: ArtifactRunOptions): Promise<void> {
   const { dir, now } = options;
   const authority = await authorityState(join(dir, pkiFolder));
@@ -51,7 +56,9 @@ export async function reissueAdHocCertificates(plan: Plan, options: ArtifactRunO
   }
 }
 
-/** The end dates of roles are encrypted for the key of each host, which the rotation may have replaced. */
+/**
+ * Publishes the end dates of roles again. They are encrypted for each host's key, which the rotation may have replaced.
+ */
 export async function republishEndDates(plan: Plan, dir: string): Promise<void> {
   if (!hasHostUpkeep(plan)) return;
   const log = accessLog(await openHistoryFile(dir).read());

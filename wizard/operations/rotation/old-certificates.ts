@@ -14,13 +14,12 @@ import { withDirLedger } from '../../dir/authority.js';
 import { outgoingCaFolders, rotationReplacesKeys } from '../../dir/rotation-stage.js';
 import { kitUsersOf, type Plan } from '../../plan/plan.js';
 
-/** Certificates with a shorter validity are ignored, such as those of probe.ts. */
+/** Certificates that are valid for less than this are ignored, such as the probe certificates from probe.ts. */
 const shortLivedMs = 2 * dayMs;
 
 /**
- * Finds valid certificates of the old CA that have no successor from the new one, such as those of `cert issue`. Omits the certificates
- * of members, which `--finish` replaces, and those that the portal has issued.
- * @throws PkiError `authority-absent`, `ledger-damaged`
+ * Finds valid certificates from the old CA that have no successor from the new CA, such as those from `cert issue`. It
+ * omits the members' certificates, which `--finish` replaces, and certificates that the portal issued.
  */
 export async function findUnreplacedCertificates(plan: Plan, dir: string, now: Date): Promise<readonly LedgerEntry[]> {
   const keysChange = await rotationReplacesKeys(dir);
@@ -53,8 +52,9 @@ const successorsOf = ({ subject, profile, names }: LedgerEntry, ledger: Ledger, 
   );
 
 /**
- * Whether the key is the same, or the rotation has replaced it for its type, which it never does for an adopted one.
- * Early versions kept no copy of a certificate; its key is then taken to be the same.
+ * Whether the certificate `next` may be the replacement for `old`. That is so if they have the same key, or if the
+ * rotation replaced the key to change its type, which it never does for an adopted certificate. Early releases kept no
+ * copy of a certificate, so a missing copy counts as the same key.
  */
 function mayBeSuccessor(old: string | undefined, next: string | undefined, isAdopted: boolean): boolean {
   if (old === undefined || next === undefined || haveSameKey({ pem: old }, { pem: next })) return true;

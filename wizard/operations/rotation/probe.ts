@@ -31,7 +31,8 @@ const serverProbe = (host: string) => ({
 
 /**
  * Issues a client certificate that is valid for a day.
- * @param folder of the CA, in DIR @param host makes it a server certificate too
+ * @param folder The issuing CA's folder in DIR.
+ * @param host If given, the certificate is also a server certificate for this host.
  */
 export const issueProbeCertificate = (
   opener: AuthorityContext & { readonly plan: Plan },
@@ -66,7 +67,10 @@ export async function admitsExactly(
   }
 }
 
-/** Whether this CA signed the certificates that the member presents at its client and peer port. A peer network may be out of reach. */
+/**
+ * Whether this CA signed the certificates that the member presents at its client and peer ports. A peer port on a
+ * separate network is skipped if it can't be reached.
+ */
 export async function servesCertificatesFromCa(
   member: Member,
   authority: string,

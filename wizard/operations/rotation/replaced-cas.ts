@@ -1,4 +1,5 @@
-// Members trust a root, and with it every intermediate CA that a rotation has replaced. The new CA's revocation list names those.
+// Members trust a root CA, and therefore also every intermediate CA that a rotation has replaced. The new CA's
+// revocation list has to name those replaced CAs.
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
@@ -12,8 +13,9 @@ import { pkiFolder } from '../../dir/layout.js';
 import type { Workspace } from '../../workspace.js';
 
 /**
- * Revokes the earlier CAs under the signing CA's root: by serial number for etcd, and by key for the included store. Safe to repeat.
- * @returns their folders
+ * Revokes the earlier CAs under the signing CA's root: by serial number for etcd, and by key for the included store.
+ * Safe to repeat.
+ * @returns The folders of the revoked CAs.
  */
 export async function revokeReplacedCas({ plan, dir, passphrases, now }: Workspace): Promise<readonly string[]> {
   const root = rootOf(await readSigningCa(dir));
@@ -36,7 +38,7 @@ export async function revokeReplacedCas({ plan, dir, passphrases, now }: Workspa
   return replaced.map(({ folder }) => folder);
 }
 
-/** `cert ca-install` may have installed several certificates for one key. */
+/** Returns the serial numbers of all CA certificates with this key. `cert ca-install` may have installed several. */
 const serialsForKey = (ledger: Ledger, certificate: Certificate, now: Date): readonly string[] =>
   [...ledger.select({ now, profiles: ['intermediate'] })].flatMap(({ serial }) => {
     const pem = ledger.certificateOf(serial);

@@ -51,29 +51,31 @@ import { requireLoadableCa } from './trial.js';
 interface RotationRequest extends Pick<NewAuthorityOptions, 'supplied' | 'newKeys' | 'confirmWarnings'> {
   /** Stop trusting the old CA. Ignored in the run that creates the new client kits, which users don't have yet. */
   readonly finish: boolean;
-  /** Called before the first change that locks out clients with old kits. Reject to abort. */
+  /** Called before the first change that locks out clients with old kits. Throw to abort. */
   readonly confirmFinish: () => Promise<void>;
-  /** Records in the ledgers what the portal has issued, and updates its records after its keys have changed. */
+  /**
+   * Records the certificates that the portal has issued in the ledgers, and updates the portal's records after its keys
+   * have changed.
+   */
   readonly syncPortal: () => Promise<unknown>;
 }
 
 type RotateOptions = Workspace & RotationRequest;
 
 /**
- * Replaces the CA. The first run makes members and client kits trust both CAs, and gives the kits certificates of the new one; members
- * keep theirs, so old kits still work. With `finish`, members switch to the new CA, and the old one is no longer trusted. Each stage is
- * verified on the running members before the next one begins. If the run is killed, the next one continues.
- *
- * @returns whether the rotation is complete
- * @throws WizardError `rotation` if members did not load new files, `busy`, `cancelled` · PkiError
+ * Replaces the CA. The first run makes members and client kits trust both CAs, and gives the kits certificates from the
+ * new CA. Members keep their certificates, so old kits still work. With `finish`, members switch to the new CA, and the
+ * old CA is no longer trusted. Each stage is verified on the running members before the next begins. If a run is
+ * killed, the next run continues it. It throws `rotation` if members did not load their new files.
+ * @returns Whether the rotation is complete.
  */
 export const runCaRotation = (workspace: Workspace, request: RotationRequest): Promise<boolean> =>
   withLock(workspace.dir, workspace, () => takeStages({ ...workspace, ...request }));
 
-/** What a run finds when it begins. */
+/** The state of the rotation at the start of a run. */
 interface Outset {
   readonly stage: RotationStage;
-  /** Whether this run is the first to hear that the keys have leaked. */
+  /** Whether this is the first run with `--new-keys`, which declares that the keys have leaked. */
   readonly isNewLeak: boolean;
   readonly hasLeaked: boolean;
 }
@@ -102,7 +104,8 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
     await dropCa(options);
     if (!outset.hasLeaked) return true;
   }
-  // Members cannot wait for --finish with certificates that no client accepts.
+  // If the members' CA is invalid, no client accepts their certificates, so they can't wait for --finish to get new
+  // ones.
   if ((await invalidity(options, await serverCaFolder(dir))) !== undefined) await clearServerCaMarkers(dir);
 
   const kitsExist = (await readRotationStage(dir)) === 'leaves-replaced' && !outset.hasLeaked;
@@ -137,8 +140,9 @@ async function findReasonNotToStart(
 }
 
 /**
- * A leak is recorded even while a member is stopped, so that no later run keeps the leaked keys.
- * @throws WizardError `rotation`
+ * Checks that the members are all running or all stopped. A new leak skips that check, because it has to be recorded
+ * even while a member is stopped, so that no later run keeps the leaked keys. It throws `rotation` if only some members
+ * run, or if the CA is invalid and needs all members stopped.
  */
 async function requireReadyMembers(options: RotateOptions, { isNewLeak }: Outset): Promise<void> {
   const { plan, dir, runtime } = options;
@@ -150,7 +154,9 @@ async function requireReadyMembers(options: RotateOptions, { isNewLeak }: Outset
   }
 }
 
-/** @returns undefined if the rotation in progress keeps its new CA */
+/**
+ * Prepares a new CA if this run needs one. Returns undefined if the rotation in progress keeps the new CA that it has.
+ */
 async function prepareCaIfNeeded(
   options: RotateOptions,
   { stage, isNewLeak, hasLeaked }: Outset,
@@ -172,15 +178,18 @@ async function introduceNextCa(options: RotateOptions, install: InstallNextCa | 
 }
 
 async function stopTrustingOldCa(options: RotateOptions): Promise<void> {
-  // A higher list number lets deploy recognize a copy of DIR from before this step.
+  // A higher CRL number lets `deploy` recognize a copy of DIR from before this step.
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
   await moveWithinDir(options.dir, oldPkiFolder, droppedPkiFolder);
   await dropCa(options);
-  // The portal's records get the key that has replaced one of another type.
+  // If the portal's key was replaced with a key of another type, its records now move to the new key.
   await options.syncPortal();
 }
 
-/** A CA that fails the test is removed again. A requested one has its only key in DIR, so it is moved back. */
+/**
+ * Installs the new CA and tests it. A CA that fails is deleted, unless it came from `cert ca-request`. That CA is moved
+ * back instead, because DIR has the only copy of its key.
+ */
 async function installAndTest(options: RotateOptions, install: InstallNextCa): Promise<readonly string[]> {
   const { dir, supplied } = options;
   const isRequested = supplied === undefined && (await pathExists(join(dir, requestedPkiFolder)));
@@ -195,7 +204,10 @@ async function installAndTest(options: RotateOptions, install: InstallNextCa): P
   }
 }
 
-/** @param folder of the new CA of the rotation in progress */
+/**
+ * Refuses a supplied CA that differs from the new CA of the rotation in progress.
+ * @param folder The folder of that rotation's new CA.
+ */
 async function refuseOtherCa({ dir, supplied }: RotateOptions, folder: string): Promise<void> {
   if (supplied === undefined || (await hasCa(dir, folder, supplied))) return;
   const hint = [
@@ -205,7 +217,10 @@ async function refuseOtherCa({ dir, supplied }: RotateOptions, folder: string): 
   throw new WizardError('rotation', 'a rotation to another CA is in progress', { hint });
 }
 
-/** Marks the signing CA as leaked. A new CA that already exists may be in the leaked copy of DIR, so it is replaced as well. */
+/**
+ * Marks the signing CA as leaked. A new CA that already exists may be in the leaked copy of DIR, so it is replaced as
+ * well.
+ */
 async function recordLeak(options: RotateOptions): Promise<void> {
   const { dir } = options;
   if ((await readRotationStage(dir)) === 'both-trusted') await retire(dir, nextPkiFolder);
@@ -213,8 +228,8 @@ async function recordLeak(options: RotateOptions): Promise<void> {
 }
 
 /**
- * Why all certificates of a CA are rejected now: it or a parent CA has expired, or is not yet valid. Undefined if they
- * are accepted.
+ * Returns why a CA's certificates are all rejected now: it or a parent CA has expired, or is not valid yet. Returns
+ * undefined if the CA is valid.
  */
 export async function invalidity({ dir, now }: Workspace, folder: string): Promise<string | undefined> {
   const found = await authorityState(join(dir, folder));
@@ -229,7 +244,10 @@ async function validOf(options: Workspace, folders: readonly string[]): Promise<
   return folders.filter((_, position) => reasons[position] === undefined);
 }
 
-/** Makes the new CA the signing one, once all members trust it. An invalid CA is replaced at once, because no connection works. */
+/**
+ * Makes the new CA the signing CA once all members trust it. If the old CA is invalid, it is replaced at once, because
+ * no connection works anyway.
+ */
 async function activateNext(options: RotateOptions): Promise<void> {
   const { plan, dir, report } = options;
   const why = await invalidity(options, pkiFolder);
@@ -241,12 +259,15 @@ async function activateNext(options: RotateOptions): Promise<void> {
   } else report.say(`the old CA ${why}: replacing it in one step`);
   await options.syncPortal();
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
-  // Before the CAs are swapped, so that a repeated command does not change passwords that users have received.
+  // Do this before the CAs are swapped, so that a repeated command does not change passwords that users have received.
   if (await rotationReplacesKeys(dir)) await replacePasswordFiles(plan, dir);
   await promoteNextCa(dir);
 }
 
-/** Gives clients certificates of the new CA. @param reachable false if the old CA is invalid, so that members cannot be asked */
+/**
+ * Gives clients certificates from the new CA.
+ * @param reachable False if the old CA is invalid, so that no request can reach the members.
+ */
 async function replaceKits(options: RotateOptions, reachable: boolean): Promise<void> {
   const { plan, dir, signal, report } = options;
   const newKeys = await rotationReplacesKeys(dir);
@@ -282,7 +303,10 @@ async function switchMembers(options: RotateOptions): Promise<void> {
   report.say(`the members have certificates of the new CA${replacedText(steps)}`);
 }
 
-/** A rotation does not replace revoked certificates, so such a member would never switch. */
+/**
+ * Refuses to continue if a member's certificate is revoked. A rotation does not replace revoked certificates, so that
+ * member would never switch.
+ */
 async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<void> {
   const names = plan.members.flatMap(({ name }) => [`${name}/server`, `${name}/peer`]);
   const held = await readCertificates(selectCertificatesByName(await listCertificates(plan, dir), names), dir, now());
@@ -308,7 +332,7 @@ export async function dropCa(options: Workspace): Promise<void> {
       admitsExactly(options, member, current, old),
     );
     if (revoked.includes(droppedPkiFolder)) await closeOldConnections(options);
-    // Until now, the holder of the leaked keys could have changed the passwords.
+    // Set the passwords again, because until now the holder of the leaked keys could have changed them.
     if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) report.say(line);
   }
   for (const folder of interim) await retire(dir, folder);
@@ -321,11 +345,12 @@ export async function dropCa(options: Workspace): Promise<void> {
     );
 }
 
-/** @returns its new folder */
+/** Moves a CA's folder to the retired CAs, and returns its new path. */
 async function retire(dir: string, folder: string): Promise<string> {
   const found = await authorityState(join(dir, folder));
   const { serial = 'unknown', fingerprint = serial } = found.state === 'whole' ? found.certificate : {};
-  // The serial numbers of other tools' CAs may begin alike.
+  // Use the fingerprint if the folder name is taken, because CAs from other tools may have serial numbers with the same
+  // prefix.
   const retired = retiredPkiFolder((await pathExists(join(dir, retiredPkiFolder(serial)))) ? fingerprint : serial);
   await recordClusterAuthorities(dir);
   await moveWithinDir(dir, folder, retired);
@@ -342,7 +367,7 @@ function replacedText(steps: readonly ApplyStep[]): string {
   return length > 0 ? ` (${length} replaced)` : '';
 }
 
-/** Sequential, so that the passphrase is asked for once. */
+/** Issues a probe certificate from each CA. It works sequentially, so that the passphrase is asked for only once. */
 async function probesOf(options: Workspace, folders: readonly string[], now: Date) {
   const probes = [];
   for (const folder of folders) probes.push(await issueProbeCertificate(options, folder, now));

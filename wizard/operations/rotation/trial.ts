@@ -17,7 +17,10 @@ import { issueProbeCertificate } from './probe.js';
 
 const handshakeTimeoutMs = 30_000;
 
-/** Both sides verify the other's chain. @param path of the socket */
+/**
+ * Runs a TLS handshake in which both sides use `options` and verify each other's chain.
+ * @param path The path for the Unix socket.
+ */
 async function connectToSelf(options: SecureContextOptions, path: string, signal: AbortSignal): Promise<void> {
   const server = createServer({ ...options, requestCert: true }, (socket) => socket.on('error', () => {}).end('ok'));
   await once(server.listen(path), 'listening', { signal });
@@ -31,8 +34,8 @@ async function connectToSelf(options: SecureContextOptions, path: string, signal
 }
 
 /**
- * Loads a certificate and the revocation list of the CA in pki-next with a member's code, and connects with them.
- * @throws WizardError `rotation`
+ * Tests the CA in pki-next: loads one of its certificates and its revocation list as a member would, and connects with
+ * them.
  */
 export async function requireLoadableCa(workspace: Workspace): Promise<void> {
   const { plan, dir, now, signal } = workspace;

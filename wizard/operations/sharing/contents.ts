@@ -21,8 +21,8 @@ const localOnly: readonly string[] = [
 ];
 
 /**
- * Top-level paths in DIR. The plan comes first and the state last, so after an interrupted pull DIR is rejected until
- * it is pulled again.
+ * The top-level paths in DIR that a copy contains. The plan comes first and the state last, so that after an
+ * interrupted pull DIR is rejected until it is pulled again.
  */
 export const sharedPaths: readonly string[] = [
   layout.planFile,
@@ -30,7 +30,9 @@ export const sharedPaths: readonly string[] = [
   layout.stateFile,
 ];
 
-/** The copy that DIR last stored or pulled. An empty digest overrules the copies on the hosts. */
+/**
+ * Records the copy that DIR last stored or pulled. An empty digest means that DIR supersedes the copies on the hosts.
+ */
 export const lastDirCopySection = new StateSection(
   'dirCopy',
   z.object({
@@ -46,7 +48,10 @@ export async function readLastDirCopy(dir: string): Promise<(CopyLineage & { rea
   return last === undefined || last.digest === '' ? last : { ...last, id: copyId(last.sequence, last.digest) };
 }
 
-/** LMDB's locks and the metadata of macOS, which change when DIR is only read, and the installers. */
+/**
+ * Files that a copy omits: the installers, and LMDB's locks and macOS metadata, which change even when DIR is only
+ * read.
+ */
 const incidentalFiles = /\.mdb-lock$|\/\.DS_Store$|\/\._[^/]*$|^members\/install-[^/]*\.sh$/;
 
 export async function sharedEntries(dir: string): Promise<readonly TarEntry[]> {
@@ -64,7 +69,10 @@ export async function sharedEntries(dir: string): Promise<readonly TarEntry[]> {
 /** Sections of state.json that change without a change of the cluster. */
 const ignoredSections = new Set(['upkeep', 'compaction', 'dirCopy', 'uploadedDirCopy']);
 
-/** Leaves out the files of client kits that contain the path of DIR, which differs between administrators. */
+/**
+ * Hashes the shared files, to detect changes to DIR. It skips kit files that contain DIR's path, which differs between
+ * administrators.
+ */
 export async function digestOf(entries: readonly TarEntry[]): Promise<string> {
   const digest = createHash('sha256');
   for (const entry of entries.filter(

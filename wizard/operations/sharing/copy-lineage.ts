@@ -1,11 +1,14 @@
-// Orders copies of DIR by descent. Two copies that each have one change of their own have the same number. Pure.
+// Orders copies of DIR by descent. Sequence numbers are not enough, because two copies that each have one change of
+// their own have the same number. Pure.
 
-/** The header of a copy is limited to 4 KB. */
+/** Keeps the header of a copy within its limit of 4 KB. */
 const maxAncestors = 100;
 
 export interface CopyLineage {
   readonly sequence: number;
-  /** `SEQUENCE-DIGEST`. Copies of 0.2.0 have neither an ID nor ancestors in their header. */
+  /**
+   * The copy's ID, in the form `SEQUENCE-DIGEST`. Copies from 0.2.0 have neither an ID nor ancestors in their header.
+   */
   readonly id?: string;
   /** The IDs of the latest copies that this one continues or supersedes. */
   readonly ancestors?: readonly string[];
@@ -15,7 +18,7 @@ export const copyId = (sequence: number, digest: string): string => `${sequence}
 
 const sequenceOf = (id: string): number => Number.parseInt(id, 10);
 
-/** The ancestors of a copy that succeeds all of these. */
+/** Returns the ancestor IDs for a new copy that succeeds all of `copies`. */
 export const ancestorsAfter = (copies: readonly CopyLineage[]): string[] =>
   [...new Set(copies.flatMap(({ id, ancestors = [] }) => [...ancestors, ...(id === undefined ? [] : [id])]))]
     .sort((a, b) => sequenceOf(a) - sequenceOf(b))
@@ -23,12 +26,12 @@ export const ancestorsAfter = (copies: readonly CopyLineage[]): string[] =>
 
 function descendsFrom({ sequence, ancestors = [] }: CopyLineage, other: CopyLineage): boolean {
   if (other.id !== undefined && ancestors.includes(other.id)) return true;
-  // Beyond the recorded ancestors, only the numbers can be compared.
+  // If `other` is older than the recorded ancestors, or has no ID, only the sequence numbers can be compared.
   const isRecorded = other.id !== undefined && ancestors.some((id) => sequenceOf(id) <= other.sequence);
   return !isRecorded && sequence > other.sequence;
 }
 
-/** How `copy` relates to `other`. `unknown`: they have the same number, and one has no ID. */
+/** Returns how `copy` relates to `other`. The result is `unknown` if they have the same number and one has no ID. */
 export function compareCopies(
   copy: CopyLineage,
   other: CopyLineage,
@@ -41,13 +44,16 @@ export function compareCopies(
   return isAhead ? 'ahead' : 'behind';
 }
 
-/** Whether a DIR that has `own` must be replaced with `other`. Of diverged copies, the one with more changes continues. */
+/**
+ * Whether a DIR that has the copy `own` must be replaced with `other`. If they have diverged, the copy with more
+ * changes wins, and `other` wins a tie.
+ */
 export function isSupersededBy(own: CopyLineage, other: CopyLineage): boolean {
   const relation = compareCopies(own, other);
   return relation === 'behind' || (relation === 'diverged' && other.sequence >= own.sequence);
 }
 
-/** The copies that no other one continues, without duplicates. The one to continue from comes first. */
+/** Returns the copies that no other copy descends from, without duplicates. The copy to continue from comes first. */
 export function latestCopies<Copy extends CopyLineage & { readonly at: string; readonly sha256: string }>(
   copies: readonly Copy[],
 ): readonly Copy[] {
@@ -56,6 +62,9 @@ export function latestCopies<Copy extends CopyLineage & { readonly at: string; r
   return latest.filter((copy) => copy === latest.find((other) => isSameCopy(copy, other)));
 }
 
-/** A copy is encrypted again for a host that lacks it, so equal copies can have different checksums. */
+/**
+ * Whether two copies are the same. IDs are preferred to checksums, which can differ because a copy is encrypted again
+ * for a host that lacks it.
+ */
 export const isSameCopy = <Copy extends CopyLineage & { readonly sha256: string }>(a: Copy, b: Copy): boolean =>
   (a.id ?? a.sha256) === (b.id ?? b.sha256);

@@ -23,11 +23,11 @@ import { mergeRemovedUsers, mergeRevocations } from './revocations.js';
 
 export interface PullResult {
   readonly isChanged: boolean;
-  /** False if DIR has diverged from the copy, and continues because it has more changes. */
+  /** False if DIR has diverged from the copy and was kept, because it has more changes. */
   readonly hasCopy: boolean;
   /** Where the replaced files were moved. */
   readonly former?: string;
-  /** The serials that only a discarded copy had revoked. */
+  /** The serial numbers that only a discarded copy had revoked. They stay revoked. */
   readonly keptRevocations: readonly string[];
 }
 
@@ -45,11 +45,14 @@ async function unpack(
 ): Promise<Version> {
   const name = describeDirCopy(header);
   await unpackStream(decryptStream(Readable.from([ciphertext]), identity, `${name},`), folder);
-  // Unlike its header, the state also identifies a copy of 0.2.0.
+  // Prefer the unpacked state to the header, because only the state identifies a copy from 0.2.0.
   return { folder, name, lineage: (await readLastDirCopy(folder)) ?? header };
 }
 
-/** Makes `kept` the successor of the others. @returns the serials that it had not revoked */
+/**
+ * Makes `kept` the successor of the other versions, and merges their revocations and removed users into it.
+ * @returns The serial numbers that `kept` had not revoked before.
+ */
 async function absorb(session: Session, kept: Version, others: readonly Version[]): Promise<readonly string[]> {
   const serials: (readonly string[])[] = [];
   for (const { folder, name, lineage } of others) {
@@ -70,7 +73,7 @@ async function absorb(session: Session, kept: Version, others: readonly Version[
   return serials.flat();
 }
 
-/** DIR, unless an interrupted pull has moved its CA away. */
+/** Returns DIR, or the folder in DIR/retired to which an interrupted pull has moved DIR's CA. */
 async function folderWithCa(dir: string): Promise<string> {
   if (await pathExists(join(dir, pkiFolder))) return dir;
   const pulls = (await listSubfolders(join(dir, 'retired'))).filter((name) => name.startsWith('pull-'));
@@ -78,7 +81,10 @@ async function folderWithCa(dir: string): Promise<string> {
   return last === undefined ? dir : join(dir, 'retired', last);
 }
 
-/** @returns where the replaced files were moved, if there were any */
+/**
+ * Replaces DIR's shared files with the files in `source`.
+ * @returns Where the replaced files were moved, if there were any.
+ */
 async function replaceSharedFiles({ dir, now }: Session, source: string): Promise<string | undefined> {
   const base = join(dir, retiredPath('pull', now()));
   let former = base;
@@ -120,8 +126,8 @@ async function installUnpacked(session: Session, copies: readonly Version[]): Pr
 }
 
 /**
- * Needs DIR's lock.
- * @throws WizardError `files-refused` for a wrong key, `stale-dir` if DIR is newer than the copies · like `mergeRevocations`
+ * Decrypts the copies, and updates DIR from the newest. The caller must hold DIR's lock. It throws `files-refused` if
+ * the key is wrong, or `stale-dir` if DIR is newer than the copies.
  */
 export async function installDirCopy(
   session: Session,
@@ -141,7 +147,10 @@ export async function installDirCopy(
   }
 }
 
-/** Gives the files their modes, and client kits the paths of this DIR. Unlike `apply`, it needs no CA key and changes no certificate. */
+/**
+ * Sets the files' modes, and rewrites client kits with the path of this DIR. Unlike `apply`, it needs no CA key and
+ * changes no certificate.
+ */
 export async function fixModesAndKitPaths({ dir }: Session, plan: Plan): Promise<void> {
   for (const artifact of desiredArtifacts(plan, dir)) {
     const path = join(dir, artifact.path);

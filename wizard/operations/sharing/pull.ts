@@ -29,10 +29,14 @@ export interface VerifiedDirCopy {
 /** The copy to continue from, followed by those that have diverged from it. */
 export type LatestDirCopies = readonly [VerifiedDirCopy, ...VerifiedDirCopy[]];
 
-/** All of them are held in memory. */
+/** The limit on diverged copies, which are all held in memory. */
 const maxDivergedCopies = 8;
 
-/** @param place a copy, or a folder that has some @throws WizardError `files-refused` */
+/**
+ * Finds the newest copies that are signed by a key with one of the `fingerprints`. It throws `files-refused` if there
+ * is no such copy, or if the newest is damaged.
+ * @param place A copy, or a folder that contains copies.
+ */
 export async function findLatestDirCopies(
   { report }: Pick<Session, 'report'>,
   place: string,
@@ -85,7 +89,10 @@ export async function findLatestDirCopies(
   return [await read(newest), ...(await Promise.all(diverged.map(read)))];
 }
 
-/** Has to run within `withSshPool`. @throws WizardError `host-failed` if no host answers · like `findLatestDirCopies` */
+/**
+ * Downloads the copies of DIR from the hosts, and returns the newest authentic ones. Call it within `withSshPool`. It
+ * throws `host-failed` if no host delivers a copy.
+ */
 export async function fetchLatestDirCopies(
   session: Session,
   plan: Plan,

@@ -1,4 +1,4 @@
-// Carries revocations from copies of DIR that are discarded to the one that continues.
+// Carries revocations from discarded copies of DIR over to the copy that is kept.
 
 import { join } from 'node:path';
 import { authorityFiles, PkiError, pathExists, type RevocationEntry, readText } from '#pki';
@@ -19,7 +19,10 @@ interface Revocations {
   readonly crlNumber: number;
 }
 
-/** A pull also repairs a DIR whose ledger is missing or damaged. Its CRL then has the serials. */
+/**
+ * Reads a DIR's revocations. If its ledger is missing or damaged, which a pull also repairs, the serial numbers come
+ * from its CRL.
+ */
 async function readRevocations(dir: string, { now, report }: Session): Promise<Revocations> {
   if (!(await pathExists(join(dir, pkiFolder)))) return { entries: new Map(), crlNumber: 0 };
   try {
@@ -39,16 +42,15 @@ async function readRevocations(dir: string, { now, report }: Session): Promise<R
   }
 }
 
-/** `target` may lack the certificates from which the keys are known. */
+/** Copies the IDs of compromised keys, because `target` may lack the certificates that identify those keys. */
 async function mergeCompromisedKeys(source: string, target: string): Promise<void> {
   const ids = await readCompromisedKeys(source, { skipDamaged: true });
   if (ids.size > 0) await withDirLedgers({ dir: target }, ([ledger]) => ledger.addCompromisedKeys(ids));
 }
 
 /**
- * Revokes in `target` what only `source` has revoked. The CA key is needed only if there is something.
- * @returns the serials
- * @throws like `updateCrl`
+ * Revokes in `target` what only `source` has revoked. The CA key is needed only if there is something to revoke.
+ * @returns The serial numbers that were added.
  */
 export async function mergeRevocations(session: Session, source: string, target: string): Promise<readonly string[]> {
   await mergeCompromisedKeys(source, target);
@@ -63,7 +65,7 @@ export async function mergeRevocations(session: Session, source: string, target:
     { dir: target, plan, now, passphrases: session.passphrases },
     async ({ ledger, certificate }) => {
       await ledger.adoptRevocations(missing);
-      // Hosts may have the list of `source`, and reject one with a lower number.
+      // Hosts may have the CRL of `source`, and would reject a CRL with a lower number.
       while (ledger.listState().number < crlNumber)
         await ledger.beginList({ now, authorityEnds: certificate.notAfter });
     },
@@ -76,7 +78,7 @@ export async function mergeRevocations(session: Session, source: string, target:
 
 /**
  * Records in `target` the users that only `source` has removed, so that no restore adds them again.
- * @returns those that `target` still has as users. They are left alone, because the name may have been reused
+ * @returns The removed users that `target` still has. They are left alone, because the name may have been reused.
  */
 export async function mergeRemovedUsers(source: string, target: string): Promise<readonly string[]> {
   const from = await recordedRoster(source);

@@ -1,5 +1,5 @@
-// With `admins` in the plan: serializes changes, requires the newest copy of DIR, and stores the result for the other
-// administrators.
+// Coordinates administrators who share DIR through `admins` in the plan. It serializes their changes, requires the
+// newest copy of DIR, and stores a new copy afterwards.
 
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
@@ -31,14 +31,14 @@ import { digestOf, lastDirCopySection, readLastDirCopy, sharedEntries } from './
 import { ancestorsAfter, compareCopies, copyId, isSupersededBy } from './copy-lineage.js';
 
 export interface SharingOptions {
-  /** Shown to other administrators while they wait for the lease. */
+  /** The command's name, which other administrators see while they wait for the lease. */
   readonly command: string;
-  /** Whether the command reaches the hosts although none was deployed yet. */
+  /** Whether the command is a deployment, which contacts the hosts even if none has been deployed yet. */
   readonly isDeployment: boolean;
   readonly isReadOnly: boolean;
   /** Whether DIR's next copy replaces those on the hosts, even if they are newer. */
   readonly supersedes: boolean;
-  /** The plan after the command; undefined if it is invalid. */
+  /** Reads the plan as it is after the command. Returns undefined if the plan is invalid. */
   readonly readPlan: () => Promise<Plan | undefined>;
 }
 
@@ -78,8 +78,9 @@ const describeOutdated = (dir: string, { by, at }: DirCopyHeader): string =>
   `${dir} is an outdated copy: ${escapeInvisible(by)} changed the cluster at ${at}`;
 
 /**
- * Unlike a generation, a copy also reflects changes that affect no member, such as `cert issue`.
- * @throws WizardError `stale-dir`
+ * Checks that no host has a newer copy of DIR. Unlike the hosts' generation numbers, a copy also reflects changes that
+ * affect no member, such as `cert issue`.
+ * @throws {@link WizardError} `stale-dir` if a host has a newer copy.
  */
 async function refuseStale(dir: string, hosts: SharedHosts): Promise<void> {
   const newer = await findNewerCopy(dir, (await ownHeaders(dir, hosts)).values());
@@ -87,7 +88,10 @@ async function refuseStale(dir: string, hosts: SharedHosts): Promise<void> {
   throw new WizardError('stale-dir', describeOutdated(dir, newer), { hint: pullHint() });
 }
 
-/** For commands that only report. Asks the hosts that can be reached without a prompt. */
+/**
+ * Returns a finding if a host has a newer copy of DIR. It is for read-only commands, and asks only the hosts that can
+ * be reached without a prompt.
+ */
 export async function checkForNewerCopy(session: Session, plan: Plan): Promise<Finding | undefined> {
   const { dir } = session;
   const headers = await (await hostsOf(session, plan))?.readHeaders();
@@ -97,7 +101,7 @@ export async function checkForNewerCopy(session: Session, plan: Plan): Promise<F
   return { what: describeOutdated(dir, newer), hint: hasSameKey ? pullHint() : newFingerprintHint() };
 }
 
-/** Stores a new copy if DIR has changed, and otherwise the last one on hosts that lack it. */
+/** Stores a new copy if DIR has changed. Otherwise it stores the last copy on the hosts that lack it. */
 async function storeCopy(session: Session, plan: Plan, recipients: readonly string[]): Promise<void> {
   const { dir, now, report } = session;
   const isFirst = (await signingKeyFingerprint(dir)) === undefined;
@@ -120,7 +124,7 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
   const path = localCopyPath(backupFolder(plan, dir), plan.cluster.name);
   if (lacking.length === 0 && (await readDirCopyHeader(path))?.id === id) return;
 
-  // First, so that the copy has this record, and no host is ever ahead of DIR.
+  // Write the record first, so that the copy contains it and no host is ever ahead of DIR.
   await lastDirCopySection.write(dir, { sequence, digest, ancestors, recipients: [...recipients] });
   const ciphertext = await buffer(encryptStream(streamCompressedTar(await sharedEntries(dir)), recipients));
   const copy = signDirCopy(
@@ -143,18 +147,21 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
 }
 
 /**
- * A failed command may have recorded a revocation. But neither an outdated DIR nor a refused plan may replace the newest
- * copy, and a refusal changes nothing.
- * @param before the digest of DIR when the command began
+ * Whether to store a copy of DIR after a command failed, since the command may have recorded a revocation. An outdated
+ * DIR or a refused plan must not replace the newest copy, and a refusal that changed nothing needs no copy.
+ * @param before The digest of DIR when the command began.
  */
 async function storesAfterFailure(error: unknown, dir: string, before: string | undefined): Promise<boolean> {
   const code = error instanceof WizardError ? error.code : undefined;
   if (code === 'stale-dir' || isRefusedEdit(error)) return false;
-  // Upkeep delivers earlier copies even if another of its tasks keeps failing.
+  // Upkeep has to deliver earlier copies even if another of its tasks keeps failing, which it reports as `unhealthy`.
   return code === 'unhealthy' || before !== (await digestOfDir(dir));
 }
 
-/** @throws WizardError `busy`, `stale-dir`, and what `run` throws */
+/**
+ * Runs a command under the hosts' lease, and then stores a copy of DIR for the other administrators.
+ * @throws {@link WizardError} `busy` if another administrator holds the lease, or `stale-dir` if DIR is outdated.
+ */
 export async function withSharedDir<Result>(
   session: Session,
   plan: Plan,
@@ -196,7 +203,9 @@ export async function withSharedDir<Result>(
   return hosts === undefined || isReadOnly ? change() : hosts.withLease(`${author()} (quorate ${commandName})`, change);
 }
 
-/** For a DIR that continues after the newest copy was lost: its next copy replaces those on the hosts. */
+/**
+ * Marks DIR so that its next copy replaces the copies on the hosts. Use it to continue after the newest copy was lost.
+ */
 export async function supersedeHostDirCopies(dir: string): Promise<void> {
   const last = await readLastDirCopy(dir);
   if (last !== undefined)
