@@ -5,7 +5,10 @@ import { hasHostUpkeep } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { hasTimer } from './timer.js';
 
-/** Neither engine has grants that expire, so something has to run at that time. */
+/**
+ * Tells the user what will revoke a role at its end date, or warns if nothing will. Neither engine has grants that
+ * expire, so the portal or upkeep has to do it.
+ */
 export async function explainGrantExpiry(workspace: Workspace): Promise<void> {
   const { plan, report, dir } = workspace;
   if (!engineFor(plan).closesRevokedConnections)

@@ -1,4 +1,4 @@
-// Whether systemd has really run upkeep. It may be unable to, although the same command works in a shell.
+// Checks whether systemd has actually run upkeep. That can fail even though the same command works in a shell.
 
 import { existsSync } from 'node:fs';
 import type { Session } from '../../dir/session.js';
@@ -9,11 +9,11 @@ import { readServiceState, type ServiceState, serviceStatusCommand, startService
 
 export type TimerRun =
   | { readonly kind: 'running' }
-  /** `errors` are those of upkeep's tasks. */
+  /** `errors` are the errors of upkeep's tasks. */
   | { readonly kind: 'ran'; readonly errors: readonly string[] }
   | { readonly kind: 'not run'; readonly reason: string };
 
-/** From "Process Exit Codes" in systemd.exec(5). */
+/** Explanations of systemd's exit statuses, from "Process Exit Codes" in systemd.exec(5). */
 const startFailures: Readonly<Record<number, string>> = {
   203: "systemd can't execute Node.js or Quorate",
   208: "systemd can't open the passphrase file",
@@ -33,9 +33,9 @@ export function classifyTimerRun({ state, exitStatus, startedAt }: ServiceState,
 export const observeTimerRun = async (plan: Plan, dir: string): Promise<TimerRun> =>
   classifyTimerRun(await readServiceState(plan), await readUpkeepResults(dir));
 
-/** DIR must not be locked. */
+/** Has systemd run upkeep now, and returns the outcome. The caller must not hold DIR's lock. */
 export async function runTimerNow(plan: Plan, { dir, signal }: Pick<Session, 'dir' | 'signal'>): Promise<TimerRun> {
-  // Records have whole seconds. Earlier ones prove nothing, since systemd may skip the service.
+  // Round down, because records have whole seconds. Earlier records prove nothing, since systemd may skip the service.
   const requestedAt = new Date(Math.floor(Date.now() / 1000) * 1000);
   await startService(plan);
   signal.throwIfAborted();

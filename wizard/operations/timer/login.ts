@@ -1,4 +1,4 @@
-// Whether the upkeep timer can become root on the hosts, without a terminal and an SSH agent.
+// Checks whether the upkeep timer can become root on the hosts without a terminal or an SSH agent.
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -33,7 +33,10 @@ async function outcomeOf(child: ChildProcessWithoutNullStreams): Promise<Outcome
   return code === 0 ? 'root' : 'sudo refused';
 }
 
-/** Hosts that are down are not reported. */
+/**
+ * Tries to log in to each host and become root without any prompt, and reports refusals. Hosts that are down are not
+ * reported.
+ */
 export async function checkUnattendedLogin(
   plan: Plan,
   { dir, signal }: Pick<Session, 'dir' | 'signal'>,

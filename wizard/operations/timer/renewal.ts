@@ -1,4 +1,4 @@
-// Whether certificates on hosts are renewed without anyone's help.
+// Checks whether the certificates on hosts renew automatically, and schedules that.
 
 import { join } from 'node:path';
 import { authorityState, readCertificate } from '#pki';
@@ -60,17 +60,23 @@ async function checkScheduler(plan: Plan, dir: string): Promise<readonly Finding
   ];
 }
 
-/** What would keep a timer on this machine from renewing. Each hint is a step towards `quorate upkeep --install`. */
+/**
+ * Lists what would keep a timer on this machine from renewing certificates. Each hint is a step to take before
+ * `quorate upkeep --install`.
+ */
 const findRenewalObstacles = async (plan: Plan, place: Place): Promise<readonly Finding[]> => [
   ...(await checkUnattendedLogin(plan, place)),
   ...((await isCaEncrypted(place.dir)) ? [encryptedCaObstacle] : []),
   ...(await checkScheduler(plan, place.dir)),
 ];
 
-/** Installs the timer, and runs it once. DIR must not be locked. @returns the obstacles; none if that run succeeded */
+/**
+ * Installs the timer, and runs it once. The caller must not hold DIR's lock.
+ * @returns The problems found. The list is empty if that run succeeded.
+ */
 export async function scheduleRenewal(plan: Plan, place: Place): Promise<readonly Finding[]> {
   const { dir } = place;
-  // An existing timer may have a passphrase file or a key, which a new one would lack.
+  // Keep an existing timer if it has a passphrase file or an age key, which a new timer would lack.
   const hasPassphrase = (await hasTimer(plan, dir)) && (await timerHasPassphrase(plan));
   const obstacles = (await findRenewalObstacles(plan, place)).filter(
     (each) => each !== encryptedCaObstacle || !hasPassphrase,
@@ -96,7 +102,7 @@ export async function scheduleRenewal(plan: Plan, place: Place): Promise<readonl
 const lacksPassphrase = async (plan: Plan, dir: string): Promise<boolean> =>
   (await isCaEncrypted(dir)) && !(await timerHasPassphrase(plan));
 
-/** Why the installed timer does not run upkeep, now or after a logout or reboot. */
+/** Returns why the installed timer does not run upkeep, now or after a logout or reboot. Undefined if it does. */
 export async function findTimerProblem(plan: Plan, dir: string): Promise<Finding | undefined> {
   const timer = timerUnitName(plan);
   if (!(await isTimerActive(plan))) return { what: `${timer} is not active` };
@@ -108,11 +114,14 @@ export async function findTimerProblem(plan: Plan, dir: string): Promise<Finding
     : undefined;
 }
 
-/** Why nothing renews the certificates, with the step before `quorate upkeep --install`; undefined if something does. */
+/**
+ * Returns why certificates are not renewed automatically, or undefined if they are. The finding's hint is the step to
+ * take before `quorate upkeep --install`.
+ */
 export async function findRenewalGap(plan: Plan, place: Place): Promise<Finding | undefined> {
   const { dir } = place;
   const { hosts: lastUpload } = await readUpkeepResults(dir);
-  // cron or another administrator may run upkeep. If it does not run again, it is reported as late.
+  // Without a timer, cron or another administrator may still run upkeep. If that stops, upkeep is reported as late.
   if (!(await hasTimer(plan, dir)))
     return lastUpload === undefined || lastUpload.manualOnly ? { what: 'renewal is not scheduled' } : undefined;
   if (await lacksPassphrase(plan, dir))
@@ -127,7 +136,7 @@ export async function findRenewalGap(plan: Plan, place: Place): Promise<Finding 
   return lastUpload?.errors.length === 0 ? undefined : (await checkUnattendedLogin(plan, place))[0];
 }
 
-/** What keeps the installed timer from renewing on the hosts of these members. */
+/** Lists what keeps the installed timer from renewing certificates on the hosts of these members. */
 export const findTimerObstacles = async (
   plan: Plan,
   names: readonly string[],
@@ -137,7 +146,10 @@ export const findTimerObstacles = async (
     ? checkUnattendedLogin({ ...plan, members: plan.members.filter(({ name }) => names.includes(name)) }, place)
     : [];
 
-/** The day on which the first certificate that upkeep would renew expires. Some are valid for less than `pki.certDays`. */
+/**
+ * Returns the day on which the first certificate that upkeep would renew expires. It reads the certificates, because
+ * some are valid for less than `pki.certDays`.
+ */
 export async function firstExpiryDay(plan: Plan, dir: string): Promise<string | undefined> {
   const held = (await readManagedCertificates(plan, dir, new Date())).filter(({ standing }) => standing !== 'revoked');
   const portal = portalArtifacts(plan).find(({ kind }) => kind === 'client-authority');

@@ -11,7 +11,7 @@ const stickyBit = 0o1000;
 const withParents = (path: string): string[] =>
   dirname(path) === path ? [path] : [path, ...withParents(dirname(path))];
 
-/** The first of these absolute paths, or of their parent folders, that a user other than root can change. */
+/** Returns the first of these absolute paths, or of their parent folders, that a user other than root can change. */
 export async function findUserWritablePath(paths: readonly string[]): Promise<string | undefined> {
   const targets = [...paths, ...(await Promise.all(paths.map((path) => realpath(path).catch(() => path))))];
   for (const path of new Set(targets.flatMap(withParents))) {
@@ -24,11 +24,14 @@ export async function findUserWritablePath(paths: readonly string[]): Promise<st
   return undefined;
 }
 
-/** In another user's DIR, the job runs as that user. */
+/** Whether a job scheduled by this process would run as root. In another user's DIR, it runs as that user. */
 export const jobRunsAsRoot = async (dir: string): Promise<boolean> =>
   process.geteuid?.() === 0 && (await foreignOwner(dir)) === undefined;
 
-/** The plan can name commands, such as `upkeep.backups.command`. */
+/**
+ * Returns a finding if the job would run as root and another user can change DIR or the plan. That is unsafe, because
+ * the plan can name commands, such as `upkeep.backups.command`.
+ */
 export async function checkRootJobDir(dir: string): Promise<Finding | undefined> {
   const path = (await jobRunsAsRoot(dir)) ? await findUserWritablePath([dir, join(dir, planFile)]) : undefined;
   if (path === undefined) return undefined;
@@ -38,7 +41,10 @@ export async function checkRootJobDir(dir: string): Promise<Finding | undefined>
   };
 }
 
-/** systemd opens standard input as root, so a link in the file's place would pass any file to the job's user. */
+/**
+ * Returns a finding if another user can replace the file that the job reads as standard input. systemd opens it as
+ * root, so a symbolic link in its place would expose any file to the job's user.
+ */
 export async function checkRootJobInput(file: string | undefined): Promise<Finding | undefined> {
   const path = file !== undefined && process.geteuid?.() === 0 ? await findUserWritablePath([file]) : undefined;
   if (path === undefined) return undefined;

@@ -18,7 +18,7 @@ import { mainScriptPath } from '../../version.js';
 
 // The systemd timer that runs `quorate upkeep`: a system unit for root, otherwise a user unit.
 
-/** Long enough for a first run of upkeep. */
+/** The timeout for systemctl, long enough for a first run of upkeep. */
 const systemctlMs = 120_000;
 
 /** Whether systemd manages this machine: sd_booted(3). */
@@ -28,15 +28,15 @@ const isRoot = (): boolean => process.geteuid?.() === 0;
 
 interface TimerOptions {
   readonly plan: Plan;
-  /** Absolute. */
+  /** The absolute path of DIR. */
   readonly dir: string;
-  /** A file with the passphrase of the CA key, absolute. It is read through a file descriptor. */
+  /** The absolute path of a file with the CA key's passphrase. Upkeep reads it from standard input. */
   readonly passphraseFile: string | undefined;
-  /** An administrator's age key, absolute, with which upkeep pulls a newer copy of DIR. */
+  /** The absolute path of an administrator's age key, with which upkeep pulls a newer copy of DIR. */
   readonly identityFile?: string | undefined;
 }
 
-/** `quorate-upkeep-demo`, without characters that are special to systemd. */
+/** The units' base name, such as `quorate-upkeep-demo`. Characters that are special to systemd are replaced. */
 const unitOf = ({ cluster }: Plan): string => `quorate-upkeep-${cluster.name.replace(/[^A-Za-z0-9._-]/g, '_')}`;
 
 export const timerUnitName = (plan: Plan): string => `${unitOf(plan)}.timer`;
@@ -48,7 +48,10 @@ function unitPaths(plan: Plan): { readonly service: string; readonly timer: stri
   return { folder, service: at('service'), timer: at('timer') };
 }
 
-/** The installed command if it is this executable, since its path survives upgrades. Otherwise the running script. */
+/**
+ * Returns the command that runs this Quorate. It prefers the installed link, whose path survives upgrades, and
+ * otherwise names Node.js and the running script.
+ */
 export function ownCommand(): [string, ...string[]] {
   const isInstalled = existsSync(executableLinkPath) && realpathSync(executableLinkPath).startsWith(`${packageRoot}/`);
   return isInstalled ? [executableLinkPath] : [stableNodePath(), mainScriptPath];
@@ -65,12 +68,12 @@ const commandOf = ({ dir, passphraseFile, identityFile }: TimerOptions): [string
 
 async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepUnits>> {
   const { plan, dir, passphraseFile } = options;
-  // In another user's DIR, run as that user. systemd sets HOME, which the backup command may need, only if a user is
-  // set.
+  // In another user's DIR, run as that user. Root is named too, because systemd sets HOME only if a user is set, and
+  // the backup command may need HOME.
   const user = isRoot() ? { user: String((await foreignOwner(dir))?.uid ?? 0) } : {};
   return upkeepUnits({
     cluster: plan.cluster.name,
-    // A DIR for single certificates has only a CA.
+    // A DIR that only issues single certificates has a CA but no plan file.
     plan: join(dir, existsSync(join(dir, planFile)) ? planFile : pkiFolder),
     command: commandOf(options),
     everyHours: backupSettings(plan).everyHours,
@@ -80,9 +83,9 @@ async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepU
 }
 
 /**
- * A line of crontab(5) that does the same, for machines without systemd. cron mails only what failed.
- * It runs every hour, because cron does not catch up on what it missed while a laptop slept.
- * @throws WizardError `files-refused` if cron could not read its files
+ * Returns a crontab(5) line that runs upkeep on machines without systemd. Output is discarded, so cron mails only
+ * failures. It runs every hour, because cron does not catch up on runs that it missed while a laptop slept. It throws
+ * `files-refused` if macOS would not let cron read the files.
  */
 export function cronLine(options: TimerOptions): string {
   const { dir, passphraseFile, identityFile } = options;
@@ -99,7 +102,10 @@ export function cronLine(options: TimerOptions): string {
   return `17 * * * * ${line.replaceAll('%', '\\%')}`;
 }
 
-/** The DIR that the timer with this name is for: clusters may have the same name. Undefined if there is none. */
+/**
+ * Returns the DIR that the installed timer for this cluster name belongs to, or undefined if there is no timer. It may
+ * be another DIR, because clusters can have the same name.
+ */
 export async function dirOfTimer(plan: Plan): Promise<string | undefined> {
   const text = (await readTextIfPresent(unitPaths(plan).service)) ?? '';
   const [, path] = /^ConditionPathExists=(.*)$/m.exec(text) ?? [];
@@ -108,7 +114,10 @@ export async function dirOfTimer(plan: Plan): Promise<string | undefined> {
 
 export const hasTimer = async (plan: Plan, dir: string): Promise<boolean> => (await dirOfTimer(plan)) === dir;
 
-/** @throws WizardError `files-refused` if another cluster has a timer with this name */
+/**
+ * Writes the service and timer units, and starts the timer. It throws `files-refused` if another cluster has a timer
+ * with this name.
+ */
 export async function installTimer(options: TimerOptions): Promise<void> {
   const paths = unitPaths(options.plan);
   const other = await dirOfTimer(options.plan);
@@ -124,7 +133,7 @@ export async function installTimer(options: TimerOptions): Promise<void> {
   await startTimer(options.plan);
 }
 
-/** The timer unit does not depend on the options of the service. */
+/** Renders the timer unit. No passphrase file is passed, because that affects only the service unit. */
 const plannedTimer = async (plan: Plan, dir: string): Promise<string> =>
   (await unitsOf({ plan, dir, passphraseFile: undefined })).timer;
 
@@ -136,7 +145,7 @@ export async function hasOutdatedSchedule(plan: Plan, dir: string): Promise<bool
   return scheduleOf(await readTextIfPresent(unitPaths(plan).timer)) !== scheduleOf(await plannedTimer(plan, dir));
 }
 
-/** A stopped timer stays stopped. */
+/** Updates the installed timer to the plan's schedule. A stopped timer stays stopped. */
 export async function rescheduleTimer(plan: Plan, dir: string): Promise<void> {
   await replaceFile(unitPaths(plan).timer, await plannedTimer(plan, dir), publicMode);
   await systemctl('daemon-reload');
@@ -150,7 +159,7 @@ export async function startTimer(plan: Plan): Promise<void> {
   await systemctl('restart', timerUnitName(plan));
 }
 
-/** @returns false if there was none */
+/** Stops the timer and deletes its units. Returns false if DIR had no timer. */
 export async function removeTimer(plan: Plan, dir: string): Promise<boolean> {
   if (!(await hasTimer(plan, dir))) return false;
   const { service, timer } = unitPaths(plan);
@@ -160,13 +169,13 @@ export async function removeTimer(plan: Plan, dir: string): Promise<boolean> {
   return true;
 }
 
-/** When the timer starts the next run; undefined if there is no timer. */
+/** Returns when the timer next starts a run, or undefined if there is no timer. */
 export async function nextTimerRun(plan: Plan, dir: string): Promise<Date | undefined> {
   if (!hasSystemd() || !(await hasTimer(plan, dir))) return undefined;
   return parseTimestamp(await systemctl('show', timerUnitName(plan), '--property=NextElapseUSecRealtime', '--value'));
 }
 
-/** `Wed 2026-12-23 03:41:12 UTC` */
+/** Parses a systemd timestamp such as `Wed 2026-12-23 03:41:12 UTC`. */
 function parseTimestamp(text: string): Date | undefined {
   const [, day, time] = /(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC/.exec(text) ?? [];
   return day === undefined ? undefined : new Date(`${day}T${time}Z`);
@@ -191,12 +200,15 @@ const succeeds = (...words: readonly string[]): Promise<boolean> =>
     () => false,
   );
 
-/** False without systemd, and for a user without a login session, as after su. */
+/** Whether this user can reach systemd. False without systemd, and for a user without a login session, as after su. */
 export const canManageTimers = async (): Promise<boolean> => hasSystemd() && succeeds('show', '--property=Version');
 
 export const isTimerActive = (plan: Plan): Promise<boolean> => succeeds('is-active', '--quiet', timerUnitName(plan));
 
-/** `enabled-runtime` also exits with 0, but ends at a reboot. */
+/**
+ * Whether the timer is enabled permanently. It checks the output, because `enabled-runtime` also exits with 0 but lasts
+ * only until a reboot.
+ */
 export const timerStartsAtBoot = async (plan: Plan): Promise<boolean> =>
   (await systemctl('is-enabled', timerUnitName(plan)).catch(() => '')).trim() === 'enabled';
 
@@ -206,16 +218,16 @@ export const timerHasPassphrase = async (plan: Plan): Promise<boolean> =>
 export const timerHasIdentity = async (plan: Plan): Promise<boolean> =>
   (await readTextIfPresent(unitPaths(plan).service))?.includes('--identity') === true;
 
-/** Has systemd run upkeep once, as the timer will. `readServiceState` has the result. */
+/** Asks systemd to run upkeep once, as the timer will. Call `readServiceState` for the result. */
 export async function startService(plan: Plan): Promise<void> {
-  // Earlier attempts count towards systemd's limit of starts.
+  // Reset the unit first, because earlier attempts count towards systemd's start limit.
   await succeeds('reset-failed', `${unitOf(plan)}.service`);
   await succeeds('start', `${unitOf(plan)}.service`);
 }
 
 /** The last run of the timer's service since the machine booted. */
 export interface ServiceState {
-  /** `activating` while it runs, then `inactive` or `failed`. */
+  /** systemd's ActiveState: `activating` while the service runs, then `inactive` or `failed`. */
   readonly state: string;
   readonly exitStatus: number;
   readonly startedAt: Date | undefined;
@@ -240,7 +252,8 @@ const systemctlWords = (): string[] => (isRoot() ? [] : ['--user']);
 const systemctlLine = (): string => ['systemctl', ...systemctlWords()].join(' ');
 
 async function systemctl(...words: readonly string[]): Promise<string> {
-  // Locates this user's systemd. su keeps the previous user's value, and cron sets none.
+  // XDG_RUNTIME_DIR locates this user's systemd. It is set here, because su keeps the previous user's value and cron
+  // sets none.
   const XDG_RUNTIME_DIR = `/run/user/${process.geteuid?.()}`;
   const options = { timeout: systemctlMs, env: { ...process.env, XDG_RUNTIME_DIR, TZ: 'UTC', LC_ALL: 'C' } };
   try {

@@ -21,7 +21,10 @@ import { reportExpiry } from './expiry.js';
 import { renewPortalCa } from './portal.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 
-/** Renews what has a third of its lifetime left and whose key is in DIR, and reports what needs manual renewal. */
+/**
+ * Renews the certificates whose keys are in DIR and that have a third of their lifetime left. It reports those that
+ * need manual renewal.
+ */
 export const renewCertificates: UpkeepTask = async (job) => {
   const { plan, dir, now, signal } = job.workspace;
   if (await needsCaImport(plan, dir)) return reportRemaining(job);
@@ -48,7 +51,10 @@ export const renewCertificates: UpkeepTask = async (job) => {
   await reportRemaining(job);
 };
 
-/** These never become due, so their copies on hosts and clients would expire unnoticed. */
+/**
+ * Reports certificates that are missing or don't match their key. They never become due, so their copies on hosts and
+ * clients would expire unnoticed.
+ */
 function reportMissing(job: UpkeepJob, held: readonly ManagedCertificate[]): void {
   const missing = held
     .filter(({ standing }) => standing === 'missing' || standing === 'key-differs')
@@ -59,7 +65,10 @@ function reportMissing(job: UpkeepJob, held: readonly ManagedCertificate[]): voi
   job.failed(new WizardError('plan-differs', what, { missing, hint: [{ command: ['apply'] }] }));
 }
 
-/** Failed renewals were reported above, and the other kinds belong to later tasks. */
+/**
+ * Reports due certificates that upkeep can't renew. It skips the plan's files, whose failed renewals were already
+ * reported, and the kinds that later tasks handle.
+ */
 async function reportRemaining(job: UpkeepJob): Promise<void> {
   const inventory = await collectInventory(job.workspace.plan, job.workspace, { only: 'dir' });
   reportExpiry(
@@ -68,7 +77,7 @@ async function reportRemaining(job: UpkeepJob): Promise<void> {
   );
 }
 
-/** The certificate in the chain of a CA that expires first; undefined without a complete CA. */
+/** Returns the certificate in a CA's chain that expires first, or undefined if the folder has no complete CA. */
 async function readLimitingCa(dir: string, folder: string): Promise<Certificate | undefined> {
   const authority = await authorityState(join(dir, folder));
   if (authority.state !== 'whole') return undefined;
@@ -84,7 +93,7 @@ async function renewOne({ workspace, did, failed }: UpkeepJob, held: ManagedCert
     did([`renewed ${held.name}`, ...notes].join('; '));
   } catch (error) {
     signal.throwIfAborted();
-    // Without the passphrase, it can be renewed manually once it is due.
+    // A missing passphrase is no failure yet, because the certificate can be renewed manually once it is due.
     const canWait = held.standing === 'current' && error instanceof PkiError && error.code === 'passphrase-needed';
     if (!canWait) failed(error);
   }

@@ -13,7 +13,7 @@ import type { UpkeepJob, UpkeepTask } from './task.js';
 
 const markSchema = z.object({ at: z.iso.datetime(), revision: z.int() });
 
-/** A revision, and when it was the latest. */
+/** A revision, and the time at which it was the store's latest. */
 type Mark = z.infer<typeof markSchema>;
 
 const lastMark = new StateSection('compaction', markSchema);
@@ -24,11 +24,12 @@ export async function compactOldHistory(
   { dir, now, signal, did }: Pick<UpkeepJob, 'did'> & Pick<Session, 'dir' | 'now' | 'signal'>,
 ): Promise<void> {
   const noted = await lastMark.read(dir);
-  // A mark of unknown age is replaced.
+  // A mark that is dated in the future has an unknown age, so it is replaced.
   const mark = noted === undefined || isInFuture(Date.parse(noted.at), now()) ? undefined : noted;
   if (mark !== undefined && now().getTime() - Date.parse(mark.at) < dayMs) return;
   const revision = await currentRevision(client, signal);
-  // Kubernetes compacts its store automatically. A restored store may be at an earlier revision.
+  // There may be nothing to compact: Kubernetes compacts its store automatically, and a restored store may be at an
+  // earlier revision.
   if (mark !== undefined && mark.revision <= revision && (await compactTo(client, mark.revision, signal)))
     did(`deleted the history of keys before ${mark.at}`);
   const next: Mark = { at: now().toISOString(), revision };

@@ -7,7 +7,9 @@ import { WizardError } from '../../errors/errors.js';
 import { clientUrl, hasHostUpkeep } from '../../plan/plan.js';
 import type { UpkeepTask } from './task.js';
 
-/** Clearing an alarm deletes history or data, so that is left to the administrator. @throws WizardError `unhealthy` */
+/**
+ * Throws if a member reports an alarm. Clearing an alarm deletes history or data, so that is left to the administrator.
+ */
 export async function failOnAlarm(client: EtcdClient, signal: AbortSignal): Promise<void> {
   const [kind] = alarmKinds(await respondingMembers(client, signal));
   if (kind !== undefined) throw new WizardError('unhealthy', alarmTexts[kind], { hint: [{ command: ['recover'] }] });

@@ -6,7 +6,7 @@ import type { UpkeepJob } from './task.js';
 
 function failsUpkeep(entry: InventoryEntry): boolean {
   if (!needsRenewal(entry) || entry.advisory === true) return false;
-  // One that has expired, or is short-lived, may have been meant to.
+  // A single certificate that has expired or is short-lived may be meant to expire, so it does not fail upkeep.
   return entry.kind !== 'single' || (entry.standing === 'due' && entry.renewedBy === 'administrator');
 }
 

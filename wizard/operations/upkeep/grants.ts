@@ -22,7 +22,7 @@ export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) 
     const open = (await observeOpenConnections(workspace, users)) ?? [];
     for (const warning of openConnectionWarnings(open)) warn(warning);
   } catch (error) {
-    // Other tasks report a cluster that is down.
+    // Other tasks report a cluster that is down, so this task fails for that only if a grant is overdue.
     if (
       !isUnreachable(error) ||
       activeGrants(await openHistoryFile(dir).read()).some((grant) => isOverdue(grant, job.now))

@@ -12,7 +12,10 @@ import { renewKubeadmCertificates } from '../kubernetes/kubeadm-certificates.js'
 import { reportExpiry } from './expiry.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 
-/** Uploads certificates and revocation lists to the hosts that lack them, and reports members that do not use theirs. */
+/**
+ * Uploads certificates and revocation lists to the hosts that lack them, and reports members that do not use their
+ * renewed certificates.
+ */
 export const deliverCertificates: UpkeepTask = async (job) => {
   const { workspace } = job;
   const { plan, dir, runtime } = workspace;
@@ -54,7 +57,7 @@ async function updateControlPlane({ workspace, did, failed }: UpkeepJob): Promis
   failures.forEach(failed);
 }
 
-/** Renews kubeadm's certificates, and reports what else is due outside DIR. */
+/** Renews kubeadm's certificates, and reports the other certificates outside DIR that are due. */
 async function checkCertificatesInUse(job: UpkeepJob): Promise<void> {
   const { workspace } = job;
   const { plan, dir, runtime, signal } = workspace;
@@ -84,7 +87,10 @@ async function checkCertificatesInUse(job: UpkeepJob): Promise<void> {
   if ((await runtime.driver.manager(dir)) === 'user') reportUndelivered(job, inUse);
 }
 
-/** Files that are delivered manually are reported at once, long before the served certificate is due. */
+/**
+ * Reports members that still serve an old certificate when the user delivers the files. It does so at once, long before
+ * the served certificate is due.
+ */
 function reportUndelivered({ workspace, failed }: UpkeepJob, inUse: readonly InventoryEntry[]): void {
   for (const { name } of workspace.plan.members) {
     const served = inUse.find((each) => each.name === servedName(`${name}/server`));

@@ -4,7 +4,7 @@ import { savedBackups } from '../../client/backup-files.js';
 import { overdueTasks } from '../../dir/upkeep-record.js';
 import type { Plan } from '../../plan/plan.js';
 
-/** Metrics for the textfile collector of Prometheus' node exporter, beside those of certificates. */
+/** Renders backup and task metrics for the textfile collector of Prometheus' node exporter. */
 export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise<string> {
   const registry = new Registry();
   const gauge = (name: string, help: string) =>
@@ -22,7 +22,7 @@ export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise
   return registry.metrics();
 }
 
-/** Metrics for the textfile collector of Prometheus' node exporter. */
+/** Renders certificate metrics for the textfile collector of Prometheus' node exporter. */
 export async function certificateMetrics(
   inventory: readonly InventoryEntry[],
   dir: string,

@@ -10,7 +10,7 @@ import { WizardError } from '../../errors/errors.js';
 import { encryptStream } from '../../packaging/age.js';
 
 export interface OffSiteCopyOptions {
-  /** With `{name}` for the name of the file. */
+  /** The shell command to run. `{name}` in it is replaced with the file's name. */
   readonly command: string;
   /** The age keys to encrypt to, if any. */
   readonly recipients: readonly string[];
@@ -23,8 +23,8 @@ export interface OffSiteCopyOptions {
 const saidMax = 2_000;
 
 /**
- * Runs the plan's command with a file as its standard input, as the owner of `dir`.
- * @throws WizardError `files-refused` with the command's last output
+ * Runs the plan's backup command with a file as its standard input, as the owner of `dir`. It throws `files-refused` if
+ * the command fails. The message has the end of its error output.
  */
 export async function copyOffSite(
   path: string,
@@ -58,7 +58,7 @@ export async function copyOffSite(
   }
 }
 
-/** @returns how it failed; undefined if it did not */
+/** Runs a shell command. Returns a description of its failure, or undefined if it succeeded. */
 function run(
   command: string,
   { input, dir, owner }: { readonly input: number; readonly dir: string; readonly owner: Owner | undefined },

@@ -29,7 +29,7 @@ export async function renewPortalCa({ workspace, did }: UpkeepJob, caExpiry: Dat
     await take(run, 'renew');
     did(`renewed ${title}`);
   } catch (error) {
-    // Without the passphrase, it can be renewed manually once it is due.
+    // A missing passphrase is no failure yet, because the CA can be renewed manually once it is due.
     if (change !== undefined || !(error instanceof PkiError && error.code === 'passphrase-needed')) throw error;
   } finally {
     await run.close();

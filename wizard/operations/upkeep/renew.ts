@@ -25,7 +25,7 @@ import type { Verification } from '../../probes/verification.js';
 import type { Workspace } from '../../workspace.js';
 import type { RenewedHostCertificate } from '../kubernetes/kubeadm-certificates.js';
 
-/** Without names and `all`, it is for the certificates that are due. */
+/** Selects the certificates to renew. Without `names` or `all`, it selects those that are due. */
 export interface RenewalRequest {
   readonly names: readonly string[];
   readonly all: boolean;
@@ -37,7 +37,7 @@ export interface PlannedRenewal {
   readonly files: readonly ManagedCertificate[];
   /** The members whose certificates kubeadm keeps on their hosts. */
   readonly hosts: readonly Member[];
-  /** What is due, but is not renewed by this command. */
+  /** The certificates that are due, but that this command does not renew. */
   readonly remaining: readonly InventoryEntry[];
   readonly onlyDue: boolean;
   readonly newKey: boolean;
@@ -45,7 +45,7 @@ export interface PlannedRenewal {
 
 export interface Renewal {
   readonly files: readonly ManagedCertificate[];
-  /** Undefined if the user did not confirm it. */
+  /** The certificates renewed on kubeadm's hosts. Undefined if the user declined that. */
   readonly onHosts: readonly RenewedHostCertificate[] | undefined;
   readonly verifications: readonly Verification[];
 }
@@ -54,7 +54,7 @@ export interface Renewal {
 export const listRenewable = async ({ plan, dir }: Workspace): Promise<readonly CertificateRef[]> =>
   (await needsCaImport(plan, dir)) ? [] : listCertificates(plan, dir);
 
-/** The inventory, or its entries with these names. */
+/** Returns the inventory entries with these names, or the whole inventory if `names` is empty. */
 export async function inspectCertificates(
   workspace: Workspace,
   listed: readonly CertificateRef[],
@@ -64,14 +64,14 @@ export async function inspectCertificates(
   const read = (some: readonly CertificateRef[]) => readCertificates(some, dir, now());
   if (names.length === 0) return collectInventory(plan, workspace, { managed: await read(listed), mayAsk: true });
   const entries = selectCertificatesByName(await collectInventory(plan, workspace, { mayAsk: true }), names);
-  // Only these keys are compared, so that a damaged file of another user does not fail the check.
+  // Check only the keys of the named certificates, so that another user's damaged file does not fail the check.
   const paths = new Set(entries.map(({ where }) => where));
   const managed = await read(listed.filter(({ artifact }) => paths.has(artifact.path)));
   const standings = new Map(managed.map(({ artifact, standing }) => [artifact.path, standing]));
   return entries.map((entry) => ({ ...entry, standing: standings.get(entry.where) ?? entry.standing }));
 }
 
-/** Changes nothing. @throws WizardError `usage`, and like `requireCa` */
+/** Decides which certificates to renew, without changing anything. */
 export async function planRenewal(
   workspace: Workspace,
   listed: readonly CertificateRef[],
@@ -92,7 +92,10 @@ export async function planRenewal(
   return { files: chooseFiles(workspace, request, held), hosts, remaining, onlyDue, newKey };
 }
 
-/** The named files in DIR. @throws WizardError `usage`, which says how to renew a certificate of another kind */
+/**
+ * Selects the named certificates in DIR. It throws `usage` if a name is another kind of certificate. The hint says how
+ * to renew it.
+ */
 async function selectNamed(
   workspace: Workspace,
   listed: readonly CertificateRef[],
@@ -114,7 +117,7 @@ async function refuseOtherKind(workspace: Workspace, name: string): Promise<void
 const kubeadmMembers = ({ plan, runtime }: Workspace): readonly Member[] =>
   runtime.layout.kubeadmPki === undefined ? [] : plan.members;
 
-/** @param name `MEMBER`, or `MEMBER/PROFILE` */
+/** Whether a certificate name, `MEMBER` or `MEMBER/PROFILE`, refers to this member. */
 const isOfMember = (name: string, member: Member): boolean => name.split('/')[0] === member.name;
 
 /** The kubeadm members that were named, or whose certificates are due for renewal. */
@@ -128,7 +131,10 @@ function chooseHosts(
   return members.filter((member) => all || due.some((each) => each.member === member));
 }
 
-/** Renewing a revoked certificate restores access, so it must be named explicitly. */
+/**
+ * Selects the certificates in DIR to renew. A revoked certificate must be named explicitly, because renewing it
+ * restores access.
+ */
 function chooseFiles(
   { report }: Workspace,
   { names, all }: RenewalRequest,
@@ -144,13 +150,16 @@ function chooseFiles(
 const describeHosts = (members: readonly Member[]): string =>
   `kubeadm's certificates on ${members.map(({ name }) => name).join(', ')}`;
 
-/** The result of a dry run. */
+/** Returns the result of a dry run, and prints which hosts would be renewed. */
 export function previewRenewal({ report }: Workspace, { files, hosts }: PlannedRenewal): Renewal {
   if (hosts.length > 0) report.say(`${describeHosts(hosts)} would be renewed`);
   return { files, onHosts: [], verifications: [] };
 }
 
-/** @param days the validity; by default the plan's */
+/**
+ * Renews the planned certificates, in DIR and on kubeadm's hosts.
+ * @param days The new validity. Defaults to the plan's.
+ */
 export async function renewCertificates(
   workspace: Workspace,
   { files, hosts, newKey }: PlannedRenewal,
@@ -186,7 +195,7 @@ async function renewOnHosts(
   return renewed;
 }
 
-/** A new key restores the access of a user whose certificate was revoked. */
+/** Tests that the kits with new keys work. A new key restores the access of a user whose certificate was revoked. */
 function verifyNewKits(workspace: Workspace, renewed: readonly ManagedCertificate[]): Promise<readonly Verification[]> {
   const paths = new Set(renewed.map(({ artifact }) => artifact.path));
   const users = kitUsersOf(workspace.plan).filter(({ name }) => paths.has(kitFiles(name).certificate));
@@ -194,7 +203,10 @@ function verifyNewKits(workspace: Workspace, renewed: readonly ManagedCertificat
   return probeMembers(workspace, probes);
 }
 
-/** The valid certificates of the keys that were replaced. Earlier renewals kept a key, so it may have several. */
+/**
+ * Finds the valid certificates for the keys that were replaced. A key may have several, because earlier renewals kept
+ * it.
+ */
 export const findCertificatesOfOldKeys = (
   workspace: Workspace,
   { files }: PlannedRenewal,

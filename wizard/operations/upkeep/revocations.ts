@@ -23,7 +23,10 @@ export const renewCrl: UpkeepTask = async ({ workspace, did }) => {
   did(listed === undefined ? 'updated the copies of the revocation list' : 'renewed the revocation list');
 };
 
-/** By default a list is valid until the CA expires, in which case a new list would not last longer. */
+/**
+ * Whether the CRL should be signed again. By default a CRL is valid until the CA expires, in which case a new CRL would
+ * not last longer.
+ */
 function expiresSoon({ thisUpdate, nextUpdate }: CrlState, authorityEnds: Date, now: Date): boolean {
   if (thisUpdate === undefined || nextUpdate === undefined) return false;
   const notBefore = new Date(thisUpdate);

@@ -35,7 +35,7 @@ export interface UpkeepListener {
   failed(task: UpkeepTaskName, error: unknown): void;
 }
 
-/** Runs the tasks that are due; a failure in one does not stop the others. @throws the reason of the signal */
+/** Runs the tasks that are due. A failed task does not stop the others, but an aborted signal does. */
 export async function runUpkeep(
   workspace: Workspace,
   listener: UpkeepListener,
@@ -65,7 +65,7 @@ export async function runUpkeep(
         listener.failed(name, error);
       },
     };
-    // The results are saved, and the output is read in a log.
+    // Suggested commands have to name DIR, because the results are saved and the output is read later in a log.
     await withDir(dir, () =>
       tasks[name](job).catch((error: unknown) => {
         signal.throwIfAborted();
@@ -83,7 +83,7 @@ export async function runUpkeep(
   return results;
 }
 
-/** Records a run that could not start as a failure of every task. */
+/** Records a failure of every task, for a run that could not start. */
 export async function recordRefusedUpkeep({ dir, now }: Session, { message }: Error): Promise<void> {
   const before = await readUpkeepResults(dir);
   const errors = [`not run: ${message.replace(/\s*\n\s*/g, ' ')}`];

@@ -4,40 +4,41 @@ import { isInFuture } from '../../../util/clock-skew.js';
 
 const hourMs = 3_600_000;
 
-/** Times are in ms since 1970. */
+/** The facts from which a host decides its next backup step. Times are in Unix milliseconds. */
 export interface BackupState {
   readonly everyHours: number;
   readonly role: 'leader' | 'follower' | 'leaderless';
   readonly revision: number;
-  /** Backups from before this time are of another cluster ID. */
+  /** When the current cluster ID came into use. Earlier backups are from another cluster ID. */
   readonly clusterSince: number;
-  /** The backups that the hosts of leaders have uploaded. */
+  /** The times of the last backups that leaders' hosts have uploaded. */
   readonly goodTimes: readonly number[];
-  /** This cluster's backups on this host, the latest first. */
+  /** The times of this cluster's backups on this host, latest first. */
   readonly ownTimes: readonly number[];
-  /** The last backup that this host saved in order to upload it. */
+  /** The time of the last backup that this host saved in order to upload it. */
   readonly forUpload: number | undefined;
-  /** The last backup that this host saved without a leader. */
+  /** The last backup that this host saved while its member had no leader. */
   readonly leaderless:
     | { readonly savedAt: number; readonly revision: number; readonly isUploaded: boolean }
     | undefined;
 }
 
-/** `upload` is for the latest backup on this host. */
+/** What a host does next. `upload` sends its latest existing backup without saving a new one. */
 export type BackupStep = 'save' | 'save-and-upload' | 'upload' | 'none';
 
-/** Whether a backup from this time is of this cluster, and makes another one unnecessary. */
+/** Whether a backup from this time belongs to this cluster, and is recent enough that no new backup is needed. */
 type IsRecent = (time: number) => boolean;
 
 /**
- * Every host keeps a recent backup, but while there is a leader, only its host uploads one.
- * After a failed upload only the upload is repeated, because more snapshots would rotate out good backups.
+ * Decides whether this host saves or uploads a backup. Every host keeps a recent backup, but while there is a leader,
+ * only the leader's host uploads. After a failed upload only the upload is repeated, because more snapshots would
+ * rotate out good backups.
  */
 export function nextBackupStep(state: BackupState, now: Date): BackupStep {
   const { everyHours, role, clusterSince, goodTimes, ownTimes, leaderless } = state;
-  // The names of backups have whole seconds.
+  // Round down, because the times in backup names have whole seconds.
   const since = isInFuture(clusterSince, now) ? 0 : clusterSince - (clusterSince % 1000);
-  // Half an hour less, because the timer's delay varies.
+  // The interval is shortened by half an hour, because the timer's delay varies.
   const isRecent: IsRecent = (time) =>
     time >= since && !isInFuture(time, now) && now.getTime() - time < (everyHours - 0.5) * hourMs;
 
@@ -62,7 +63,7 @@ function stepWithoutLeader(
 
 function stepForDueUpload({ ownTimes, forUpload, leaderless }: BackupState, isRecent: IsRecent, now: Date): BackupStep {
   const [latest = 0] = ownTimes;
-  // Another host may have just saved one in a shared folder.
+  // A backup from the last hour can be uploaded too, because another host may have just saved it in a shared folder.
   const isCurrent = latest === forUpload || now.getTime() - latest < hourMs;
   const hadLeader = leaderless?.savedAt !== latest;
   return isRecent(latest) && isCurrent && hadLeader ? 'upload' : 'save-and-upload';

@@ -15,7 +15,7 @@ import { parseJson } from '../../../util/input.js';
 import { type BackupContext, saveAndPruneBackups, uploadBackup, usableBackups } from '../backups.js';
 import { type BackupState, nextBackupStep } from './backup-schedule.js';
 
-/** The backups may share their disk with the member's data. */
+/** The disk space that a backup must leave free, because the member's data may be on the same disk. */
 const reserveBytes = 256 * 1024 * 1024;
 
 export interface HostBackupContext extends BackupContext {
@@ -23,7 +23,7 @@ export interface HostBackupContext extends BackupContext {
   readonly authority: string;
 }
 
-/** When this host saved its last backup as the leader that reached the off-site storage. */
+/** The time of the last backup that this host saved as the leader and copied to off-site storage. */
 export const goodBackup = new StateSection('goodBackup', z.number());
 
 const backupForUpload = new StateSection('backupForUpload', z.number());
@@ -49,19 +49,21 @@ async function readIndex({ backups, cluster }: BackupContext): Promise<Readonly<
   return parseJson(backupIndexSchema, await readTextIfPresent(backupIndexPath(backups.folder, cluster))) ?? {};
 }
 
-/** The latest first. The folder may also have those of a removed cluster with the same name. */
+/**
+ * Lists this cluster's backups, latest first. The folder may also have backups of a removed cluster with the same name.
+ */
 async function ownBackups(site: HostBackupContext): ReturnType<typeof usableBackups> {
   const index = await readIndex(site);
   return (await usableBackups(site)).filter(({ path }) => index[basename(path)] === site.authority);
 }
 
-/** When the newest backup on this host was saved that had a leader. */
+/** Returns the time of this host's newest backup, ignoring the last backup that was saved without a leader. */
 export async function newestBackupTime(site: HostBackupContext): Promise<number | undefined> {
   const leaderless = await leaderlessBackup.read(site.dir);
   return (await ownBackups(site)).find(({ savedAt }) => savedAt !== leaderless?.savedAt)?.savedAt;
 }
 
-/** Records the revision and the CA, so that listing the backups does not have to read them. */
+/** Saves a backup, and records its revision and CA, so that listing the backups does not have to read them. */
 async function saveAndRecord(site: HostBackupContext, client: EtcdClient): Promise<void> {
   const { dir, backups, cluster, authority } = site;
   const { path, revision } = await saveAndPruneBackups(site, client);
@@ -80,7 +82,10 @@ function roleOf(status: MemberStatus): BackupState['role'] {
   return status.leader === status.header.memberId ? 'leader' : 'follower';
 }
 
-/** Does nothing unless a backup is due. @param elsewhere when the host of another leader saved its last backup */
+/**
+ * Saves or uploads a backup on this host, if one is due.
+ * @param elsewhere When the host of another leader saved its last backup.
+ */
 export async function backUpOnHost(
   site: HostBackupContext,
   client: EtcdClient,

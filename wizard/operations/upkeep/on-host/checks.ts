@@ -1,4 +1,4 @@
-// What the upkeep on a host checks without its member: free space, and the expiry of certificates.
+// The checks that upkeep on a host runs without contacting its member: free space, and certificate expiry.
 
 import { statfs } from 'node:fs/promises';
 import { type Certificate, renewalTime } from '#pki';
@@ -22,7 +22,7 @@ export async function checkExpiry(certificates: ReadonlyMap<string, Certificate>
   throw new WizardError('key-elsewhere', what, { hint: 'on the machine with DIR: quorate upkeep' });
 }
 
-/** Logs it for a year, and fails once the CA is due. */
+/** Logs the CA's approaching expiry for up to a year in advance, and fails once the CA is due for replacement. */
 export async function announceCaExpiry(ca: Certificate, now: Date, did: (text: string) => void): Promise<void> {
   const what = `the CA expires ${ca.notAfter.toISOString()}, and the cluster stops then`;
   const hint = 'on the machine with DIR: quorate cert rotate-ca';

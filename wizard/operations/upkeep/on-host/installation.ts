@@ -1,4 +1,4 @@
-// The member that `quorate deploy` has installed on this machine, as root sees it without DIR.
+// Reads the member that `quorate deploy` has installed on this machine. It works as root, without DIR.
 
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
@@ -23,12 +23,15 @@ export interface HostInstallation {
   readonly endpoint: string;
   /** The other members' endpoints, assuming the same client port. Used if the cluster can't list its members. */
   readonly likelyEndpoints: readonly string[];
-  /** Root's certificate, with `upkeep.onHosts`. */
+  /** The paths of the host's client certificate for root. Present only with `upkeep.onHosts`. */
   readonly client: { readonly ca: string; readonly certificate: string; readonly key: string } | undefined;
   readonly upkeep: HostUpkeepSettings | undefined;
 }
 
-/** @returns undefined if the folder has no settings of a member that this user can read */
+/**
+ * Reads the member installed in `folder`. Returns undefined if the folder has no member settings that this user can
+ * read.
+ */
 export async function readInstallation(folder: string): Promise<HostInstallation | undefined> {
   const text = await readTextIfPresent(join(folder, memberFiles.environment)).catch(() => undefined);
   const settings = parseEnv(text ?? '') as Readonly<Record<string, string | undefined>>;
@@ -59,21 +62,27 @@ export async function readInstallation(folder: string): Promise<HostInstallation
   };
 }
 
-/** A CA with name constraints may forbid loopback addresses. An unreadable certificate is reported elsewhere. */
+/**
+ * Whether the member's server certificate includes `host`. It may lack a loopback address, because a CA's name
+ * constraints can forbid it. An unreadable certificate counts as true, and is reported elsewhere.
+ */
 const isCertifiedFor = (folder: string, host: string): Promise<boolean> =>
   readCertificate(join(folder, memberFiles.serverCertificate)).then(
     ({ names }) => names.some(({ value }) => value === host),
     () => true,
   );
 
-/** By name: `server`, `peer`, and `admin` if there is one. */
+/** Returns the paths of the host's certificates by name: `server`, `peer`, and `admin` if there is one. */
 export const certificatePaths = ({ folder, client }: HostInstallation): Readonly<Record<string, string>> => ({
   server: join(folder, memberFiles.serverCertificate),
   peer: join(folder, memberFiles.peerCertificate),
   ...(client && { admin: client.certificate }),
 });
 
-/** The first to expire of the CAs above the member's certificate. During a rotation, the host also trusts others. */
+/**
+ * Returns the CA in the member's certificate chain that expires first. It ignores other CAs that the host trusts during
+ * a rotation.
+ */
 export async function readHostCa({ folder }: HostInstallation): Promise<Certificate | undefined> {
   const chain = await readCertificates(join(folder, memberFiles.serverCertificate));
   const trusted = await readCertificates(join(folder, memberFiles.ca));
@@ -81,7 +90,11 @@ export async function readHostCa({ folder }: HostInstallation): Promise<Certific
   return [...chain.slice(1), ...roots].sort((a, b) => +a.notAfter - +b.notAfter)[0];
 }
 
-/** The key ID of the CA that issued the member's certificate. @throws WizardError `files-refused` · PkiError */
+/**
+ * Returns the key ID of the CA that issued the member's certificate.
+ * @throws {@link WizardError} `files-refused` if the host does not have that CA.
+ * @throws {@link PkiError} if a certificate can't be read.
+ */
 export async function readHostAuthority({ folder }: HostInstallation): Promise<string> {
   const path = join(folder, memberFiles.serverCertificate);
   const caPath = join(folder, memberFiles.ca);

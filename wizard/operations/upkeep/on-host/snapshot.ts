@@ -8,8 +8,8 @@ import { WizardError } from '../../../errors/errors.js';
 import type { HostInstallation } from './installation.js';
 
 /**
- * Saves the store of a member that does not serve. It works on a copy, because root must leave no files in the data folder.
- * @throws WizardError `busy` if its process runs, `files-refused` · ClusterError
+ * Saves a snapshot from the data folder of a stopped member. It works on a copy, because root must leave no files in
+ * the data folder. It throws `busy` if the member's process is running, or `files-refused` if the folder has no data.
  */
 export async function saveSnapshotFromDataDir(
   { engine, dataFolder, member }: HostInstallation,

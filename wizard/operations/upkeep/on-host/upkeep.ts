@@ -99,7 +99,10 @@ async function writeMetrics(
 const settleTimeoutMs = 30_000;
 const settlePollMs = 500;
 
-/** The timer may fire while the member restarts or the host boots, which is no reason for its unit to fail. */
+/**
+ * Reads the member's status, and waits briefly for a leader. The timer may fire while the member restarts or the host
+ * boots, which should not fail the upkeep unit.
+ */
 async function readSettledStatus(client: EtcdClient, endpoint: string, signal: AbortSignal): Promise<MemberStatus> {
   const deadline = performance.now() + settleTimeoutMs;
   while (performance.now() < deadline) {
@@ -113,7 +116,7 @@ async function readSettledStatus(client: EtcdClient, endpoint: string, signal: A
 /** One run of the timer. */
 interface HostRun extends HostUpkeepJob {
   readonly errors: readonly string[];
-  /** Records the failure of a task, so that the others still run. */
+  /** Awaits a task, and records its failure instead of throwing, so that the other tasks still run. */
   readonly attempt: <Result>(task: Promise<Result>) => Promise<Result | undefined>;
 }
 
@@ -134,7 +137,10 @@ function beginRun(job: HostUpkeepJob): HostRun {
   return { ...job, errors, attempt: (task) => task.catch(recordFailure) };
 }
 
-/** Runs all tasks; a failure in one does not stop the others. @returns whether all succeeded */
+/**
+ * Runs all upkeep tasks on this host. A failed task does not stop the others.
+ * @returns Whether all tasks succeeded.
+ */
 export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   const run = beginRun(job);
   const { installation, settings, signal, now, did, errors, attempt } = run;
@@ -177,7 +183,7 @@ async function runStoreTasks(run: HostRun, site: HostBackupContext, voter: Voter
   const hasLeader = status.leader !== 0n;
   if (leads) await attempt(revokeExpiredRoles(run, client));
   await attempt(backUpOnHost(site, client, status, leads ? (lastBackupTime(reports) ?? 0) : 0));
-  // Without a leader, every host uploads what it has: it may be the last copy.
+  // Without a leader, every host uploads its copy of DIR, because that may be the last copy.
   if (leads || !hasLeader) await attempt(uploadDirCopy(site, settings.dirCopy));
   if (leads) {
     if (!settings.keepHistory) await attempt(compactOldHistory(client, site));
@@ -192,7 +198,7 @@ async function publishReport(
   site: HostBackupContext,
   { client, status, reports }: Voter,
 ): Promise<void> {
-  // The off-site backups of a host that was replaced still exist.
+  // A new host inherits the backup time of the host that it replaced, because that host's off-site backups still exist.
   const inherited = reports.filter((each) => each.member === member && settings.backups.command !== undefined);
   const time = (await goodBackup.read(site.dir)) ?? lastBackupTime(inherited);
   const newest = await newestBackupTime(site);
@@ -204,12 +210,16 @@ async function publishReport(
     node: process.versions.node,
     errors: [...errors],
   };
-  // Write only changes, so that an idle store stays idle. A full store rejects writes.
+  // Write only changes, so that an idle store stays idle. Skip the write during an alarm, because a full store rejects
+  // it.
   if (reports.some((each) => isDeepStrictEqual(each, next)) || status.alarms.length > 0) return;
   await writeUpkeepReport(client, cluster, next, signal);
 }
 
-/** @returns the host's certificates by name, with the CA's */
+/**
+ * Checks the expiry of the host's certificates and its CA.
+ * @returns The certificates by name, including `ca`.
+ */
 async function checkCertificates(run: HostRun): Promise<ReadonlyMap<string, Certificate>> {
   const { installation, now, attempt } = run;
   const certificates = new Map<string, Certificate>();
