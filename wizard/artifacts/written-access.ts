@@ -1,6 +1,7 @@
 // The initial access as the members' files have it. A command for some users or roles changes only their entries.
 
 import { join } from 'node:path';
+import { changeTimeOf } from '#pki';
 import { byName } from '../access/desired/facts.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { fromStoredPermission } from '../client/permissions.js';
@@ -8,7 +9,7 @@ import { kitFiles, memberFiles, memberFolder } from '../dir/layout.js';
 import { readPassword } from '../dir/passwords.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { type AccessArtifact, readInitialAccess } from './kinds/access.js';
+import { type AccessArtifact, isOlder, readInitialAccess } from './kinds/access.js';
 
 type Names = Pick<ReadonlySet<string>, 'has'>;
 
@@ -43,9 +44,12 @@ export async function mergeInitialAccess(
   const withPassword = merged.filter(({ name, passwordHash }) =>
     changed.users.has(name) ? wanted.has(name) : passwordHash,
   );
-  const passwords = await mapConcurrent(withPassword, async ({ name: user }) => {
+  const writtenMs = await changeTimeOf(join(dir, artifact.path));
+  const passwords = await mapConcurrent(withPassword, async ({ name: user, passwordHash }) => {
     const path = kitFiles(user).password;
-    return newFiles.has(path) || (await readPassword(join(dir, path))) ? [{ user, path }] : [];
+    // Checked first, so that a command for one user opens no other user's password.
+    const isHashed = passwordHash !== '' && (await isOlder(join(dir, path), writtenMs));
+    return isHashed || newFiles.has(path) || (await readPassword(join(dir, path))) ? [{ user, path }] : [];
   });
   const users = merged.map((user) => ({
     ...user,

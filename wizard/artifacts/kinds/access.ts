@@ -112,7 +112,7 @@ const hashesIn = (found: InitialAccess | undefined): ReadonlyMap<string, string>
  * Whether a password file is older than its stored hash, which saves a bcrypt comparison of 50 ms. If a clock change hides
  * a new password, `up` and `apply` still detect it when they authenticate.
  */
-async function isOlder(passwordPath: string, writtenMs = 0): Promise<boolean> {
+export async function isOlder(passwordPath: string, writtenMs = 0): Promise<boolean> {
   const changedMs = await changeTimeOf(passwordPath);
   return changedMs !== undefined && changedMs < writtenMs;
 }
