@@ -12,7 +12,7 @@ import { rolePresets } from './presets.js';
 
 // Checks that involve several users or roles, or several settings of the CA.
 
-export const authorityChecks: readonly PlanCheck[] = [lifetimes, rootName, sharedRoot, tokenKeys];
+export const authorityChecks: readonly PlanCheck[] = [lifetimes, rootName, sharedRoot, tokenKeys, kubernetesGroup];
 
 /** Also applied to the files of `access apply`. */
 export const accessChecks: readonly PlanCheck[] = [
@@ -287,4 +287,11 @@ function usersLikeHosts({ pki, users }: PlanParts): PlanFinding[] {
       const what = `${quoteValue(value.name)} looks like a host name, which pki.nameConstraints does not allow`;
       return errorFinding([...path, 'name'], what, 'use a name without dots, or remove pki.nameConstraints');
     });
+}
+
+/** Kubernetes reads a certificate's organization as a group, and reserves `system:` for its privileged ones. */
+function kubernetesGroup({ pki }: PlanParts): PlanFinding[] {
+  if (pki?.organization?.startsWith('system:') !== true) return [];
+  const what = `a Kubernetes API server that trusts this CA puts the holders of its certificates in the group ${pki.organization}`;
+  return [warningFinding(['pki', 'organization'], what, 'use the name of your company or team')];
 }

@@ -176,6 +176,18 @@ const summarizesTolerance: Check = async (t) => {
     );
 };
 
+const summarizesBackupFolder: Check = async (t) => {
+  const backupsLine = (backups: object) => {
+    const facts = summarizePlan({ ...samplePlan('etcd', 'systemd', 3), upkeep: { onHosts: true, backups } });
+    return facts.find(([label]) => label === 'Backups')?.[1];
+  };
+  t.is(backupsLine({ hostFolder: '/mnt/safe' }), 'every 24 hours, in /mnt/safe on the servers');
+  t.is(
+    backupsLine({ folder: '/mnt/safe' }),
+    'every 24 hours, in /var/backups/quorate on the servers; upkeep.backups.hostFolder changes that',
+  );
+};
+
 const resumesWithEdits: Check = async (t, dir) => {
   const line = `init ${filesOnly} --yes --san lb --port 3379 --data-dir /srv/a --days 90 --quota-backend-bytes 1G`;
   await run(t, dir, line);
@@ -262,6 +274,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     rejects(`${host}:2379 --files-only`, /without ports/),
     rejects('10.0.1 --files-only --dry-run', /not a valid IPv4/),
     ['summarizes how many of them may fail', summarizesTolerance],
+    ['summarizes where they save backups', summarizesBackupFolder],
   ],
   '--files-only': [
     plans(filesOnly, {

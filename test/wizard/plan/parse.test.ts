@@ -426,6 +426,13 @@ test('a star in a range is warned of', (t) => {
   }
 });
 
+test('an organization that Kubernetes reads as a privileged group is warned of', (t) => {
+  const warned = (organization: string) =>
+    parsePlanText(plan(one, `pki: { organization: '${organization}' }\n`), '').warnings.map(({ path }) => path);
+  t.deepEqual(warned('system:masters'), [['pki', 'organization']]);
+  t.deepEqual(warned('Systems Inc.'), []);
+});
+
 test('typographic quotes around a prefix are warned of', (t) => {
   const roles = 'access: { roles: [{ name: a, permissions: [{ access: read, prefix: “/a/” }] }] }\n';
   t.like(parsePlanText(plan(one, roles), '').warnings, [

@@ -15,6 +15,7 @@ import {
   type User,
 } from '../../plan/plan.js';
 import { formatEndDate } from '../../plan/until.js';
+import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../util/format.js';
 
@@ -48,9 +49,12 @@ function memberLine(member: Member): string {
 }
 
 function backupFacts(plan: Plan): readonly Fact[] {
-  if (hasHostUpkeep(plan))
-    return [['Backups', `every ${pluralize(backupSettings(plan).everyHours, 'hour')}, on the servers`]];
-  return isFilesOnly(plan) ? [['Backups', 'none, until you schedule them']] : [];
+  if (!hasHostUpkeep(plan)) return isFilesOnly(plan) ? [['Backups', 'none, until you schedule them']] : [];
+  const { everyHours, folder } = hostUpkeepSettings(plan).backups;
+  const schedule = `every ${pluralize(everyHours, 'hour')}, in ${folder} on the servers`;
+  const given = backupSettings(plan);
+  const setsOnlyLocalFolder = given.folder !== undefined && given.hostFolder === undefined;
+  return [['Backups', setsOnlyLocalFolder ? `${schedule}; upkeep.backups.hostFolder changes that` : schedule]];
 }
 
 /** Summarizes a new cluster in a few lines, for the user to confirm. */
