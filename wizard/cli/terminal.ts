@@ -238,8 +238,12 @@ export class Terminal {
     this.#write(layOutHeading(title, this.#page));
   }
 
-  /** Prints text for the user to copy to stdout: commands, settings or a link. */
-  snippet(lines: readonly string[]): void {
+  /**
+   * Prints text for the user to copy to stdout: commands, settings or a link.
+   * @param title - Omitted if stdout is redirected, because nothing would appear below it.
+   */
+  snippet(lines: readonly string[], title?: string): void {
+    if (title !== undefined && this.isOnScreen) this.heading(title);
     this.result(this.isOnScreen ? layOutSnippet(lines, this.#page) : lines.join('\n'));
   }
 

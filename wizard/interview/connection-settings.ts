@@ -63,8 +63,7 @@ export async function printConnectionSettings(context: Context, plan: Plan): Pro
   const isDirect = sockets.every((socket) => socket === undefined);
   if (application !== undefined) await printApplicationSettings(context, plan, application);
   else {
-    terminal.heading('Connect');
-    terminal.snippet(await exampleCommandLines(plan, context, isDirect));
+    terminal.snippet(await exampleCommandLines(plan, context, isDirect), 'Connect');
     suggestCompleteKit(context, plan);
   }
   if (runsLocally(plan)) return;

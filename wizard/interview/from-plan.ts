@@ -80,8 +80,7 @@ async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promis
 
 /** Prints example commands. Scripts get these on stdout even if the plan has an application with its own settings. */
 async function printExampleCommands(context: Context, plan: Plan): Promise<void> {
-  context.terminal.heading('Connect');
-  context.terminal.snippet(await exampleCommandLines(plan, context));
+  context.terminal.snippet(await exampleCommandLines(plan, context), 'Connect');
 }
 
 export async function initFromPlan(

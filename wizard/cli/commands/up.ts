@@ -54,8 +54,7 @@ async function bringUp(context: Context, { detach, newCluster }: Options<'up'>):
   const { started, summary, isHealthy } = await startLocalCluster(workspace, newCluster === true);
   if (compare !== undefined && !signal.aborted) reportDifference(terminal, await compare());
   printResult(terminal, { headline: summary, isDone: isHealthy });
-  terminal.heading('Connect');
-  terminal.snippet(await exampleCommandLines(plan, context));
+  terminal.snippet(await exampleCommandLines(plan, context), 'Connect');
   if (detach === true) {
     await suggestUpkeep(context, plan, started);
     return exitCodes.done;

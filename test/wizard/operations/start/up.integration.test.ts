@@ -31,7 +31,7 @@ test.serial(
     const cluster = await appliedCluster(t, { count: 3 });
     const up = await cluster.run(['up', '--detach']);
     t.is(up.code, 0, up.stderr);
-    t.regex(up.stderr, /demo is healthy: started m1, m2, m3\nfor daily .*: quorate upkeep --install --dir .*\n$/);
+    t.regex(up.stderr, /demo is healthy: started m1, m2, m3\n\nNext\n.*: quorate upkeep --install --dir .*\n$/);
     const put = judge('etcdctl').present
       ? `. ${cluster.at('users/app/app.env')}\netcdctl put /app/hello world`
       : `quorate kv put /app/hello world --dir ${cluster.dir}`;
