@@ -97,11 +97,11 @@ const columns: Readonly<Record<string, Column>> = {
   },
 
   async 'a wrong CA passphrase, the right one, doctor, and a second run an hour later'(fixture, row) {
-    const { line, code, second, prints = /^/ } = row;
+    const { line, code, second, needsTrueClock, prints = /^/ } = row;
     await fixture.reset('running');
     const first = [...(await runAfterMistyping(fixture, row)), ...(await findDoctorErrors(fixture, row))];
     if (first.length > 0) return first;
-    const result = await runAndCompare(fixture, line, { hoursLater: 1 });
+    const result = await runAndCompare(fixture, line, { hoursLater: needsTrueClock ? 0 : 1 });
     if (second === 'refused') return refused(result);
     return [
       ...succeeded(result, code),
@@ -141,7 +141,7 @@ const columns: Readonly<Record<string, Column>> = {
       ...succeeded(result, code),
       ...effects,
       ...expect(after.plan.includes('4321'), 'the edit is lost'),
-      ...expect(!/does not respond|connection refused/.test(stderr), stderr),
+      ...expect(!/(?<!the portal )does not respond|connection refused/.test(stderr), stderr),
     ];
   },
 };

@@ -17,6 +17,8 @@ export interface Row {
   readonly code?: number;
   /** By default, a second run succeeds and changes nothing. One that `repeats` may change files besides the plan. */
   readonly second?: 'refused' | 'repeats';
+  /** Its second run presents a new certificate, which the member would reject if the command's clock were ahead. */
+  readonly needsTrueClock?: true;
   /** What the second run has to print. */
   readonly prints?: RegExp;
 }
@@ -25,6 +27,7 @@ const invited = ['invite kim --role writer --json'];
 const waiting = ['invite kim --role writer --approve --json', 'JOIN'];
 const rotating = ['cert rotate-ca'];
 const rotation = { needsAppliedMembers: true } as const;
+const reissues = { second: 'repeats', needsTrueClock: true } as const;
 const saved = ['snapshot save FILES/backup.db'];
 
 export const accessRows: readonly Row[] = [
@@ -97,10 +100,10 @@ export const clusterRows: readonly Row[] = [
   { line: 'cert revoke bob', bad: 'typo' },
   { line: 'cert revoke ann --reason key-compromise', bad: '--reason typo', savesFirst: true },
   { line: 'cert crl --renew', bad: '--days 0', second: 'repeats' },
-  { line: 'cert renew bob --new-key', bad: 'typo', second: 'repeats' },
-  { line: 'cert renew --all', bad: '--days 0', second: 'repeats' },
-  { line: 'cert rotate-ca', ...rotation, code: 2, second: 'repeats' },
-  { line: 'cert rotate-ca --new-keys', ...rotation, code: 2, savesFirst: true, second: 'repeats' },
+  { line: 'cert renew bob --new-key', bad: 'typo', ...reissues },
+  { line: 'cert renew --all', bad: '--days 0', ...reissues },
+  { line: 'cert rotate-ca', ...rotation, ...reissues, code: 2 },
+  { line: 'cert rotate-ca --new-keys', ...rotation, ...reissues, code: 2, savesFirst: true },
   { line: 'cert rotate-ca --finish', ...rotation, given: rotating },
   { line: 'cert rotate-ca --cancel', ...rotation, given: rotating },
   { line: 'cert ca-request' },
