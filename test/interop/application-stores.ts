@@ -43,4 +43,4 @@ export async function startStore(t: ExecutionContext, kind: StoreKind, host = '1
 
 /** A new kit passes its probe. A recent etcd that ignores certificates adds a note for old releases of Patroni. */
 export const passedProbe = (kind: StoreKind): RegExp =>
-  kind !== 'adopted' ? /^verified/m : /^verified|only signed-in clients get the member list/m;
+  kind !== 'adopted' ? /\(verified at / : /\(verified at |only signed-in clients get the member list/;

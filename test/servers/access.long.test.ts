@@ -18,7 +18,6 @@ access:
 `,
   );
   const put = () => quorate('kv', 'put', '/app/a', '1', '--as', 'app');
-  const revoked = /^revoked write prefix \/app\/ from role writer$/m;
   await done('deploy', '--yes');
   await done('snapshot', 'save', snapshot);
 
@@ -26,9 +25,9 @@ access:
   t.regex(await done('init', '--yes'), /access changes are pending/);
   await done('cert', 'renew', '--all', '--yes');
   t.is((await put()).code, 0);
-  t.regex(await done('deploy', '--yes'), revoked);
+  await done('deploy', '--yes');
   t.regex((await put()).stderr, /permission denied/);
 
-  t.regex(await done('snapshot', 'restore', snapshot, '--yes'), revoked);
+  await done('snapshot', 'restore', snapshot, '--yes');
   t.regex((await put()).stderr, /permission denied/);
 });

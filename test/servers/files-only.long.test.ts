@@ -190,7 +190,7 @@ onServers.serial(`${engine}: the generated README alone installs, changes and re
     .join('')
     .replace('NAME ADDRESS', `m3 ${spare.address}`);
   const listed = await runIn(laptop, guideFolder, `${replace.trim()} --yes || [ $? = 2 ]`);
-  const [write = ''] = /^quorate deploy m3 --script [^#]*/m.exec(listed) ?? [];
+  const [write = ''] = /quorate deploy m3 --script [^#\n]*/.exec(listed) ?? [];
   t.regex(await runIn(laptop, guideFolder, write.replace(/--etcd \S+/, '')), /promote it: quorate member add m3/);
   if (engine === 'etcd') {
     t.regex(write, /--etcd 3\.\d+\.\d+/);

@@ -86,7 +86,7 @@ export const clusterOperations = {
       });
       if (report === undefined) return undefined;
       if (!world.store.authIsOn) throw new Violation('honesty', 'bootstrap succeeds, but auth is off');
-      const printed = [...report.messages.matchAll(/^to undo it: (.*etcdctl .*)$/gm)].at(-1)?.[1];
+      const printed = [...report.messages.matchAll(/to undo it: (.*etcdctl .*)/g)].at(-1)?.[1];
       if (!wasOn && printed === undefined) throw new Violation('hints', 'bootstrap does not say how to undo it');
       world.undoLine = printed ?? world.undoLine;
       return { report, confirms: wasOn ? undefined : 'root-signs-in' };

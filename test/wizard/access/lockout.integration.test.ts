@@ -46,7 +46,7 @@ judge('etcd', 'etcdctl', 'openssl').test(
     t.is((await attempt('bootstrap', '--yes', '--clients', join(elsewhere, 'job.key'))).code, 2);
     t.true(await writes());
 
-    const undo = /^to undo it: (.*)$/m.exec(await run('bootstrap', '--yes'))?.[1] ?? 'false';
+    const undo = /to undo it: (.*)/.exec(await run('bootstrap', '--yes'))?.[1] ?? 'false';
     t.false(await writes());
     await execute('sh', ['-c', undo]);
     t.true(await writes());
@@ -63,7 +63,7 @@ judge('etcd', 'etcdctl', 'openssl').test(
 
     await run('user', 'add', 'etcd-client', '--role', 'root');
     t.regex(
-      await run('bootstrap', '--yes'),
+      await run('bootstrap', '--yes', '--verbose'),
       /keeps access over gRPC: etcd-client .*, as root[\s\S]*verified at n0, n1, n2: etcd-client keeps access/,
     );
     t.true(await writes());

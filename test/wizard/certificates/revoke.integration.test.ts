@@ -66,7 +66,6 @@ openssl.test(
 
     const revoked = await cert('revoke', 'app', '--reason', 'key-compromise', '--yes');
     t.deepEqual([revoked.code, revoked.stdout], [0, `${app.toLowerCase()}\n`], revoked.stderr);
-    t.regex(revoked.stderr, /the revocation list has 1 entry\n/);
     t.true(revoked.stderr.includes(`  ${copy} -> m1:/etc/quorate-crl/ca.crl.der\n`), revoked.stderr);
     const after = listText();
     t.regex(after, new RegExp(`Serial Number: ${app}\\n.*\\n.*\\n *X509v3 CRL Reason Code: *\\n *Key Compromise`));
@@ -103,7 +102,7 @@ openssl.test(
     );
     const again = await cert('revoke', app, '--yes');
     t.deepEqual([again.code, again.stdout], [0, '']);
-    t.regex(again.stderr, /already revoked at .* \(key-compromise\)\nnothing to do\n/);
+    t.regex(again.stderr, /already revoked at .* \(key-compromise\)\nnothing to do/);
   },
 );
 

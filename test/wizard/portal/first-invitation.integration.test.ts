@@ -101,6 +101,6 @@ judge('tmux', 'etcdctl', 'curl', 'prometheus').test(
     await done(t, cluster, 'up', '--detach');
     t.like(JSON.parse((await cluster.run(['status', '--json'])).stdout), { portal: { running: true } });
     // bob never joined.
-    t.regex((await cluster.run(['cert', 'rotate-ca'])).stderr, /^invited users have to renew .*: ann$/m);
+    t.regex((await cluster.run(['cert', 'rotate-ca'])).stderr, /invited users have to renew .*: ann$/m);
   },
 );

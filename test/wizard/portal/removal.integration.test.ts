@@ -42,7 +42,7 @@ serial(`${engine}: a restore brings no removed user back, and loses no user who 
 
   await untilRenewed(eve);
   t.true(await writes(eve));
-  t.regex(await done(t, cluster, 'user', 'remove', 'rob', '--yes'), /^revoked [\da-f]{32}$/m);
+  t.regex(await done(t, cluster, 'user', 'remove', 'rob', '--yes'), /revoked 1 certificate/);
   for (const old of [dan, rob]) {
     t.true(await writes(await joined(t, portal, old.name, 'root')));
     t.is(await statusOf(old, `${portal.url}/renew`, 'POST'), '403');
@@ -63,8 +63,11 @@ serial(`${engine}: a user whose line is deleted is revoked, by apply and by prun
   t.false(await renews(rob));
   deleteLine(cluster, 'sue');
   t.regex(await done(t, cluster, 'access', 'apply', '--prune'), /sue; revoked 1 certificate\n/);
-  // Neither applied nor pruned.
+  // Until the edit is applied, the name is taken.
   deleteLine(cluster, 'tom');
+  t.is((await cluster.run(['invite', 'tom', '--role', 'writer'])).code, 1);
+  t.false(await isRejected(tom));
+  await done(t, cluster, 'user', 'remove', 'tom', '--yes');
   for (const { name } of [tom, rob, sue]) t.true(await writes(await joined(t, portal, name)));
   t.deepEqual(await rootClient(t, cluster).auth.userGet('tom'), ['writer']);
   t.deepEqual(await Promise.all([rob, sue, tom].map(isRejected)), [true, true, true]);

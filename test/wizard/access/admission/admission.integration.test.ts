@@ -24,7 +24,7 @@ const contentsOf = ({ dir }: Site): string[][] =>
 
 for (const [reason, refusal] of [
   ['key-compromise', /the key of eve is compromised/],
-  ['unspecified', /certificate is revoked.*\n.*cert renew eve/],
+  ['unspecified', /certificate is revoked.*\n.*user request eve/],
 ] as const)
   test.serial(`after a revocation as ${reason}, user approve certifies only a new key`, async (t) => {
     const site = await createSite(t);
@@ -93,5 +93,5 @@ test.serial("a retired CA's damaged ledger stops issuing, but not revoking", asy
   );
   damage(join(site.dir, retired ?? ''));
   t.regex(await attempt(site, 'cert issue client eve'), /retired.*ledger\.mdb is damaged/);
-  t.regex(await attempt(site, 'cert revoke app --reason key-compromise --yes'), /the revocation list has 1 entry/);
+  t.regex(await attempt(site, 'cert revoke app --reason key-compromise --yes'), /revoked 1 certificate of app/);
 });

@@ -9,7 +9,7 @@ test('an etcd with passwords and server TLS only is managed with the password of
   t.regex(await run(0, 'status'), /: healthy/);
   await run(0, 'access', 'plan');
   await run(0, 'snapshot', 'save', join(home, 'backup.db'));
-  t.regex(await run(0, 'user', 'add', 'ann', '--role', 'app'), /verified at n0: the kit of ann works/);
+  t.regex(await run(0, 'user', 'add', 'ann', '--role', 'app'), /added ann \(verified at n0\)/);
   const writes = await handOut('ann', '/app/a');
   t.true(await writes());
   await run(0, 'user', 'kit', 'ann');
@@ -48,7 +48,7 @@ test('an issuing CA is trusted without its root, and kits keep it', async (t) =>
   const chain = [cluster.serverCa, join(cluster.pki, '../../vault/root/ca.crt')].map((path) => readFile(path));
   await writeFile(join(home, 'chain.crt'), Buffer.concat(await Promise.all(chain)));
   const { stderr } = await runHere([...connection, '--cacert', join(home, 'chain.crt'), '--dir', join(home, 'dir')]);
-  t.regex(stderr, /^issued a key and a certificate for .*root.*, in /m);
+  t.regex(stderr, /issued a key and a certificate for .*root.*, in /);
   await run(0, 'user', 'add', 'ann', '--role', 'app');
   t.true(await (await handOut('ann', '/app/a'))());
 });

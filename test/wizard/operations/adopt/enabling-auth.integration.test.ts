@@ -18,7 +18,7 @@ for (const [certificates, reason] of [
     t.is(await cluster.etcdctl(['user', 'list']), 'app\n');
 
     await cluster.restart({ certificates: 'required' });
-    const undo = /^to undo it: (.*)$/m.exec(await run(0, 'bootstrap', '--yes'))?.[1] ?? 'false';
+    const undo = /to undo it: (.*)/.exec(await run(0, 'bootstrap', '--yes'))?.[1] ?? 'false';
     t.is(await cluster.etcdctl(['user', 'list']), 'app\nroot\n');
     await t.throwsAsync(cluster.etcdctl(['put', '/other', '1'], cluster.app), { message: /denied/ });
     await shell(undo);

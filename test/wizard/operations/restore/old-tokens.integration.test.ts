@@ -20,7 +20,7 @@ judge('etcd').serial('after each restore, etcd rejects earlier tokens, and has a
     const before = await signIn();
     const said = await done(`snapshot restore ${cluster.at('../backup.db')} --yes`);
     t.notRegex(said, /sign in with a password/);
-    t.regex(said, /restart Patroni \(pg\) if it is older .*\n$/);
+    t.regex(said, /restart Patroni \(pg\) if it is older /);
     const response = await post('kv/range', { key: btoa('/service/a') }, { authorization: before.token });
     t.regex(response.message, /invalid auth token/, round);
     t.true(Number((await signIn()).header.raft_term) > Number(before.header.raft_term), round);

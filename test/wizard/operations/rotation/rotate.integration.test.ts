@@ -44,7 +44,7 @@ test('a CA is rotated in stages, after which its certificates are rejected', asy
   t.is(byHand.code, 0, byHand.stderr);
   const first = await cluster.run(['cert', 'rotate-ca', '--json']);
   t.deepEqual([first.code, JSON.parse(first.stdout)], [2, { stage: 'leaves-replaced', over: false }], first.stderr);
-  t.regex(first.stderr, /^issue these certificates again .*: metrics-client scraper$/m);
+  t.regex(first.stderr, /issue these certificates again .*: metrics-client scraper$/m);
   t.is(issuerOf(cluster, server), 'demo CA');
   t.is(issuerOf(cluster, 'users/app/app.crt'), 'demo CA 2');
   t.is(certificatesIn(read(cluster, 'users/app/ca.crt')), 2);

@@ -157,8 +157,8 @@ test("user remove says to copy the new CRL to the members' hosts", async (t) => 
   cluster.writePlan((text) => text.replace('name: demo', 'name: demo, run: systemd'));
   t.is((await cluster.run(['apply'])).code, 0);
   const { stderr } = await cluster.run(['user', 'remove', 'app', '--yes']);
-  t.regex(stderr, /revoked [0-9a-f]{32}\n/);
-  t.regex(stderr, /copy the new list to the hosts of the members:\n {2}.* -> m1:/);
+  t.regex(stderr, /revoked 1 certificate/);
+  t.regex(stderr, /copy the new list to the hosts of the members:\n +.* -> m1:/);
 });
 
 test('removing a user who defines a YAML anchor keeps the roles of users who refer to it', async (t) => {
@@ -169,7 +169,7 @@ test('removing a user who defines a YAML anchor keeps the roles of users who ref
   t.is((await cluster.run(['apply'])).code, 0);
   const { code, stderr } = await cluster.run(['user', 'remove', 'app', '--yes']);
   t.is(code, 1);
-  t.regex(stderr, /^revoked [0-9a-f]{32}\n[\s\S]*app is still in the store/);
+  t.regex(stderr, /revoked 1 certificate.*app is still in the store/s);
   t.regex(
     readFileSync(cluster.at('quorate.yaml'), 'utf8'),
     /users:\n {4}- \{ name: bob, roles: &team \[writer\] \}\n$/,

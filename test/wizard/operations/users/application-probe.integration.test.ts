@@ -38,11 +38,11 @@ const { serial } = judge('etcd', 'etcdctl', 'openssl');
 serial("the probe fails with a wrong or missing prefix in an application's settings", async (t) => {
   const { dir, run } = await startStore(t, 'included');
   for (const [name, grant] of Object.entries(grants))
-    t.regex(await run(`user add ${name} --for ${name} ${grant}`), /^verified/m);
+    t.regex(await run(`user add ${name} --for ${name} ${grant}`), /\(verified at /);
   await expectRefuted(t, dir, /\bown\b/, 'other');
   await expectRefuted(t, dir, /.*\bown\b.*\n/, '');
   await expectRefuted(t, dir, /.*/s, '[');
-  t.regex(await run('user add shop --for patroni --readwrite /service/shop/'), /^verified/m);
+  t.regex(await run('user add shop --for patroni --readwrite /service/shop/'), /\(verified at /);
   t.regex(await run('user add viewer --for patroni --read /own/'), /not verified.*Patroni also has to write/);
   t.regex(await run('user add edge --for traefik --read edge/', 1), /--read edge;/);
 });
@@ -51,7 +51,7 @@ serial("the probe fails with a wrong or missing password in an application's set
   const { dir, run } = await startStore(t, 'adopted');
   for (const name of ['patroni', 'coredns', 'traefik'] as const)
     t.regex(await run(`user add ${name} --for ${name} ${grants[name]}`), passedProbe('adopted'));
-  t.regex(await run('user add web --for http --read web'), /^verified/m);
+  t.regex(await run('user add web --for http --read web'), /\(verified at /);
   await expectRefuted(t, dir, /(password:|credentials \S+) .*/, '$1 wrong');
   await expectRefuted(t, dir, /.*(username|password|credentials).*\n/g, '');
   t.regex(await run('user add api --for kubernetes', 1), /can't sign in with a password/);

@@ -18,7 +18,7 @@ for (const engine of bothEngines)
     t.regex(await run('user add web --for http', 2), /needs permissions/);
     const plain = await run('user add web --readwrite /web/ --password');
     t.is(plain.includes('user add web --for http'), engine === 'etcd');
-    t.regex(await run('user add web --for http'), /^verified/m);
+    t.regex(await run('user add web --for http'), /\(verified at /);
     const outdated = copyKit();
     t.regex(await run('user passwd web'), /http-etcd\.yml/);
     t.regex(await run(`user kit ${outdated}`, 1), /the password in http-etcd\.yml is rejected/);

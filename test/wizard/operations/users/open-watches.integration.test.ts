@@ -39,7 +39,7 @@ judge('etcd', 'etcdctl').test('status names the restart that closes a watch whic
   await receives('second');
   t.regex(
     await done(t, cluster, 'status'),
-    /warning: the cluster: app lost a role .* watches .*\nhint: .* restart m1: quorate down .* && quorate up -d /m,
+    /warning: the cluster: app lost a role .* watches .*\nhint: .* restart m1: quorate restart /,
   );
 
   await done(t, cluster, 'down');

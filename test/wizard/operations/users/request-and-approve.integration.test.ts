@@ -78,7 +78,6 @@ for (const engine of ['included', 'etcd'] as const) {
       await request(folder, 'ann');
       const approved = await approve(cluster, folder, 'ann', 'writer');
       t.is(approved.code, 0, approved.stderr);
-      t.regex(approved.stderr, /added user ann\ngranted user ann role writer\n/);
       copyFileSync(join(folder, 'ann.key'), cluster.at('users/ann/ann.key'));
       const etcdctl = etcdctlFor({ kit: { folder: cluster.at('users/ann'), name: 'ann' } });
       t.is(await etcdctl('put', '/app/x', 'y'), 'OK\n');

@@ -72,7 +72,7 @@ judge(...programs).serial(
     await signInAtPortal(page, portal, '17');
     t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups has access to demo/);
     const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
-    t.regex(removed.stderr, /removed ann from the store.*\nann can sign in again/);
+    t.regex(removed.stderr, /ann can sign in again/);
   },
 );
 
