@@ -1,13 +1,23 @@
 import type { ClusterId, Index, MemberId, Term } from './numbers.js';
 import type { Action, ActionOutcome, Caller } from './operations/action.js';
 
+/** The client's call for which an action is proposed. It is polled, which costs much less than an AbortSignal. */
+export interface Requester {
+  /** False once the call has ended: by its deadline, a cancellation or a closed connection. */
+  readonly isWaiting: boolean;
+}
+
 /** The replicated log as api/ sees it; implemented by the driver. */
 export interface Consensus {
   /**
    * Resolves once the action is applied on this member. Rejects with a ClusterError: the reason for which apply refused
    * it, or no-leader, too-many-requests, request-too-large, timeout, stopped, cancelled.
+   *
+   * Once the requester has stopped waiting, the action is neither sent nor repeated, and `cancelled` means that it will
+   * never be applied. An action that was already sent still reports its outcome, so that a handler can undo it.
+   * @param requester omitted for the member's own actions
    */
-  propose(action: Action, caller: Caller | undefined, signal?: AbortSignal): Promise<ActionOutcome>;
+  propose(action: Action, caller: Caller | undefined, requester?: Requester): Promise<ActionOutcome>;
   /** Resolves once everything committed before the call is applied here (read index, thesis 6.4). */
   linearize(signal?: AbortSignal): Promise<void>;
   /**

@@ -50,16 +50,22 @@ export async function withTimeout<Result>(
  * repeats the request.
  */
 export class DeadlineTimer {
+  readonly #at: number;
   #timer: NodeJS.Timeout;
 
   constructor(ms: number, call: () => void) {
-    const at = performance.now() + ms;
+    this.#at = performance.now() + ms;
     const look = (): void => {
-      const leftMs = at - performance.now();
+      const leftMs = this.#at - performance.now();
       if (leftMs > 0) this.#timer = setTimeout(look, leftMs);
       else call();
     };
     this.#timer = setTimeout(look, ms);
+  }
+
+  /** Can be true before the timer fires, if the process was blocked or suspended. */
+  get hasPassed(): boolean {
+    return performance.now() >= this.#at;
   }
 
   clear(): void {

@@ -1,4 +1,5 @@
 import type { ProposalId } from './apply/command.js';
+import type { Requester } from './consensus.js';
 import { ClusterError } from './errors.js';
 import { Metrics } from './metrics.js';
 import type { MemberId } from './numbers.js';
@@ -7,6 +8,7 @@ import type { ActionOutcome } from './operations/action.js';
 interface Waiter {
   readonly deadline: number;
   readonly bytes: number;
+  readonly requester: Requester | undefined;
   resolve(outcome: ActionOutcome): void;
   reject(error: ClusterError): void;
 }
@@ -50,12 +52,10 @@ export class PendingProposals {
     { sequence }: ProposalId,
     bytes: number,
     deadline: number,
-    signal: AbortSignal | undefined,
+    requester: Requester | undefined,
   ): Promise<ActionOutcome> {
-    if (signal?.aborted) return Promise.reject(cancelledError());
-    signal?.addEventListener('abort', () => this.#reject(sequence, cancelledError()), { once: true });
     return new Promise((resolve, reject) => {
-      this.#waiters.set(sequence, { deadline, bytes, resolve, reject });
+      this.#waiters.set(sequence, { deadline, bytes, requester, resolve, reject });
       this.#bytes += bytes;
     });
   }
@@ -84,6 +84,13 @@ export class PendingProposals {
     this.#reject(sequence, new ClusterError('timeout-leader-failure', 'the leader was lost before it answered'));
   }
 
+  /** Fails a proposal whose requester has stopped waiting. Call only for one that is known not to be in the log. */
+  withdrawIfUnwanted({ sequence }: ProposalId): void {
+    const requester = this.#waiters.get(sequence)?.requester;
+    if (requester === undefined || requester.isWaiting) return;
+    this.#reject(sequence, new ClusterError('cancelled', 'the call has ended, so its write was not made'));
+  }
+
   failAll(error: ClusterError): void {
     for (const sequence of [...this.#waiters.keys()]) this.#reject(sequence, error);
   }
@@ -97,6 +104,3 @@ export class PendingProposals {
     waiter.reject(error);
   }
 }
-
-const cancelledError = () =>
-  new ClusterError('cancelled', 'the caller cancelled the proposal; it may still be applied');

@@ -1,4 +1,5 @@
 import { TLSSocket } from 'node:tls';
+import type { Requester } from '../consensus.js';
 import { DeadlineTimer } from '../deadline.js';
 import { ClusterError, grpcCodes } from '../errors.js';
 import { lastCommonName } from '../tls/certificate-rules.js';
@@ -14,7 +15,7 @@ export type MethodKind = 'unary' | 'stream' | 'bidirectional';
 /**
  * A call as its handler sees it, apart from the request. The transports implement it and compute each part on demand.
  */
-export interface CallContext {
+export interface CallContext extends Requester {
   /** From the metadata key `token` or `authorization`. */
   readonly token: string | undefined;
   /** The subject CN of the client's certificate, if its chain is verified. */
@@ -104,6 +105,10 @@ export abstract class ServerCall implements CallContext {
 
   get over(): boolean {
     return this.#code !== undefined || this.isClosed;
+  }
+
+  get isWaiting(): boolean {
+    return !this.over && this.#deadline?.hasPassed !== true;
   }
 
   /** The final gRPC status: the one sent to the client, or CANCELLED when none was sent. */

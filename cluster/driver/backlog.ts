@@ -13,7 +13,7 @@ const proposalBytesMax = 1 << 20;
 
 type BacklogParts = Pick<
   DriverDependencies,
-  'raft' | 'network' | 'clock' | 'awaited' | 'awaitedBytes' | 'refuse' | 'abandon'
+  'raft' | 'network' | 'clock' | 'awaited' | 'awaitedBytes' | 'withdrawIfUnwanted' | 'refuse' | 'abandon'
 >;
 
 /**
@@ -42,11 +42,12 @@ export class ProposalBacklog {
     return this.#isWindowFull && this.#commands.length > 0;
   }
 
-  /** Frees the commands whose callers are gone, also while none can be proposed. */
+  /** Frees the proposals whose callers are gone, also while none can be proposed. */
   tick(): void {
     this.#applyWindow.tick(this.waitsForWindow);
-    this.#commands = this.#stillAwaited(this.#commands);
-    this.#arrived = this.#stillAwaited(this.#arrived);
+    this.#commands = this.#stillWanted(this.#commands);
+    this.#arrived = this.#stillWanted(this.#arrived);
+    this.#changes = this.#stillWanted(this.#changes);
     this.#inFlight.prune();
   }
 
@@ -87,15 +88,18 @@ export class ProposalBacklog {
   }
 
   /**
-   * Drops unsent proposals whose caller has timed out, so that a change is not made long after its error was reported.
+   * Drops the proposals that have timed out, or whose client's call has ended. Every proposal passes here right before
+   * raft gets it, also when it is repeated: a client that gave up may have written a newer value by now.
    */
-  #stillAwaited(proposals: readonly Proposal[]): Proposal[] {
-    return proposals.filter(({ id }) => this.#parts.awaited(id));
+  #stillWanted(proposals: readonly Proposal[]): Proposal[] {
+    const { withdrawIfUnwanted, awaited } = this.#parts;
+    for (const { id } of proposals) withdrawIfUnwanted(id);
+    return proposals.filter(({ id }) => awaited(id));
   }
 
   #feedCommands(): void {
     const { raft, awaitedBytes } = this.#parts;
-    let waiting = this.#stillAwaited(
+    let waiting = this.#stillWanted(
       this.#commands.length === 0 ? this.#arrived : [...this.#commands, ...this.#arrived],
     );
     this.#arrived = [];
@@ -132,7 +136,7 @@ export class ProposalBacklog {
 
   #feedChanges(): void {
     const { raft, refuse } = this.#parts;
-    let waiting = this.#stillAwaited(this.#changes);
+    let waiting = this.#stillWanted(this.#changes);
     for (const change of waiting) {
       const verdict = raft.proposeMembership(change.data);
       if (isToWait(verdict)) break;

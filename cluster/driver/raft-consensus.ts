@@ -1,6 +1,6 @@
 import { encodeCommand } from '../apply/command.js';
 import type { Clock } from '../clock.js';
-import type { Consensus, ConsensusStatus } from '../consensus.js';
+import type { Consensus, ConsensusStatus, Requester } from '../consensus.js';
 import { ClusterError } from '../errors.js';
 import { majorityOf } from '../members/reconfiguration.js';
 import { Metrics } from '../metrics.js';
@@ -55,7 +55,7 @@ export class RaftConsensus implements Consensus {
     this.#stopSweeping = parts.clock.every(limits.sweepMs, () => this.#sweep());
   }
 
-  async propose(action: Action, caller: Caller | undefined, signal?: AbortSignal): Promise<ActionOutcome> {
+  async propose(action: Action, caller: Caller | undefined, requester?: Requester): Promise<ActionOutcome> {
     const { driver, proposals, clock } = this.#parts;
     const { requestTimeoutMs, waitingBytesMax } = this.#limits;
     this.#admit(proposals.size);
@@ -65,7 +65,7 @@ export class RaftConsensus implements Consensus {
     const data = encodeCommand({ proposal: id, caller, action });
     this.#checkReplicable(data);
     const now = clock.now();
-    const outcome = proposals.wait(id, data.length, now + requestTimeoutMs, signal);
+    const outcome = proposals.wait(id, data.length, now + requestTimeoutMs, requester);
     driver.propose({
       kind: entryKindOf(action),
       id,

@@ -165,6 +165,7 @@ export class Replica {
         onSlowApply: createSlowApplyLogger(logger, metrics, options.slowApplyMs ?? 100),
         awaited: (id) => proposals.has(id),
         awaitedBytes: () => proposals.bytes,
+        withdrawIfUnwanted: (id) => proposals.withdrawIfUnwanted(id),
         refuse: (id) => proposals.settle(id, new ClusterError('too-many-requests', 'too many uncommitted proposals')),
         abandon: (id) => proposals.abandon(id),
         suspectDamage: () => this.maintenance.suspectDamage(),

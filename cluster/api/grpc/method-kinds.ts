@@ -206,8 +206,8 @@ function decoded<Request, Response>(
 
 /** Sends the error to the client, unless the call has ended. */
 function fail(call: ServerCall, error: unknown, { runner, logger }: Pick<KindOptions, 'runner' | 'logger'>): void {
-  // The error is then most likely a result of the call's end.
-  if (call.over) return;
+  // The error is then most likely a result of the call's end. A deadline that has passed sends its own status.
+  if (!call.isWaiting) return;
   const status = toGrpcStatus(error);
   if (status.code === grpcCodes.INTERNAL) {
     logger.error('a request failed', { path: call.path, 'remote-addr': call.remote, error });

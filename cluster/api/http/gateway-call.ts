@@ -41,13 +41,15 @@ export class GatewayCall extends ServerCall {
   readonly path: string;
   readonly unread: UnreadResponses;
   readonly #options: GatewayCallOptions;
-  protected isClosed = false;
+  protected isClosed: boolean;
 
   constructor(options: GatewayCallOptions) {
     super(options.response);
     this.#options = options;
     this.path = options.path;
     this.unread = options.unread;
+    // The client may have left while the gateway was loaded. Over HTTP/2, `socket` stands for the stream.
+    this.isClosed = options.request.socket.destroyed;
     options.response.on('close', () => {
       this.isClosed = true;
     });

@@ -11,13 +11,12 @@ import type { RequestRunner } from './request-runner.js';
 const signInMax = 3;
 
 async function signIn(runner: RequestRunner, name: string, password: string, context: CallContext) {
-  const { signal } = context;
   const { consensus, authenticator } = runner.state;
-  await consensus.linearize(signal);
+  await consensus.linearize(context.signal);
   for (let attempt = 1; ; attempt++) {
     const caller = await authenticator.signIn(name, password, context);
     try {
-      return await makeToken(runner, caller, signal);
+      return await makeToken(runner, caller, context);
     } catch (error) {
       if (attempt === signInMax || !hasCode(error, 'auth-old-revision')) throw error;
     }
@@ -25,11 +24,11 @@ async function signIn(runner: RequestRunner, name: string, password: string, con
 }
 
 /** Issues a token for the user who signs in, whatever certificate or older token the call has. */
-async function makeToken(runner: RequestRunner, caller: Caller, signal: AbortSignal) {
+async function makeToken(runner: RequestRunner, caller: Caller, context: CallContext) {
   const signed = await runner.state.authenticator.sign(caller);
   if (signed !== undefined) return { header: runner.header(), token: signed };
   const action = { kind: 'authenticate', user: caller.user, token: randomTokenPrefix() } as const;
-  const { result, revision } = await runner.state.consensus.propose(action, caller, signal);
+  const { result, revision } = await runner.state.consensus.propose(action, caller, context);
   if (result.kind !== 'authenticated') throw new Error(`a sign-in returned "${result.kind}"`);
   return { header: runner.header(revision), token: result.token };
 }

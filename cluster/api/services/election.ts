@@ -1,4 +1,4 @@
-import { ClusterError, toGrpcStatus } from '../../errors.js';
+import { ClusterError, hasCode, toGrpcStatus } from '../../errors.js';
 import { type LeaseId, leaseId, type Revision, revision } from '../../numbers.js';
 import { deleteOperation, keysWithPrefix, putOperation } from '../../operations/kv.js';
 import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../../wire/fields.js';
@@ -44,7 +44,9 @@ export function electionHandlers(
       }
       if (!queued.isFirst) await queue.untilFirst(queued, notLeader);
     } catch (error) {
-      await queue.giveUp(queued);
+      // A leader whose new value was withdrawn with its call still leads.
+      const keepsLeading = queued.isFirst && hasCode(error, 'cancelled');
+      if (!keepsLeading) await queue.giveUp(queued);
       throw error;
     }
   };

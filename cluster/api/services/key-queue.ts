@@ -68,6 +68,7 @@ export class KeyQueue {
     const own = rangeOperation({ key });
     const first = this.#first();
     const { result, header } = await this.#propose({
+      kind: 'txn',
       compare: [created(key, revision(0))],
       success: [{ ...putOperation(key, value), lease }, first],
       failure: [own, first],
@@ -106,8 +107,7 @@ export class KeyQueue {
 
   /** Changes or deletes a key in the queue. Returns undefined when it no longer exists. */
   async change(queued: QueuedKey, operation: Operation): Promise<Header | undefined> {
-    const compare = [created(queued.key, queued.revision)];
-    const { result, header } = await this.#propose({ compare, success: [operation], failure: [] });
+    const { result, header } = await this.#propose(ifStillQueued(queued, operation));
     return result.succeeded ? header : undefined;
   }
 
@@ -116,11 +116,11 @@ export class KeyQueue {
    * deleted when its lease expires.
    */
   async giveUp(queued: QueuedKey): Promise<void> {
-    await this.change(queued, deleteOperation(queued.key)).catch(() => undefined);
+    const deletion = ifStillQueued(queued, deleteOperation(queued.key));
+    await this.#runner.cleanUp(deletion, this.#context).catch(() => undefined);
   }
 
-  async #propose(parts: Omit<Txn, 'kind'>) {
-    const txn: Txn = { kind: 'txn', ...parts };
+  async #propose(txn: Txn) {
     checkTxn(txn, this.#runner.state.txnOpsMax);
     return this.#runner.propose(txn, 'txn', this.#context);
   }
@@ -160,6 +160,13 @@ const created = (key: Uint8Array, at: Revision): Compare => ({
   key,
   result: 'equal',
   against: { target: 'create', number: at },
+});
+
+const ifStillQueued = (queued: QueuedKey, operation: Operation): Txn => ({
+  kind: 'txn',
+  compare: [created(queued.key, queued.revision)],
+  success: [operation],
+  failure: [],
 });
 
 const keyValueIn = (result: OperationResult): KeyValue | undefined =>

@@ -17,8 +17,8 @@ const identifiedMax = 3;
 
 /**
  * What all handlers have in common: identifying the caller, proposing or reading, filling the header. These waits need
- * no AbortSignal: they end at the deadline of consensus, and a pending proposal cannot be withdrawn. Creating a signal
- * alone took 5 % of the CPU time of a put.
+ * no AbortSignal: they end at the deadline of consensus, which asks the call itself whether a write is still wanted.
+ * Creating a signal alone took 5 % of the CPU time of a put.
  */
 export class RequestRunner {
   readonly state: ApiState;
@@ -74,14 +74,14 @@ export class RequestRunner {
   }
 
   /**
-   * Proposes an action for the caller. A proposal refused with auth-old-revision has changed nothing, so the caller is
-   * identified again and the action is proposed again.
+   * Proposes an action for the caller, unless the call ends first. A proposal refused with auth-old-revision has changed
+   * nothing, so the caller is identified again and the action is proposed again.
    */
   propose<Kind extends ActionResult['kind']>(action: Action, kind: Kind, context: CallContext) {
     return this.#whileStale(context, async (caller) => {
       if (context.unread.isFull) await this.#turns.waitForSpace(context);
       if (!this.#hasRoom(action)) await this.#refuseForSpace(action, caller);
-      const { result, revision } = await this.state.consensus.propose(action, caller);
+      const { result, revision } = await this.state.consensus.propose(action, caller, context);
       return { result: expected(result, kind), header: this.header(revision) };
     });
   }
@@ -90,6 +90,11 @@ export class RequestRunner {
   async change(action: Action, context: CallContext): Promise<{ header: Header }> {
     const { header } = await this.propose(action, 'done', context);
     return { header };
+  }
+
+  /** Undoes what a call has left behind, with its caller's permissions. Unlike `propose`, it outlives the call. */
+  async cleanUp(action: Action, context: CallContext): Promise<void> {
+    await this.#whileStale(context, (caller) => this.state.consensus.propose(action, caller));
   }
 
   /** For requests decided by another member: repeats `ask` when that member finds the caller's identity outdated. */

@@ -49,11 +49,12 @@ class DirectLog implements Consensus {
     this.#onApplied = onApplied;
   }
 
-  async propose(...[action, caller]: Parameters<Consensus['propose']>) {
+  async propose(...[action, caller, requester]: Parameters<Consensus['propose']>) {
     this.#checkLeader();
     const { before } = this;
     this.before = undefined;
     await before?.();
+    if (requester?.isWaiting === false) throw new ClusterError('cancelled', 'the call has ended');
     const data = encodeCommand({ proposal: { proposer: self, sequence: this.applied }, caller, action });
     this.applied = index(this.applied + 1);
     const applied = this.#applier.apply({ index: this.applied, term: term(2), kind: entryKindOf(action), data });

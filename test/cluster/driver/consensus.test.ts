@@ -97,16 +97,59 @@ test('a fenced change is repeated only once the next term has a committed entry,
   const forwarded = (): number[] =>
     rig.sent.flatMap((message) => (message.kind === 'propose' ? message.data.map(() => message.term) : []));
   await rig.receive({ ...heartbeat, fencing: true });
-  const caller = new AbortController();
+  const requester = { isWaiting: true };
   void codeOf(propose(rig));
-  void codeOf(rig.consensus.propose(put('k', 'v'), undefined, caller.signal));
+  const abandoned = codeOf(rig.consensus.propose(put('k', 'v'), undefined, requester));
   await rig.pass(10);
-  caller.abort();
+  requester.isWaiting = false;
   await rig.receive({ ...firstAppend(2), fencing: true, commit: index(0) });
   await rig.pass(200);
   t.deepEqual(forwarded(), [1, 1]);
   await rig.receive({ ...firstAppend(2), fencing: true });
   t.deepEqual(forwarded(), [1, 1, 2]);
+  t.is(await abandoned, 'cancelled');
+});
+
+for (const action of [put('k', 'v'), { kind: 'member-remove', id: peer, strict: true } as const]) {
+  test(`a ${action.kind} that waits for a leader is not sent after its call has ended`, async (t) => {
+    const rig = await lonelyRig(t);
+    const requester = { isWaiting: true };
+    const outcome = codeOf(rig.consensus.propose(action, undefined, requester));
+    await rig.pass(10);
+    requester.isWaiting = false;
+    await rig.receive(heartbeat);
+    t.false(rig.sent.some(({ kind }) => kind.startsWith('propose')));
+    t.is(await outcome, 'cancelled');
+  });
+}
+
+test('a leader does not append a write whose call has ended', async (t) => {
+  const rig = await leaderRig(t);
+  const last = rig.log.lastIndex();
+  const outcome = codeOf(rig.consensus.propose(put('k', 'v'), undefined, { isWaiting: false }));
+  await rig.pass(10);
+  t.is(rig.log.lastIndex(), last);
+  t.is(await outcome, 'cancelled');
+});
+
+test('a write that is in the log reports its outcome, even after its call has ended', async (t) => {
+  const rig = await leaderRig(t);
+  rig.delaySyncs(300);
+  const requester = { isWaiting: true };
+  const outcome = codeOf(rig.consensus.propose(put('k', 'v'), undefined, requester));
+  await rig.pass(10);
+  requester.isWaiting = false;
+  await rig.pass(800);
+  t.is(await outcome, 'resolved');
+});
+
+test('writes whose calls have ended make room for others, also without a leader', async (t) => {
+  const rig = await lonelyRig(t, { waitingMax: 1 });
+  void codeOf(rig.consensus.propose(put('k', 'v'), undefined, { isWaiting: false }));
+  await rig.pass(150);
+  const next = codeOf(propose(rig));
+  await rig.pass(2 * requestTimeoutMs);
+  t.is(await next, 'timeout');
 });
 
 test("a warning says when the leader's log contradicts a committed entry", async (t) => {
@@ -171,16 +214,12 @@ test('large proposals are forwarded in several messages', async (t) => {
   t.is((await Promise.all(waiting)).length, 3);
 });
 
-test('a cancelled call returns immediately, also if it was cancelled before it started', async (t) => {
+test('a cancelled read returns immediately, also if it was cancelled before it started', async (t) => {
   const rig = await lonelyRig(t);
   const caller = new AbortController();
-  const waiting = [
-    codeOf(rig.consensus.propose(put('k', 'v'), undefined, caller.signal)),
-    codeOf(rig.consensus.linearize(caller.signal)),
-  ];
+  const waiting = codeOf(rig.consensus.linearize(caller.signal));
   caller.abort();
-  t.deepEqual(await Promise.all(waiting), ['cancelled', 'cancelled']);
-  t.is(await codeOf(rig.consensus.propose(put('k', 'v'), undefined, caller.signal)), 'cancelled');
+  t.is(await waiting, 'cancelled');
   t.is(await codeOf(rig.consensus.linearize(caller.signal)), 'cancelled');
 });
 

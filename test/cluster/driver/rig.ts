@@ -135,6 +135,7 @@ export async function buildRig(
       onSlowApply: () => {},
       awaited: (id) => proposals.has(id),
       awaitedBytes: () => proposals.bytes,
+      withdrawIfUnwanted: (id) => proposals.withdrawIfUnwanted(id),
       refuse: () => t.fail('nothing is refused here'),
       abandon: (id) => proposals.abandon(id),
       onLeadership: ({ leader }) => consensus.leaderIs(leader),

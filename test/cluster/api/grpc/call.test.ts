@@ -12,7 +12,10 @@ import { heldAnswers } from '../flow/readers.js';
 import { framed } from '../raw-calls.js';
 
 /** A call as its handler sees it, and its stream as the client has it. */
-async function openCall(t: ExecutionContext): Promise<{ call: GrpcCall; stream: ClientHttp2Stream }> {
+async function openCall(
+  t: ExecutionContext,
+  metadata: Record<string, string> = {},
+): Promise<{ call: GrpcCall; stream: ClientHttp2Stream }> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
@@ -29,7 +32,7 @@ async function openCall(t: ExecutionContext): Promise<{ call: GrpcCall; stream: 
   return {
     call: new GrpcCall(
       incoming,
-      headers,
+      { ...headers, ...metadata },
       new Connection(incoming.session, incoming.session.socket, {
         held: heldAnswers(),
         received: new UnfinishedRequests(1024 ** 2),
@@ -40,6 +43,12 @@ async function openCall(t: ExecutionContext): Promise<{ call: GrpcCall; stream: 
     stream,
   };
 }
+
+test('a call stops waiting at its deadline, even while a blocked event loop delays the timer', async (t) => {
+  const { call } = await openCall(t, { 'grpc-timeout': '5m' });
+  for (const busyUntil = performance.now() + 10; performance.now() < busyUntil; );
+  t.false(call.isWaiting);
+});
 
 const answer = framed(Buffer.alloc(64 * 1024));
 

@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import Long from 'long';
+import { grpcCodes } from '../../../../cluster/errors.js';
 import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.js';
 import type { v3electionpb } from '../../../../cluster/wire/generated/messages.js';
 import { electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../../cluster/wire/services.js';
@@ -211,6 +212,24 @@ for (const [what, wait] of [
     t.regex(await next, /^q\/c/);
   });
 }
+
+test('a leader whose second campaign is cancelled keeps leading with its old value', async (t) => {
+  const { member, calls } = await ownMember(t);
+  await elected(calls, 'q', 10, 'old');
+  const client = new AbortController();
+  const counted = member.state.metrics.method(campaign.path, 'unary');
+  // The first proposal finds the leader's key, and the second one would change its value.
+  member.log.before = async () => {
+    member.log.before = async () => {
+      client.abort();
+      // The member reads the cancellation before this later call.
+      await keys(calls, 'q/');
+    };
+  };
+  await verdict(calls.ask(campaign, { name: bytes('q'), lease: 10, value: bytes('new') }, client));
+  await until('the handler has ended', () => counted.handled[grpcCodes.CANCELLED] === 1);
+  t.is(await keys(calls, 'q/'), 'q/a=old');
+});
 
 test('a waiting caller whose lease expires gets its error at once, not when its turn would have come', async (t) => {
   const { calls } = await ownMember(t);
