@@ -9,9 +9,6 @@ import { SendWindow } from './flow/send-window.js';
 import { minTrackedResponseBytes, type UnreadResponses } from './flow/unread-responses.js';
 import { parseGrpcTimeoutMs, type Status } from './grpc-headers.js';
 
-/** `unary`: one request and one response; `stream`: server streaming; `bidirectional`: both sides stream. */
-export type MethodKind = 'unary' | 'stream' | 'bidirectional';
-
 /**
  * A call as its handler sees it, apart from the request. The transports implement it and compute each part on demand.
  */
@@ -25,7 +22,7 @@ export interface CallContext extends Requester {
   readonly certificate: ClientCertificate | undefined;
   /** Metadata `hasleader: true`: the client wants an error instead of a response when this member has no leader. */
   readonly leaderRequired: boolean;
-  /** Aborts when the client has disconnected, its deadline has passed, or the call was ended by the server. */
+  /** Aborts when the client has disconnected, its deadline has passed, or the server ends or interrupts the call. */
   readonly signal: AbortSignal;
   /** Address and port, for logs. */
   readonly remote: string;
@@ -64,6 +61,7 @@ export abstract class ServerCall implements CallContext {
   #controller: AbortController | undefined;
   #deadline: DeadlineTimer | undefined;
   #code: number | undefined;
+  #interruption: Status | undefined;
   /** Bytes of the unary response that are counted as unread. */
   #held = 0;
   #rangeBudget: RangeBudget | undefined;
@@ -116,6 +114,11 @@ export abstract class ServerCall implements CallContext {
     return this.#code ?? grpcCodes.CANCELLED;
   }
 
+  /** The status to send if the handler fails after `interrupt`. */
+  get interruption(): Status | undefined {
+    return this.#interruption;
+  }
+
   hold(bytes: number): void {
     if (this.over) return;
     if (this.#held === 0) this.#transport.once('close', () => this.release(this.#held));
@@ -133,6 +136,12 @@ export abstract class ServerCall implements CallContext {
   /** Ends the call while its handler is running; the handler's result is dropped. */
   abandon(status: Status): void {
     this.end(status);
+    this.#controller?.abort();
+  }
+
+  /** Aborts the handler's waits, but leaves the call open until the handler has cleaned up, or has succeeded after all. */
+  interrupt(status: Status): void {
+    this.#interruption = status;
     this.#controller?.abort();
   }
 
@@ -184,7 +193,7 @@ export abstract class ServerCall implements CallContext {
 
   #abortedWithTransport(): AbortController {
     const controller = new AbortController();
-    if (this.over) controller.abort();
+    if (this.over || this.#interruption !== undefined) controller.abort();
     // The transport also closes after a complete response, which is not a disconnect.
     else this.#transport.on('close', () => this.#code !== undefined || controller.abort());
     return controller;
@@ -224,7 +233,10 @@ export type BidirectionalHandler<Request, Response> = (
   replies: ResponseWriter<Response>,
 ) => Promise<void>;
 
-/** How a method serves its calls. `serve` never rejects. */
+/**
+ * How a method serves its calls. `unary`: one request and one response; `stream`: server streaming; `bidirectional`: both
+ * sides stream. `serve` never rejects.
+ */
 export type ServedMethod =
   | { readonly kind: 'unary' | 'stream'; readonly serve: (message: Buffer, call: ServerCall) => Promise<void> }
   | {

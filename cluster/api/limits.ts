@@ -79,5 +79,12 @@ export const connectionWindowBytes = 4 * mebibyte;
  */
 export const grpcOverheadBytes = 512 * kibibyte;
 
+export const drainLimits = {
+  /** How long a stopping member waits for its clients' calls. With the time to close them, that is less than 5 s. */
+  graceMs: 4000,
+  /** How long it waits for a connection without calls: more than a round trip, in which a request may be on its way. */
+  lingerMs: 250,
+} as const;
+
 /** Detects clients whose machine has disappeared. */
 export const keepAliveMs = 60_000;

@@ -36,6 +36,22 @@ export async function awaitFirstRequest(socket: Socket, settings: Settings, answ
   return isInvalid ? withValidAuthorities(socket, settings.maxFrameSize ?? usualFrameBytesMax) : socket;
 }
 
+/** The last stream that was processed, and the error code: both are 0 (RFC 9113 6.8). */
+const nothingProcessed = Buffer.alloc(8);
+
+/**
+ * Ends a connection that Node has not got yet. The client may be sending its first request, and learns that it can safely
+ * send it to another member.
+ */
+export function turnAway(socket: Socket): void {
+  if (!socket.writable) return;
+  // Whatever arrives is discarded, also if `awaitFirstRequest` is still reading.
+  socket.removeAllListeners('data').resume();
+  // A server's first frame must be SETTINGS, and repeating it is harmless.
+  const settings = connectionFrame(frameTypes.settings, 0, Buffer.alloc(0));
+  socket.end(Buffer.concat([settings, connectionFrame(frameTypes.goaway, 0, nothingProcessed)]));
+}
+
 /** Node's HTTP/2 bypasses the socket's queue. On TLS, it aborts the process if another write is still in progress. */
 async function finishWrites(socket: Socket, timeoutMs: number): Promise<void> {
   if (socket.destroyed || socket.writableLength === 0) return;

@@ -1,6 +1,6 @@
 // The framing of HTTP/2 (RFC 9113 4.1, 6).
 
-export const frameTypes = { headers: 1, settings: 4, ping: 6, windowUpdate: 8 } as const;
+export const frameTypes = { headers: 1, settings: 4, ping: 6, goaway: 7, windowUpdate: 8 } as const;
 export const frameFlags = { ack: 1, padded: 8, priority: 32 } as const;
 export const prefaceBytes = 24;
 export const http2FrameHeaderBytes = 9;

@@ -1,9 +1,3 @@
-import {
-  createServer as createHttpServer,
-  type Server as HttpServer,
-  type IncomingMessage,
-  type RequestListener,
-} from 'node:http';
 import type { Settings } from 'node:http2';
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -23,9 +17,11 @@ import {
 import type { TlsMaterial } from '../tls/material.js';
 import { bind } from './bind.js';
 import { awaitClientHello } from './client-hello.js';
-import { awaitFirstRequest } from './first-request.js';
+import { awaitFirstRequest, turnAway } from './first-request.js';
 import { HandshakeQueue } from './handshake-queue.js';
 import { detectHttpVersion, type HttpVersion } from './http-version.js';
+import { type Http1Handlers, type Http1Limits, Http1Server } from './http1-server.js';
+import { closeWhenQuiet } from './lingering.js';
 
 interface ListenerTls {
   readonly material: TlsMaterial;
@@ -33,7 +29,7 @@ interface ListenerTls {
   readonly rules?: CertificateRules;
 }
 
-export interface ListenerOptions {
+export interface ListenerOptions extends Http1Handlers {
   readonly address: Address;
   /** Named in log messages. Default: client. */
   readonly endpoint?: 'client' | 'peer';
@@ -48,22 +44,13 @@ export interface ListenerOptions {
   readonly serveHttp2?: (socket: Socket, transport: Duplex) => void;
   /** The HTTP/2 server's settings, needed to support old etcd clients (first-request.ts). */
   readonly settings?: Settings;
-  readonly serveHttp1: RequestListener;
-  /**
-   * Handles connections that are upgraded to another protocol. Without it, such requests are handled like any other.
-   */
-  readonly serveUpgrade?: (request: IncomingMessage, socket: Socket, head: Buffer) => void;
   readonly logger: Logger;
   readonly limits?: Partial<ListenerLimits>;
 }
 
-export interface ListenerLimits {
+export interface ListenerLimits extends Http1Limits {
   /** For the first bytes, and again for the TLS handshake (etcd once had no such limit: GHSA-6vch-q96h-7gc3). */
   readonly handshakeMs: number;
-  /** For the headers of an HTTP/1.1 request. */
-  readonly headersMs: number;
-  /** For a complete HTTP/1.1 request; 0 when the handler enforces a limit itself. */
-  readonly requestMs: number;
   /**
    * Limit for connections that have not completed the handshake; above it, the oldest is closed. Clients complete it
    * soon, so connections that are opened and left idle do not affect them.
@@ -76,6 +63,8 @@ export interface ListenerLimits {
   readonly connectionsMax: number;
   /** How long `close` waits for connections to end. */
   readonly graceMs: number;
+  /** How long `close` waits for a silent connection that has no request in progress. */
+  readonly lingerMs: number;
 }
 
 const defaults: ListenerLimits = {
@@ -85,6 +74,7 @@ const defaults: ListenerLimits = {
   pendingMax: 1024,
   connectionsMax: 100_000,
   graceMs: 1000,
+  lingerMs: 0,
 };
 
 /** Detects clients whose machine has disappeared before their first request. */
@@ -99,16 +89,19 @@ export class Listener {
   readonly #limits: ListenerLimits;
   readonly #log: RateLimitedLog;
   readonly #server: Server;
-  readonly #http1: HttpServer;
+  readonly #http1: Http1Server;
   /** Connections by address, oldest first. */
   readonly #pending = new Map<string, Socket>();
   readonly #open = new Set<Socket>();
   /** HTTP/2 connections before their first request. */
   readonly #unused = new Set<Socket>();
+  /** All HTTP/2 connections. */
+  readonly #http2 = new Set<Socket>();
   readonly #handshakes: HandshakeQueue | undefined;
   readonly #admission: TlsAdmissionControl | undefined;
   readonly #stopReloading: () => void;
   #address: Address;
+  #isClosing = false;
 
   /**
    * @throws ClusterError address-in-use with the process that uses the port, if it can be found; flag-refused when the
@@ -126,7 +119,7 @@ export class Listener {
     this.#address = options.address;
     this.#limits = { ...defaults, ...options.limits };
     this.#log = new RateLimitedLog(options.logger);
-    this.#http1 = http1Server(options, this.#limits);
+    this.#http1 = new Http1Server(options, this.#limits);
     if (options.address.secure) {
       const server = this.#tlsServer();
       this.#admission = admissionOf(options, () => cachePeerChains(server));
@@ -161,17 +154,30 @@ export class Listener {
     return this.#address;
   }
 
-  /** Stops accepting connections, gives open ones a moment to end, then closes them. */
+  /**
+   * Stops accepting connections, asks the open ones to end, and closes those that remain after `graceMs`. The HTTP/2
+   * server must ask the connections that it serves, at the same time.
+   */
   async close(): Promise<void> {
-    this.#stopReloading();
-    this.#admission?.close();
+    const { graceMs, lingerMs } = this.#limits;
+    this.#isClosing = true;
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    for (const socket of this.#unused) socket.destroy();
-    this.#http1.close();
-    this.#http1.closeIdleConnections();
-    const timer = setTimeout(() => this.#destroyAll(), this.#limits.graceMs);
+    for (const socket of this.#unused) turnAway(socket);
+    this.#http1.drain();
+    const stopLingering = closeWhenQuiet(() => this.#idle(), lingerMs);
+    const timer = setTimeout(() => this.#destroyAll(), graceMs);
     await closed;
     clearTimeout(timer);
+    stopLingering();
+    this.#http1.close();
+    this.#admission?.close();
+    this.#stopReloading();
+  }
+
+  /** The connections without a request in progress. An HTTP/2 connection counts once this side has ended it. */
+  #idle(): Socket[] {
+    const ended = [...this.#http2].filter((socket) => socket.writableFinished);
+    return [...this.#pending.values(), ...this.#http1.idle, ...ended];
   }
 
   #destroyAll(): void {
@@ -280,15 +286,15 @@ export class Listener {
     else {
       const remote = remoteHostPort(socket);
       socket.once('error', (error) => this.#logError(remote, error));
-      this.#http1.emit('connection', socket);
-      socket.resume();
+      this.#http1.serve(socket);
     }
   }
 
   async #serveHttp2(socket: Socket): Promise<void> {
     const { serveHttp2, settings } = this.#options;
+    this.#http2.add(socket.once('close', () => this.#http2.delete(socket)));
     let transport: Duplex = socket;
-    if (settings !== undefined) {
+    if (settings !== undefined && !this.#isClosing) {
       const remote = remoteHostPort(socket);
       this.#unused.add(socket.setKeepAlive(true, keepAliveMs));
       transport = await awaitFirstRequest(socket, settings, this.#limits.handshakeMs);
@@ -296,6 +302,7 @@ export class Listener {
       if (socket.errored) this.#logError(remote, socket.errored);
     }
     if (serveHttp2 === undefined || socket.destroyed) socket.destroy();
+    else if (this.#isClosing) turnAway(socket);
     else serveHttp2(socket, transport);
   }
 
@@ -344,20 +351,4 @@ const hostPortOf = (socket: Socket): string => `${socket.remoteAddress} ${socket
 function remoteOfClosed(socket: TLSSocket & { readonly _parent?: Socket }): string {
   const known = socket.remoteAddress === undefined ? socket._parent : socket;
   return known?.remoteAddress === undefined ? 'unknown' : remoteHostPort(known);
-}
-
-function http1Server({ serveHttp1, serveUpgrade }: ListenerOptions, limits: ListenerLimits): HttpServer {
-  const server = createHttpServer(
-    {
-      headersTimeout: limits.headersMs,
-      requestTimeout: limits.requestMs,
-      connectionsCheckingInterval: Math.min(5000, limits.headersMs),
-      noDelay: true,
-    },
-    serveHttp1,
-  );
-  if (serveUpgrade !== undefined) server.on('upgrade', serveUpgrade);
-  // The server gets its connections from the listener; this event makes Node start its timeout checks.
-  server.emit('listening');
-  return server;
 }

@@ -2,6 +2,7 @@ import type { RequestListener } from 'node:http';
 import type { Address } from '../address.js';
 import { GrpcServer } from '../api/grpc/server.js';
 import { createProbeHttpHandler } from '../api/http/pages.js';
+import { drainLimits } from '../api/limits.js';
 import type { ApiState } from '../api/state.js';
 import type { MemberConfig } from '../config/index.js';
 import { Listener, type ListenerLimits, type ListenerOptions } from '../listener/listener.js';
@@ -30,8 +31,11 @@ export async function serveClients(ports: ClientPorts): Promise<readonly Address
     keepalive: config.keepalive,
     slowLimits: { readMs: config.slowApplyMs, requestMs: config.slowRequestMs },
   });
-  closing.add(() => front.close());
-  const serving: Address[] = [];
+  const listeners: Listener[] = [];
+  // Together: a listener waits for its connections, which end only after the server has told their clients to leave.
+  closing.add(async () => {
+    await Promise.all([...listeners, front].map((part) => part.close()));
+  });
   const apart = config.listenClientHttpUrls.length > 0;
   const limits = connectionLimits(ports);
   for (const address of [...config.listenClientUrls, ...config.listenClientHttpUrls]) {
@@ -44,12 +48,11 @@ export async function serveClients(ports: ClientPorts): Promise<readonly Address
       serveHttp1: isForGrpc ? notHere : front.serveHttp1,
       logger,
       // Request streams have no time limit; the HTTP handlers enforce their own.
-      limits: { ...limits, requestMs: 0 },
+      limits: { ...limits, ...drainLimits, requestMs: 0 },
     });
-    closing.add(() => listener.close());
-    serving.push(listener.address);
+    listeners.push(listener);
   }
-  return serving;
+  return listeners.map(({ address }) => address);
 }
 
 /**

@@ -2,7 +2,7 @@ import { constants, type ServerHttp2Session, type ServerHttp2Stream } from 'node
 import type { Socket } from 'node:net';
 import { remoteHostPort } from '../../address.js';
 import type { RateLimitedLog } from '../../logger.js';
-import { type ClientCertificate, type MethodKind, verifiedClientCertificate } from '../context.js';
+import { type ClientCertificate, verifiedClientCertificate } from '../context.js';
 import { OpenStreams, type StreamBudget } from '../flow/open-streams.js';
 import { logRefusal } from '../flow/refusals.js';
 import { type Rate, TokenBucket } from '../flow/token-bucket.js';
@@ -39,9 +39,11 @@ export class Connection {
   readonly unread: UnreadResponses;
   readonly received: PartialRequestCounter;
   readonly streams: OpenStreams;
+  /** Resolves when the connection has ended. */
+  readonly closed: Promise<void>;
   readonly #session: ServerHttp2Session;
   readonly #socket: Socket;
-  readonly #lasting = new Map<LastingCall, MethodKind>();
+  readonly #lasting = new Set<LastingCall>();
   readonly #log: RateLimitedLog;
   readonly #cancellations: TokenBucket;
   readonly #termination: TerminationDetector;
@@ -66,6 +68,7 @@ export class Connection {
     });
     this.remote = remoteHostPort(socket);
     this.unread = held.forConnection(this.remote, () => this.destroy());
+    this.closed = new Promise((resolve) => session.once('close', resolve));
     session.once('close', () => this.unread.close());
     session.on('error', ({ code = '', message }: NodeJS.ErrnoException) => {
       if (!hangUpCodes.has(code)) this.#logClosed(message);
@@ -100,14 +103,14 @@ export class Connection {
   };
 
   /** Like `work`, for a call that may run for days and can be ended by `abandon`. */
-  workLong(call: LastingCall, kind: MethodKind, done: Promise<void>): void {
-    this.#lasting.set(call, kind);
+  workLong(call: LastingCall, done: Promise<void>): void {
+    this.#lasting.add(call);
     this.work(done.then(() => void this.#lasting.delete(call)));
   }
 
   /** Ends the long-running calls selected by `which`. */
-  abandon(status: Status, which: (call: LastingCall, kind: MethodKind) => boolean): void {
-    for (const [call, kind] of this.#lasting) if (which(call, kind)) call.abandon(status);
+  abandon(status: Status, which: (call: LastingCall) => boolean): void {
+    for (const call of this.#lasting) if (which(call)) call.abandon(status);
   }
 
   /** Closes the connection if the client cancels this stream beyond `cancellationLimit`. Running calls continue. */
@@ -154,7 +157,7 @@ export class Connection {
     this.destroy();
   }
 
-  /** Accepts no more calls, and closes after the last one. */
+  /** Sends GOAWAY, which also names the last call that was accepted, and closes after that call. */
   close(): void {
     this.#session.close();
   }

@@ -208,7 +208,7 @@ function decoded<Request, Response>(
 function fail(call: ServerCall, error: unknown, { runner, logger }: Pick<KindOptions, 'runner' | 'logger'>): void {
   // The error is then most likely a result of the call's end. A deadline that has passed sends its own status.
   if (!call.isWaiting) return;
-  const status = toGrpcStatus(error);
+  const status = call.interruption ?? toGrpcStatus(error);
   if (status.code === grpcCodes.INTERNAL) {
     logger.error('a request failed', { path: call.path, 'remote-addr': call.remote, error });
     runner.suspectDamage();

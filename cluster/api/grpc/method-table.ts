@@ -28,6 +28,7 @@ import { RequestRunner } from '../services/request-runner.js';
 import { SlowRequestLog, type SlowRequestThresholds } from '../services/slow-requests.js';
 import { watchHandler } from '../services/watch.js';
 import type { ApiState } from '../state.js';
+import type { EndlessCalls } from './endless-calls.js';
 import { serveBidirectional, serveServerStream, serveUnary } from './method-kinds.js';
 
 interface MethodsOptions {
@@ -36,11 +37,21 @@ interface MethodsOptions {
   readonly requestBytesMax: number;
   readonly logger: Logger;
   readonly stopping: AbortSignal;
+  readonly endless: EndlessCalls;
   readonly slowLimits: SlowRequestThresholds;
 }
 
 type AnyMethod = Method<never, object, never, unknown>;
 type AnyHandler = Handler<never, unknown>;
+
+/** Snapshots and streamed ranges finish, and so does a health watch, which reports the stop itself. */
+const endlessPaths: ReadonlySet<string> = new Set([
+  watchMethods.watch.path,
+  leaseMethods.leaseKeepAlive.path,
+  electionMethods.observe.path,
+  electionMethods.campaign.path,
+  lockMethods.lock.path,
+]);
 
 export function servedMethods(options: MethodsOptions): ReadonlyMap<string, ServedMethod> {
   const runner = new RequestRunner(options.state, options.logger);
@@ -82,6 +93,7 @@ export function servedMethods(options: MethodsOptions): ReadonlyMap<string, Serv
     serveBidirectional(watchMethods.watch, watchHandler(runner, messageBytesMax), kinds),
   );
   served.set(healthMethods.watch.path, serveServerStream(healthMethods.watch, health.watch, kinds));
+  for (const [path, method] of served) if (endlessPaths.has(path)) served.set(path, options.endless.track(method));
   return served;
 }
 

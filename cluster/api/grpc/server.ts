@@ -30,6 +30,7 @@ import { allowAllOrigins, type OriginOptions } from '../http/origins.js';
 import { defaultBodyTimeoutMs, type HttpHandler } from '../http/page.js';
 import { createClientHttpHandler } from '../http/pages.js';
 import {
+  drainLimits,
   grpcOverheadBytes,
   keepAliveMs,
   maxPartialRequestBytes,
@@ -42,6 +43,7 @@ import { defaultSlowThresholds, type SlowRequestThresholds } from '../services/s
 import type { ApiState } from '../state.js';
 import { GrpcCall } from './call.js';
 import { Connection, watchForLeaderLoss } from './connection.js';
+import { EndlessCalls } from './endless-calls.js';
 import { IncomingMessages } from './incoming-messages.js';
 import { servedMethods, unknownMethodStatus } from './method-table.js';
 
@@ -108,12 +110,12 @@ export class GrpcServer {
   readonly #received: UnfinishedRequests;
   readonly #streams: StreamBudget;
   readonly #stopping = new AbortController();
+  readonly #endless = new EndlessCalls();
   readonly #leaderLoss: NodeJS.Timeout;
   readonly #terminationChecks: NodeJS.Timeout;
   #gateway: Promise<Gateway> | undefined;
   #accepted: Socket | undefined;
   #pinging: NodeJS.Timeout | undefined;
-  #onEmpty = (): void => {};
 
   constructor(options: GrpcServerOptions) {
     const {
@@ -135,7 +137,14 @@ export class GrpcServer {
     this.#received = new UnfinishedRequests(options.receivedBytesMax ?? maxPartialRequestBytes);
     this.#streams = new StreamBudget(options.streamLimits ?? streamLimits, streamsMax);
     const { slowLimits = defaultSlowThresholds } = options;
-    this.#methods = servedMethods({ state, requestBytesMax, logger, slowLimits, stopping: this.#stopping.signal });
+    this.#methods = servedMethods({
+      state,
+      requestBytesMax,
+      logger,
+      slowLimits,
+      stopping: this.#stopping.signal,
+      endless: this.#endless,
+    });
     this.#messageBytesMax = requestBytesMax + grpcOverheadBytes;
     const gateway = gatewayEnabled ? () => this.#loadedGateway() : undefined;
     this.serveHttp1 = createClientHttpHandler({ state, logger, access, gateway });
@@ -170,27 +179,27 @@ export class GrpcServer {
     this.#accepted = undefined;
   }
 
-  /** Accepts no more calls, and ends those still running after `graceMs`. */
-  async close(graceMs = 1000): Promise<void> {
-    this.#stopping.abort();
+  /** Tells the clients to leave, ends their streams, and finishes their calls. Disconnects those left after `graceMs`. */
+  async close(graceMs: number = drainLimits.graceMs): Promise<void> {
     clearInterval(this.#pinging);
     clearInterval(this.#terminationChecks);
     clearInterval(this.#leaderLoss);
-    (await this.#gateway)?.close(stopped);
-    if (this.#connections.size === 0) return;
-    const empty = new Promise<void>((resolve) => {
-      this.#onEmpty = resolve;
+    // GOAWAY comes first, so that a client does not reopen its streams on the same connection.
+    for (const connection of this.#connections) connection.close();
+    this.#stopping.abort();
+    this.#endless.dismiss(stopped);
+    let timer: NodeJS.Timeout | undefined;
+    const graceOver = new Promise<void>((resolve) => {
+      timer = setTimeout(resolve, graceMs);
     });
-    for (const connection of this.#connections) {
-      // Watches never finish on their own; their clients resume on another member.
-      connection.abandon(stopped, (_, kind) => kind === 'bidirectional');
-      connection.close();
-    }
-    const timer = setTimeout(() => {
-      for (const connection of this.#connections) connection.destroy();
-    }, graceMs);
-    await empty;
+    await Promise.race([this.#disconnected().then(() => this.#endless.cleanedUp()), graceOver]);
     clearTimeout(timer);
+    for (const connection of this.#connections) connection.destroy();
+  }
+
+  /** Resolves when no HTTP/2 connection is left. */
+  async #disconnected(): Promise<void> {
+    await Promise.all([...this.#connections].map(({ closed }) => closed));
   }
 
   #loadedGateway(): Promise<Gateway> {
@@ -220,10 +229,7 @@ export class GrpcServer {
     });
     this.#connections.add(connection);
     session.on('stream', (stream, headers, flags) => this.#begin(connection, stream, headers, flags));
-    session.once('close', () => {
-      this.#connections.delete(connection);
-      if (this.#connections.size === 0) this.#onEmpty();
-    });
+    session.once('close', () => this.#connections.delete(connection));
   }
 
   #begin(connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, flags: number): void {
@@ -269,7 +275,7 @@ export class GrpcServer {
         served.noteUnreadable();
         call.end(status);
       });
-      connection.workLong(call, served.kind, served.serve(messages, call));
+      connection.workLong(call, served.serve(messages, call));
     }
   }
 
@@ -295,7 +301,7 @@ export class GrpcServer {
       if (message === undefined) call.end(reader.isInside ? truncatedRequestStatus : noMessage);
       else if (connection.isBusy) call.end(tooManyCalls);
       else if (kind === 'unary') connection.work(serve(message, call));
-      else connection.workLong(call, kind, serve(message, call));
+      else connection.workLong(call, serve(message, call));
     };
     stream.on('data', onData).on('end', onEnd);
   }

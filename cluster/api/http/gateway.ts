@@ -85,10 +85,6 @@ export class Gateway {
       .finally(() => running.delete(call));
   }
 
-  close(status: Status): void {
-    for (const call of [...this.#calls, ...this.#streams]) call.abandon(status);
-  }
-
   #unreadOf(socket: Socket): UnreadResponses {
     const known = this.#unread.get(socket);
     if (known !== undefined) return known;

@@ -5,6 +5,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { connect as connectPlain, type Socket } from 'node:net';
+import { text as readText } from 'node:stream/consumers';
 import type { ConnectionOptions } from 'node:tls';
 import {
   credentials,
@@ -23,7 +24,8 @@ import { TlsMaterial } from '../../../cluster/tls/material.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
 import { recordingLogger } from '../../support/recording-logger.js';
 import { judge } from '../../support/required-tools.js';
-import { until } from '../../support/wait.js';
+import { connectStubbornly, stubbornClients } from '../../support/stubborn-clients.js';
+import { until, within } from '../../support/wait.js';
 import { contentsOf, folderOf, issue, makeAuthority } from '../tls/certificates.js';
 
 async function listenOn(
@@ -365,6 +367,31 @@ test('an invalid certificate or key on the disk does not stop handshakes', async
   const strange = issue(folder, makeAuthority(folder, 'other'), { name: 'm1', file: 'strange' });
   copyFileSync(strange.key, files.key);
   t.is(await overHttp1(`https://127.0.0.1:${port}`, tls), 'HTTP/1.1');
+});
+
+test('close serves one more request on an idle HTTP/1.1 connection, and says that it is the last', async (t) => {
+  const { listener, port } = await listenOn(t, undefined, { graceMs: 60_000, lingerMs: 60_000 });
+  const request = 'GET / HTTP/1.1\r\nHost: localhost\r\n\r\n';
+  const socket = connectPlain(port, '127.0.0.1');
+  socket.write(request);
+  await once(socket, 'data');
+  const closed = listener.close();
+  socket.write(request);
+  t.regex(await readText(socket), /^HTTP\/1.1 200 OK\r\nconnection: close\r\n/);
+  await closed;
+});
+
+test('close does not spend its grace period on silent connections without a request', async (t) => {
+  const server = createHttp2Server().on('session', (session) => session.close());
+  const serveHttp2 = (socket: Socket): void => void server.emit('connection', socket);
+  const { listener } = await listenOn(t, undefined, { graceMs: 3_600_000, handshakeMs: 3_600_000 }, serveHttp2);
+  for (const name of ['sends nothing', 'stays idle over HTTP/2', 'stays idle over HTTP/1.1'] as const) {
+    const socket = await connectStubbornly(listener.address.text, stubbornClients[name]);
+    t.teardown(() => void socket.destroy());
+  }
+  // The listener has read the earlier connections once it responds on a later one.
+  await overHttp1(listener.address.text);
+  await t.notThrowsAsync(within('the listener closes', listener.close(), 30_000));
 });
 
 test('close ends all connections within a time limit', async (t) => {
