@@ -1,9 +1,11 @@
-import { ClusterError, type ClusterErrorCode } from '../../cluster/errors.js';
+import type { Requester } from '../../cluster/consensus.js';
+import { ClusterError, type ClusterErrorCode, hasCode } from '../../cluster/errors.js';
 import type { Replica } from '../../cluster/member/replica.js';
 import { revision } from '../../cluster/numbers.js';
 import type { Action, ActionOutcome, Caller } from '../../cluster/operations/action.js';
 import type { RangeResult } from '../../cluster/operations/kv.js';
 import { bytes, del, get, put, txn, when } from '../cluster/store/operations.js';
+import type { AbandonedWrites } from './abandoned-writes.js';
 import type { Answer, Call, History } from './history.js';
 import type { SimulatedHost } from './host.js';
 import type { Schedule } from './schedule.js';
@@ -16,7 +18,12 @@ export interface ClientsOptions {
   readonly thinkMsMax: number;
   /** As whom they ask, where access is controlled. */
   readonly user: string | undefined;
+  /** If given, each call has a deadline, and the writes that miss it are added here. */
+  readonly abandoned?: AbandonedWrites | undefined;
 }
+
+/** From less than a round trip to two election timeouts. */
+const deadlinesMs: readonly number[] = [3, 20, 100, 400];
 
 /** The request was refused before it got anywhere. */
 const refusedAtOnce: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>(['too-many-requests']);
@@ -110,7 +117,7 @@ export class Client {
       });
     };
     try {
-      const answer = await this.#unlessLost(host, ask(replica, key, call, this.#caller(replica)));
+      const answer = await this.#unlessLost(host, this.#ask(replica, key, call));
       if (isRemoved && answer !== undefined) throw new Error('a removed member has served a request');
       if (call.kind === 'get' || answer?.value !== undefined) this.#seen.set(key, answer?.value);
       record(answer);
@@ -118,6 +125,25 @@ export class Client {
       if (!(error instanceof ClusterError)) throw error;
       if (!refusedAtOnce.has(error.code) && !isRemoved) record(undefined);
     }
+  }
+
+  /** Resolves with undefined if the client gives up. */
+  async #ask(replica: Replica, key: string, call: Call): Promise<Answer | undefined> {
+    const { schedule, history, abandoned } = this.#options;
+    const requester = { isWaiting: true };
+    const answer = ask(replica, key, call, this.#caller(replica), requester);
+    if (abandoned === undefined) return answer;
+    const deadlineMs = deadlinesMs[this.#below(deadlinesMs.length)] ?? 0;
+    const deadline = new Promise<undefined>((resolve) => schedule.at(this.#name, deadlineMs, () => resolve(undefined)));
+    const inTime = await Promise.race([answer, deadline]);
+    if (inTime !== undefined) return inTime;
+    requester.isWaiting = false;
+    if ('value' in call) abandoned.add(call.value, replica.leadership.term);
+    answer.catch((error: unknown) => {
+      // The member claims that the write never happens, so no read may see it.
+      if (hasCode(error, 'cancelled')) history.withdraw(call);
+    });
+    return undefined;
   }
 
   #readSerializable(host: SimulatedHost, { state }: Replica): void {
@@ -155,8 +181,14 @@ export class Client {
   }
 }
 
-async function ask(replica: Replica, key: string, call: Call, caller: Caller | undefined): Promise<Answer> {
-  if (call.kind !== 'get') return answerOf(await replica.consensus.propose(actionOf(key, call), caller));
+async function ask(
+  replica: Replica,
+  key: string,
+  call: Call,
+  caller: Caller | undefined,
+  requester: Requester,
+): Promise<Answer> {
+  if (call.kind !== 'get') return answerOf(await replica.consensus.propose(actionOf(key, call), caller, requester));
   await replica.consensus.linearize();
   return { value: firstValue(replica.state.keys.range(get(key))) };
 }

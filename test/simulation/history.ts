@@ -38,6 +38,12 @@ export class History {
   readonly operations: Operation[] = [];
   readonly serializableReads: SerializableRead[] = [];
 
+  /** Removes an unanswered call that is now known to have had no effect. */
+  withdraw(call: Call): void {
+    const at = this.operations.findLastIndex((operation) => operation.call === call);
+    if (at >= 0) this.operations.splice(at, 1);
+  }
+
   get acknowledged(): number {
     return this.operations.filter(({ answer }) => answer !== undefined).length;
   }

@@ -69,6 +69,8 @@ export class SimulatedNetwork {
   messagesDropped = 0;
   /** Takes the messages out of the network for which it returns true. It may deliver them later. */
   intercept: (message: Message, deliver: () => void) => boolean = () => false;
+  /** Sees each message when its member sends it, even if it is then lost. */
+  onSend: (message: Message) => void = () => {};
   /** May change a snapshot on its way. */
   alterSnapshot: (bytes: Buffer) => void = () => {};
   readonly #schedule: Schedule;
@@ -111,6 +113,7 @@ export class SimulatedNetwork {
     const isAlive = (): boolean => this.#connected.get(place.id) === life;
     return {
       send: (messages) => {
+        for (const message of messages) this.onSend(message);
         if (!isAlive()) return;
         if (this.bytesPerMs === undefined) for (const message of messages) this.#send(place, message);
         else this.#enqueue(life, messages);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { sized } from '../support/size.js';
-import { Simulation, type SimulationResult } from './simulation.js';
+import { Simulation, type SimulationOptions, type SimulationResult } from './simulation.js';
 
 // Whole members over a simulated disk, network and clock. SIMULATION_SEEDS runs others than the fixed seeds:
 //
@@ -21,15 +21,10 @@ const [first = fixed.first, last = first] = (process.env.SIMULATION_SEEDS ?? `${
   .map(Number);
 const isReplay = first === last;
 
-async function simulate(
-  seed: number,
-  changing = false,
-  forgetful = false,
-  congested = false,
-): Promise<SimulationResult> {
+async function simulate(seed: number, options: SimulationOptions = {}): Promise<SimulationResult> {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-simulation-'));
   try {
-    return await new Simulation(seed, folder, { changing, forgetful, congested }).run();
+    return await new Simulation(seed, folder, options).run();
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
@@ -73,7 +68,7 @@ const changingSeeds =
 test.serial('the same while members are added, promoted and removed, including the leader', async (t) => {
   const sums: Record<string, number> = {};
   for (const seed of changingSeeds) {
-    const { faults, trace, figures } = await simulate(seed, true);
+    const { faults, trace, figures } = await simulate(seed, { changing: true });
     for (const [name, figure] of Object.entries(figures)) sums[name] = (sums[name] ?? 0) + figure;
     if (isReplay) t.log(trace.join('\n'));
     t.deepEqual(faults, [], `seed ${seed}`);
@@ -86,32 +81,45 @@ test.serial('the same while members are added, promoted and removed, including t
 
 test.serial('the same with full windows, and members that are behind in applying', async (t) => {
   for (const seed of process.env.SIMULATION_SEEDS === undefined ? seeds.slice(0, sized(6, 120)) : seeds) {
-    const { faults, trace } = await simulate(seed, seed % 2 === 0, false, true);
+    const { faults, trace } = await simulate(seed, { changing: seed % 2 === 0, congested: true });
     if (isReplay) t.log(trace.join('\n'));
     t.deepEqual(faults, [], `seed ${seed}`);
   }
 });
 
+test.serial('the same with clients that give up, whose writes are then neither sent nor repeated', async (t) => {
+  let abandoned = 0;
+  for (const seed of process.env.SIMULATION_SEEDS === undefined ? seeds.slice(0, sized(6, 120)) : seeds) {
+    const options = { changing: seed % 3 === 0, congested: seed % 4 === 0, impatient: true };
+    const { faults, trace, figures } = await simulate(seed, options);
+    abandoned += figures.abandoned ?? 0;
+    if (isReplay) t.log(trace.join('\n'));
+    t.deepEqual(faults, [], `seed ${seed}`);
+  }
+  t.log({ abandoned });
+  if (!isReplay) t.true(abandoned > 0);
+});
+
 test.serial('no acknowledged write is lost when every founding member has lost its disk in turn', async (t) => {
-  const { faults, met } = await simulate(41_295, true);
+  const { faults, met } = await simulate(41_295, { changing: true });
   t.true(met.allFoundersLost, 'the seed no longer produces this case: look for another one');
   t.deepEqual(faults, []);
 });
 
 test.serial('no acknowledged write is lost on the way out of the documented standstill', async (t) => {
-  const { faults, met } = await simulate(930_791, true);
+  const { faults, met } = await simulate(930_791, { changing: true });
   t.true(met.standstill, 'the seed no longer produces this case: look for another one');
   t.deepEqual(faults, []);
 });
 
 test.serial('the checks detect a member that takes part after losing its data', async (t) => {
-  const { faults } = await simulate(forgetting, false, true);
+  const { faults } = await simulate(forgetting, { forgetful: true });
   t.regex(faults.join(), /has this member lost data it once acknowledged/);
 });
 
 test.serial('a seed always gives the same run', async (t) => {
   for (const changing of [false, true]) {
-    const [one, again] = [await simulate(first, changing), await simulate(first, changing)];
+    const [one, again] = [await simulate(first, { changing }), await simulate(first, { changing })];
     t.deepEqual(again.trace, one.trace);
     t.is(again.digest, one.digest);
   }

@@ -7,6 +7,7 @@ import { type MemberId, noMember } from '../../cluster/numbers.js';
 import type { AccessDeclaration, Member } from '../../cluster/operations/action.js';
 import type { Entry } from '../../cluster/raft/types.js';
 import { seededRandom } from '../support/seeded-random.js';
+import { AbandonedWrites } from './abandoned-writes.js';
 import { Changer } from './changer.js';
 import { faultsOf } from './checks.js';
 import { Client } from './clients.js';
@@ -28,6 +29,17 @@ export interface SimulationResult {
   readonly met: { readonly standstill: boolean; readonly allFoundersLost: boolean };
 }
 
+export interface SimulationOptions {
+  /** Members come and go. */
+  readonly changing?: boolean;
+  /** A member that lost its data is taken for the one that it was. */
+  readonly forgetful?: boolean;
+  /** Bandwidth is low, entries take time to apply, and a few of them fill a window or the log. */
+  readonly congested?: boolean;
+  /** Clients give up at short deadlines, and continue with their next call. */
+  readonly impatient?: boolean;
+}
+
 const keys = ['k0', 'k1', 'k2', 'k3'];
 const stormMs = 12_000;
 const calmMs = 60_000;
@@ -45,6 +57,7 @@ export class Simulation {
   readonly #network = new SimulatedNetwork(this.#schedule);
   readonly #history = new History();
   readonly #hosts: SimulatedHost[];
+  readonly #abandoned: AbandonedWrites | undefined;
   readonly #changer: Changer | undefined;
   readonly #commitAtElection = new WeakMap<Replica['leadership'], number>();
   readonly #leaders = new Map<number, MemberId>();
@@ -60,11 +73,10 @@ export class Simulation {
   readonly #lines: { readonly at: number; readonly owner: number; readonly text: string }[] = [];
   readonly #hashes: ReturnType<typeof createHash>[];
 
-  /**
-   * `changing`: members come and go. `forgetful`: a member that lost its data is taken for the one that it was.
-   * `congested`: bandwidth is low, entries take time to apply, and a few of them fill a window or the log.
-   */
-  constructor(seed: number, folder: string, { changing = false, forgetful = false, congested = false } = {}) {
+  constructor(seed: number, folder: string, options: SimulationOptions = {}) {
+    const { changing = false, forgetful = false, congested = false, impatient = false } = options;
+    this.#abandoned = impatient ? new AbandonedWrites((fault) => this.#fault(fault)) : undefined;
+    this.#network.onSend = (message) => this.#abandoned?.checkSent(message);
     const random = seededRandom(seed);
     const own = (): (() => number) => seededRandom(Math.floor(random() * 2 ** 32));
     const below = (limit: number): number => Math.floor(random() * limit);
@@ -95,7 +107,10 @@ export class Simulation {
         ...trim,
         ...(congested && { limits: { windowBytes: 64 << below(5), logBytesMax: 1024 << below(3) } }),
         isForgetful: forgetful,
-        onApply: (entry) => this.#checkAppliedOnce(entry),
+        onApply: (entry) => {
+          this.#checkAppliedOnce(entry);
+          this.#abandoned?.checkApplied(entry);
+        },
         note: (line) => this.#note(owner, line),
         onFailure: (error) => this.#fault(`${self.name} failed: ${error.stack}`),
       });
@@ -109,7 +124,7 @@ export class Simulation {
     const thinkMsMax = [20, 100][below(2)] ?? 20;
     this.#clients = Array.from(
       { length: clientCount },
-      (_, at) => new Client(1000 + at, own(), { ...asking, thinkMsMax }),
+      (_, at) => new Client(1000 + at, own(), { ...asking, thinkMsMax, abandoned: this.#abandoned }),
     );
     for (const host of this.#hosts) this.#noticeEnds(host);
     const addHost = (self: Member) => {
@@ -348,6 +363,7 @@ export class Simulation {
       operations: this.#history.operations.length,
       acknowledged: this.#history.acknowledged,
       serializable: this.#history.serializableReads.length,
+      ...(this.#abandoned && { abandoned: this.#abandoned.count }),
       ...this.#hazards.figures,
       ...this.#changer?.figures,
     };
