@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isMlDsa, type KeyType } from '#pki';
+import { measureMemory, measureOutages, measureRestarts, storesOf } from './application.js';
 import { measureLocalApply, measureServerApply } from './applying.js';
 import { measureBackup } from './backup.js';
 import { type Builds, measureBaseline } from './baseline.js';
@@ -36,6 +37,7 @@ import { measure, type Section, sectionOf } from './section.js';
 import { loads, measureLargePuts, measureServing } from './serving.js';
 import { measureStarts } from './starting.js';
 import { measureInviting, measureStatus } from './status.js';
+import { measureStopping } from './stopping.js';
 import { measureSustained } from './sustained.js';
 import { measureCrowd, measureDelivery } from './watching.js';
 
@@ -43,7 +45,7 @@ const { values: options } = parseArgs({
   options: {
     /** By default without the sections that take long. */
     sections: { type: 'string', default: 'crowd,delivery,serving,values,failover' },
-    /** For `serving`, `baseline`, `sustained`, `returning` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
+    /** For `serving`, `baseline`, `sustained`, `returning`, `outages` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
     loads: { type: 'string', default: '' },
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '4' },
@@ -51,11 +53,11 @@ const { values: options } = parseArgs({
     keys: { type: 'string', default: '1000000' },
     /** The amount of data in the sections `lists`, `joining`, `rewriting` and `kubernetes`. */
     megabytes: { type: 'string', default: '500' },
-    /** For the sections `sustained` (default 5) and `kubernetes` (default 20). */
+    /** For the sections `sustained` (default 5), `kubernetes` (default 20) and `memory` (default 30). */
     minutes: { type: 'string' },
     /** For the section `history`. */
     users: { type: 'string', default: '1000' },
-    /** For the sections `baseline` and `onboarding`: the dist/bundle/main.js of another build to compare with. */
+    /** For the sections `baseline`, `onboarding`, `restarts`, `stopping`, `outages` and `memory`: the dist/bundle/main.js of another build to compare with. */
     baseline: { type: 'string' },
     /** Sections that start a cluster of each engine start only this one. */
     engine: { type: 'string' },
@@ -68,9 +70,12 @@ const { values: options } = parseArgs({
 const rounds = Number(options.rounds);
 const seconds = Number(options.seconds);
 const sustainedMinutes = Number(options.minutes ?? 5);
+const memoryMinutes = Number(options.minutes ?? 30);
 const words = options.loads.split(',');
 const isChosen = (name: string): boolean => words.some((word) => name.startsWith(word));
 const chosenLoads = Object.keys(loads).filter(isChosen);
+const chosenEngines = engines.filter((engine) => engine === (options.engine ?? engine));
+const stores = storesOf(chosenEngines, options.baseline);
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
 const running: string[] = [];
@@ -150,6 +155,10 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
   failover: [`Medians of ${rounds} rounds`, async () => measureFailover(await beginFresh(), rounds)],
   handover: [`Totals of ${rounds} rounds`, async () => measureHandover(await beginFresh(), rounds)],
+  restarts: ['One run', () => measureRestarts(stores, rounds)],
+  stopping: ['One stop each', () => measureStopping(stores)],
+  outages: [`Totals of ${rounds} runs`, () => measureOutages(stores, isChosen, rounds)],
+  memory: [`One run of ${memoryMinutes} min`, () => measureMemory(stores, memoryMinutes)],
   reconnecting: [`Medians of ${rounds} rounds`, () => measureReconnecting(beginWithKeyType, rounds)],
   neighbours: [
     `One round of ${seconds} s each`,

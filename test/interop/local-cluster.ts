@@ -14,6 +14,7 @@ import { printPlan } from '../../wizard/plan/print.js';
 import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
 import { logPath } from '../../wizard/runtime/local/member-log.js';
 import { startMember } from '../../wizard/runtime/local/member-process.js';
+import { mainScriptPath } from '../../wizard/version.js';
 import { freePorts } from '../support/ports.js';
 import { type Ended, main, quorate } from '../support/quorate.js';
 import { until } from '../support/wait.js';
@@ -139,12 +140,16 @@ export class LocalCluster {
     return readFileSync(logPath(this.dir, member), 'utf8');
   }
 
-  /** Starts a member that does not run, as `quorate up` does, with further settings. */
-  async startMember(name: string, settings: Readonly<Record<string, string>>): Promise<void> {
+  /**
+   * Starts a member that does not run, as `quorate up` does, with further settings.
+   * @param program the Quorate build that runs a member of the included store
+   */
+  async startMember(name: string, settings: Readonly<Record<string, string>>, program = main): Promise<void> {
     const member = this.plan.members.find((each) => each.name === name);
     if (member === undefined) throw new Error(`there is no member ${name}`);
     const command = await buildLaunchCommand(this.plan, member, this.dir);
-    await startMember(this.dir, name, { ...command, environment: { ...command.environment, ...settings } });
+    const args = command.args.map((arg) => (arg === mainScriptPath ? program : arg));
+    await startMember(this.dir, name, { ...command, args, environment: { ...command.environment, ...settings } });
   }
 
   /** The folder of all users' kits. */

@@ -1,0 +1,43 @@
+// How long a client that does not cooperate delays the stop of a member.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startAgain } from '../test/interop/faults.js';
+import type { LocalCluster } from '../test/interop/local-cluster.js';
+import {
+  connectStubbornly,
+  largeValue,
+  type StubbornClient,
+  stubbornClients,
+} from '../test/support/stubborn-clients.js';
+import { type Store, withCluster } from './application.js';
+import { table } from './figures.js';
+import { secondsOf } from './processes.js';
+import type { Section } from './section.js';
+
+/** For the member to read what the client has sent. */
+const settleMs = 500;
+
+async function stopFollower(cluster: LocalCluster, store: Store, client: StubbornClient | undefined): Promise<number> {
+  const leader = await cluster.leader();
+  const follower = cluster.members.findIndex((name) => name !== leader);
+  const member = cluster.members[follower] ?? '';
+  const socket = client && (await connectStubbornly(cluster.endpoints[follower] ?? '', client, cluster.tls('app')));
+  try {
+    await sleep(settleMs);
+    return await secondsOf(() => cluster.kill([member], 'SIGTERM'));
+  } finally {
+    socket?.destroy();
+    await startAgain(cluster, member, store.program);
+  }
+}
+
+export async function measureStopping(stores: readonly Store[]): Promise<Section> {
+  const clients = Object.entries({ 'no client': undefined, ...stubbornClients });
+  const rows: (string | number)[][] = clients.map(([name]) => [name]);
+  for (const store of stores) {
+    await withCluster(store, async (cluster) => {
+      await cluster.as('app', (client) => client.put(largeValue.key, largeValue.value));
+      for (const [at, [, client]] of clients.entries()) rows[at]?.push(await stopFollower(cluster, store, client));
+    });
+  }
+  return { table: table(['', ...stores.map(({ name }) => `${name}, s`)], rows), data: rows };
+}
