@@ -15,16 +15,21 @@ import type { Section } from './section.js';
 
 /** For the member to read what the client has sent. */
 const settleMs = 500;
+/** After this time, the client leaves after all. */
+const patienceMs = 20_000;
 
 async function stopFollower(cluster: LocalCluster, store: Store, client: StubbornClient | undefined): Promise<number> {
   const leader = await cluster.leader();
   const follower = cluster.members.findIndex((name) => name !== leader);
   const member = cluster.members[follower] ?? '';
   const socket = client && (await connectStubbornly(cluster.endpoints[follower] ?? '', client, cluster.tls('app')));
+  await sleep(settleMs);
+  // Otherwise a member that waits for the client without a limit would never stop.
+  const leaving = setTimeout(() => socket?.destroy(), patienceMs);
   try {
-    await sleep(settleMs);
     return await secondsOf(() => cluster.kill([member], 'SIGTERM'));
   } finally {
+    clearTimeout(leaving);
     socket?.destroy();
     await startAgain(cluster, member, store.program);
   }
