@@ -18,7 +18,10 @@ onServers.test('deploy brings a cluster to three servers, and later changes, and
   const { dir, quorate, done } = await adminOf(t, servers, 'included');
   const [h1] = servers.servers;
   const first = await done('deploy', '--yes', '--verbose');
-  t.regex(first, /m3 \(10\.78\.0\.13\): needs changes\n +1\. m1, m2, m3: upload and test release .*\n +2\. .*, start, /);
+  t.regex(
+    first,
+    /m3 \(10\.78\.0\.13\): needs changes\n +1\. m1, m2, m3: upload and test release .*\n +2\. .*, start, /,
+  );
   t.regex(first, /demo is healthy: m1, m2, m3\n[\s\S]*verified: requests without a certificate are rejected/);
   t.regex(first, /verified: a key was written, read and deleted\n/);
   t.like(await quorate('kv', 'get', '--prefix', '', '--as', 'root'), { code: 0, stdout: '' });
