@@ -233,7 +233,7 @@ async function translateForCluster(typed: Line, dir: string): Promise<Line> {
   const line = translate(typed);
   const entry = findCommand(line.words);
   if (entry?.name === 'init' && mayHaveAliases(entry, line))
-    return (await import('../cli/init-aliases.js')).expandInitAliases(entry, line);
+    return (await import('../cli/suggestions/init-aliases.js')).expandInitAliases(entry, line);
   const meant = localPhrases.get(line.words.join(' '));
   if (meant === undefined) return line;
   const { mode } = await (await import('../cli/suggestions/situation.js')).readCluster(dir);

@@ -7,10 +7,9 @@ import type { FieldEdit } from '../plan/field-edits.js';
 import { type Member, type Plan, peerHostOf } from '../plan/plan.js';
 import { hostRule } from '../plan/rules.js';
 import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
-import { isForeignAddress } from '../runtime/local/lost-address.js';
 import { findFreePort, type PortProbe, probePort } from '../runtime/ports.js';
 import { resolveHost } from '../runtime/ssh/survey.js';
-import { isOwnHost } from '../runtime/ssh/this-machine.js';
+import { isForeignAddress, isOwnHost } from '../runtime/ssh/this-machine.js';
 import { detectHostAddress } from '../util/host-address.js';
 
 export type LocalAddress = Pick<Member, 'host' | 'listen'>;

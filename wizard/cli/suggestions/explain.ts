@@ -147,7 +147,7 @@ export async function explainCommand(attempt: Attempt): Promise<readonly NextSte
  * `apply --days 90`. Undefined for any other option.
  */
 async function asAssignments(apply: CliCommand, { rest }: Line, flag: string): Promise<NextStep | undefined> {
-  const args = (await import('../init-aliases.js')).expandAliases(apply, rest);
+  const args = (await import('./init-aliases.js')).expandAliases(apply, rest);
   if (args.some((arg) => flagOf(arg) === flag)) return undefined;
   // Drop --dir, because it is added again when the hint is printed.
   const others = args.filter((arg, at) => flagOf(arg) !== '--dir' && args[at - 1] !== '--dir');

@@ -3,15 +3,12 @@
 import { acceptsConnections } from '../../client/health.js';
 import { readMemberPid } from '../../dir/pid-files.js';
 import { type NextStep, renderCommand, renderHint } from '../../errors/hints.js';
-import { isIpAddress, isUnspecified } from '../../plan/address.js';
+import { isUnspecified } from '../../plan/address.js';
 import { listenAddress, type Member, type Plan, peerHostOf } from '../../plan/plan.js';
 import { detectHostAddress } from '../../util/host-address.js';
 import type { MemberFault } from '../runtime.js';
-import { isOwnHost } from '../ssh/this-machine.js';
+import { isForeignAddress } from '../ssh/this-machine.js';
 import { wasMember } from './known-members.js';
-
-export const isForeignAddress = (host: string): boolean =>
-  isIpAddress(host) && !isUnspecified(host) && !isOwnHost(host);
 
 /** Whether this machine has lost the member's address. A member that still accepts connections there is behind NAT. */
 export const hasLostAddress = async (member: Member): Promise<boolean> =>

@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { hostname, networkInterfaces } from 'node:os';
-import { canonicalHost, isLoopback } from '../../plan/address.js';
+import { canonicalHost, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
 import type { Channel } from './channel.js';
 
@@ -12,6 +12,10 @@ export const ownAddresses = (): readonly string[] =>
 /** Whether this is an address or the host name of this machine. */
 export const isOwnHost = (host: string): boolean =>
   isLoopback(host) || [hostname().toLowerCase(), ...ownAddresses()].includes(canonicalHost(host));
+
+/** Whether this is an IP address that this machine does not have. */
+export const isForeignAddress = (host: string): boolean =>
+  isIpAddress(host) && !isUnspecified(host) && !isOwnHost(host);
 
 /**
  * Whether the member's host is this machine. The plan's `local` flag is not enough, because another administrator has

@@ -1,8 +1,8 @@
 // Hidden options of `init`. Most are aliases of `--set`, such as --days and etcd's own flags; two name the hosts.
 
 import { checkSettings, describeSetting } from '#cluster/settings';
-import type { CliCommand } from './command.js';
-import { flagOf, flagsOf, isOption, type Line } from './suggestions/line.js';
+import type { CliCommand } from '../command.js';
+import { flagOf, flagsOf, isOption, type Line } from './line.js';
 
 const flagsByPath: Readonly<Record<string, readonly string[]>> = {
   'pki.certDays': ['--days', '--cert-days', '--validity', '--cert-validity'],
