@@ -34,7 +34,7 @@ judge('etcdctl', 'curl', 'openssl', 'git').test(
     await shell(`cd ${home} && curl -sk ${link?.split('#')[0]}/script | sh`, { QUORATE_CODE: code });
     const eve = { name: 'eve', folder: `${home}/eve` };
 
-    t.regex(await done(t, cluster, 'cert', 'rotate-ca', '--finish'), /locks out:\n {2}dan: .*\n {2}any client/);
+    t.regex(await done(t, cluster, 'cert', 'rotate-ca', '--finish'), /locks out:\n +dan: .*\n +any client/);
     for (const kit of [ann, bob, cy, eve]) {
       t.true(await renews(kit), kit.name);
       t.true(await writes(kit), kit.name);

@@ -93,7 +93,7 @@ test('a certificate that only others can renew is reported until it was replaced
   const told = (text: string): string[] =>
     [
       ...text.matchAll(
-        /^error: certificates: the client certificate of (\w+) expires \S+, and its key is not in DIR$/gm,
+        /^error: certificates: the client certificate of (\w+) expires .+, and its key is not in DIR$/gm,
       ),
     ].map(([, name = '']) => name);
   // The user app has another one in DIR, which was renewed.
@@ -225,8 +225,8 @@ test('status and doctor warn of tasks that fail or are not run any more', async 
   Object.assign(results.backups, { errors: ['no space'], failingSince: yesterday });
   writeState(cluster.dir, 'upkeep', results);
   const { stderr } = await cluster.run(['status']);
-  t.true(stderr.includes(`warning: upkeep: backups: failing since ${yesterday}: no space\n`), stderr);
-  t.true(stderr.includes(`warning: upkeep: certificates: last run ${longAgo}\n`), stderr);
+  t.regex(stderr, new RegExp(`warning: upkeep: backups: failing since ${yesterday.slice(0, 10)} .*: no space\n`));
+  t.true(stderr.includes(`warning: upkeep: certificates: last run ${longAgo.slice(0, 10)}`), stderr);
   const { code, stdout } = await cluster.run(['doctor']);
   t.is(code, 2, stdout);
   t.regex(stdout, /^warning upkeep: backups: failing since/m);

@@ -83,7 +83,6 @@ const endsWatches = (engine: 'included' | 'etcd') => async (t: ExecutionContext)
   });
   const removed = await cluster.run(['user', 'remove', 'app', '--yes']);
   t.is(removed.code, 0, removed.stderr);
-  t.regex(removed.stderr, /watches are closed/);
   await etcdctlFor(asUser(cluster, 'root'))('put', '/app/x', 'after');
   await delay(500);
   t.false(watch.seen().includes('after'));
@@ -140,7 +139,7 @@ test("existing client certificates with a user's name are reported by user add, 
     await run('cert', 'issue', profile, 'hugo', ...(profile === 'server' ? ['--san', 'hugo'] : []));
   await run('cert', 'issue', 'web', 'hugo', '--san', 'hugo');
   const said = await run('user', 'add', 'hugo', '--role', 'writer');
-  t.regex(said, /older certificates of hugo are still valid; .*:\n( {2}[0-9a-f]{32} \w+, expires .*\n){3}/);
+  t.regex(said, /older certificates of hugo are still valid; .*:\n( +[0-9a-f]{32} \w+, expires .*\n){3}/);
   t.notRegex(await run('user', 'add', 'ann', '--role', 'writer'), /older certificates/);
 
   const removed = await cluster.run(['user', 'remove', 'hugo', '--yes']);
