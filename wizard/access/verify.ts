@@ -15,10 +15,17 @@ import { gainsOf, lossesOf, planAccess } from './plan-access.js';
 import { testDeniedRead } from './try-kit.js';
 import { effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
+/** Output lines about a cluster whose access was verified. */
+export interface AccessCheck {
+  /** What was seen to work as planned. */
+  readonly verified: readonly string[];
+  /** What is more open than the plan says, or could not be tested. */
+  readonly notes: readonly string[];
+}
+
 /**
  * Verifies that access control works. It reads the users and roles back, and sends two kinds of request that must be
  * rejected: one without a certificate, and one without permission.
- * @returns The output lines.
  * @throws {@link WizardError} `unverified` if a check fails.
  */
 export async function verifyAccess(
@@ -26,7 +33,7 @@ export async function verifyAccess(
   plan: Plan,
   dir: string,
   signal: AbortSignal,
-): Promise<readonly string[]> {
+): Promise<AccessCheck> {
   const [facts, { enabled }] = await Promise.all([
     observeAccess(client, plan, dir, signal),
     client.auth.status({ signal }),
@@ -49,19 +56,16 @@ export async function verifyAccess(
   const beyond = changes
     .filter((each) => each.action === 'change' && lossesOf(each).length > 0)
     .map((each) => `${each.kind} ${quoteIfNeeded(each.name)} (${lossesOf(each).join(', ')})`);
-  return [
-    ...describeRejections(anonymous, tried),
-    ...(beyond.length === 0
-      ? []
-      : [
-          `the store grants more than the plan to ${beyond.join(', ')}: ${command('access plan')} shows it, ${command('access apply')} revokes it`,
-        ]),
-    ...(strangers.length === 0
-      ? []
-      : [
-          `the store has users that are not in the plan: ${strangers.map(quoteIfNeeded).join(', ')}; ${command('access apply --prune')} removes them`,
-        ]),
-  ];
+  const notes = describeOpenMembers(anonymous);
+  if (beyond.length > 0)
+    notes.push(
+      `the store grants more than the plan to ${beyond.join(', ')}: ${command('access plan')} shows it, ${command('access apply')} revokes it`,
+    );
+  if (strangers.length > 0)
+    notes.push(
+      `the store has users that are not in the plan: ${strangers.map(quoteIfNeeded).join(', ')}; ${command('access apply --prune')} removes them`,
+    );
+  return { verified: describeRejections(anonymous, tried), notes };
 }
 
 const unverified = (what: string, hint: string): WizardError => new WizardError('unverified', what, { hint });
@@ -99,6 +103,8 @@ async function tryWithoutCertificate(plan: Plan, dir: string, signal: AbortSigna
   return { rejected: namesWith('rejected'), admitted: namesWith('admitted'), unknown: namesWith('unknown') };
 }
 
+const claim = 'requests without a certificate are rejected';
+
 /**
  * Returns output lines that say which rejections were verified, and at which members.
  * @param deniedUser - The user whose unauthorized request was rejected, if one was tried.
@@ -107,13 +113,18 @@ function describeRejections(
   { rejected, admitted, unknown }: AnonymousAccess,
   deniedUser: string | undefined,
 ): string[] {
-  const claim = 'requests without a certificate are rejected';
   const unauthorized = deniedUser && `unauthorized requests by ${quoteIfNeeded(deniedUser)}`;
   if (admitted.length + unknown.length === 0)
     return [`verified: ${claim}${unauthorized ? `, as are ${unauthorized}` : ''}`];
   const lines: string[] = [];
   if (unauthorized) lines.push(`verified: ${unauthorized} are rejected`);
   if (rejected.length > 0) lines.push(`verified at ${rejected.join(', ')}: ${claim}`);
+  return lines;
+}
+
+/** Returns output lines about the members that accept clients without a certificate, or could not be tested. */
+function describeOpenMembers({ admitted, unknown }: AnonymousAccess): string[] {
+  const lines: string[] = [];
   if (unknown.length > 0)
     lines.push(`not verified at ${unknown.join(', ')} that ${claim}: ${command('status')} shows why`);
   if (admitted.length > 0)

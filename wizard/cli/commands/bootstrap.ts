@@ -12,7 +12,13 @@ import { readPlan } from './plan-file.js';
 
 export const authOptions = (context: Context, plan: Plan, given: Options<'bootstrap'>): AuthOptions => ({
   force: given.yes === true,
-  reviewLockout: (client) => reviewLockout(context, plan, client, given),
+  async reviewLockout(client) {
+    // The review has to appear before auth is enabled, and not below the result.
+    context.terminal.releaseMessages();
+    const reviewed = await reviewLockout(context, plan, client, given);
+    context.terminal.holdMessages();
+    return reviewed;
+  },
 });
 
 export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<ExitCode> {

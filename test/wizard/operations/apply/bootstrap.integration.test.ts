@@ -140,11 +140,12 @@ test('verification fails if a user lacks planned permissions or auth is disabled
   t.teardown(() => client.close());
   const { signal } = new AbortController();
   const seen = () => verifyAccess(client, plan, cluster.dir, signal);
-  t.deepEqual(await seen(), [
-    'verified: requests without a certificate are rejected, as are unauthorized requests by app',
-  ]);
+  t.deepEqual(await seen(), {
+    verified: ['verified: requests without a certificate are rejected, as are unauthorized requests by app'],
+    notes: [],
+  });
   await client.auth.userAdd('mallory', undefined);
-  t.regex((await seen())[1] ?? '', /users that are not in the plan: mallory/);
+  t.regex((await seen()).notes.join(), /users that are not in the plan: mallory/);
   await client.auth.userRevokeRole('app', 'writer');
   await t.throwsAsync(seen(), {
     instanceOf: WizardError,
