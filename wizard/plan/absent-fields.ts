@@ -6,7 +6,7 @@ import { accountHint, useSettingsHint } from './unit-schema.js';
 export const noWalFolderHint = 'a separate folder for the write-ahead log is not supported; dataDir moves all data';
 
 const hints: readonly (readonly [path: RegExp, hint: string])[] = [
-  [/^(cluster|members|pki)?\.sans?$/i, "to add names to the members' certificates, use --san NAME"],
+  [/^(cluster|members|pki)?\.sans?$/i, "more names go in a member's addresses; --san NAME adds one to every member"],
   [/^cluster\.version$/, "etcd's version is cluster.etcdVersion"],
   [/^cluster\.(user|group|serviceAccount)$/, `${accountHint}; the SSH login is cluster.ssh.user`],
   [/^cluster\.(unit|service)(Name)?$/, "the unit's name can't be chosen; cluster.instance gives it a suffix"],

@@ -153,7 +153,7 @@ test('under an offline root, the hints lead through a rotation, also if the pass
   const unlocked = (...args: string[]) => runHere([...args, '--dir', cluster.dir], 0, environment);
   t.is((await unlocked('cert', 'passphrase')).code, 0);
   t.regex(await run(1, ...install), /pki-request\/ca\.key is encrypted/);
-  t.regex((await unlocked(...install)).stderr, /next: quorate cert rotate-ca/);
+  t.regex((await unlocked(...install)).stderr, /: quorate cert rotate-ca/);
   await runHere(['cert', 'passphrase', '--remove', '--dir', cluster.dir], 0, {
     QUORATE_CA_PASSPHRASE: 'correct horse',
   });

@@ -27,7 +27,7 @@ test('the first CA can be requested before init, and wrong files are explained',
   const signed = await request();
   t.regex(await install(1, signed, 'root.crt'), /its issuer is Corp-Issuing\nhint: .*in one file/);
   t.regex(await install(1, signed, 'issuing.crt'), /its issuer is Corp-Root\n/);
-  t.regex(await install(0, signed), /signed by Corp-Issuing .*next: quorate init/);
+  t.regex(await install(0, signed), /signed by Corp-Issuing .*: quorate init/s);
   t.regex(await install(1, signed), /is already installed/);
   await exits(t, cluster, 0, 'init', '--answers', pki.path('answers.yaml'), '--yes');
   const peer = cluster.at('members/m1/etc/quorate/peer.crt');

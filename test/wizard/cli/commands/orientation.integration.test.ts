@@ -62,7 +62,7 @@ test('an unknown field of the plan gets the fields of its own group', async (t) 
       .replace('prefix: /app/', 'prefix: /app/, path: x'),
   );
   const { stderr } = await run(['plan']);
-  t.regex(stderr, /sans: unknown field\nhint: .* addresses\n/);
+  t.regex(stderr, /sans: unknown field\nhint: .* addresses; --san /);
   t.regex(stderr, /role: unknown field\nhint: .*the fields here are name, host, peerHost, clientPort, /);
   t.regex(stderr, /certDays: unknown field\nhint: it belongs in pki/);
   t.regex(stderr, /bytes: unknown field\nhint: etcd's flags go in cluster.settings/);
