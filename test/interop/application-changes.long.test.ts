@@ -23,6 +23,8 @@ interface Journey {
   readonly options: string;
   /** Options of `user grant` and of `user revoke`. */
   readonly narrowing: readonly [granted: string, revoked: string];
+  /** Runs a command in place of the store's `run`. */
+  change?(line: string): Promise<unknown>;
   /** Starts or restarts the application. */
   restart(kit: InstalledKit): Promise<void>;
   /** @param round differs in each call */
@@ -40,7 +42,7 @@ async function runJourney(t: ExecutionContext, { dir, run }: ApplicationStore, j
   ];
   for (const [at, lines] of changes.entries()) {
     t.log(lines.join('; '));
-    for (const line of lines) await run(line);
+    for (const line of lines) await (journey.change ?? run)(line);
     if (at > 0) await journey.check(2 * at);
     await journey.restart(installKit(t, dir, 'svc'));
     await journey.check(2 * at + 1);
@@ -52,52 +54,64 @@ const prints = (line: string, expected: string) =>
 
 type Stop = () => Promise<unknown>;
 
-onServersWith('patroni-4', 'psql', 'setpriv', 'etcd').serial(`Patroni keeps one primary: ${engine}`, async (t) => {
-  const store = await startStore(t, engine);
-  const nodes = [await createPatroniNode(t, 'one'), await createPatroniNode(t, 'two')] as const;
-  const findPrimaries = async () => {
-    const states = await Promise.all(nodes.map((node) => node.query('select pg_is_in_recovery()')));
-    const primaries = nodes.filter((_, at) => states[at] === 'f');
-    t.true(primaries.length <= 1, 'both nodes accept writes');
-    return primaries;
-  };
-  const replicate = (value: string) =>
-    until(
-      `both nodes have ${value}`,
-      async () => {
-        const [primary] = await findPrimaries();
-        await primary?.query(`create table if not exists ${value} ()`);
-        const counts = await Promise.all(nodes.map((node) => node.query(`select count(*) from ${value}`)));
-        return primary !== undefined && counts.every((count) => count === '0');
+onServersWith('patroni-4', 'patronictl', 'psql', 'setpriv', 'etcd').serial(
+  `Patroni keeps one primary: ${engine}`,
+  async (t) => {
+    const store = await startStore(t, engine);
+    const nodes = [await createPatroniNode(t, 'one'), await createPatroniNode(t, 'two')] as const;
+    const [primary, replica] = nodes;
+    const expectRoles = async (): Promise<void> => {
+      const [first, second] = await Promise.all(nodes.map((node) => node.query('select pg_is_in_recovery()')));
+      t.is(first, 'f', 'the primary accepts writes');
+      t.not(second, 'f', 'the replica accepts no writes');
+    };
+    const waitWithRoles = (what: string, condition: () => boolean | Promise<boolean>) =>
+      until(what, () => expectRoles().then(condition), 120_000);
+    let isPaused = false;
+    const setPaused = async (wanted: boolean): Promise<void> => {
+      if (isPaused !== wanted) await primary.control(wanted ? 'pause' : 'resume', '--wait');
+      isPaused = wanted;
+    };
+    await runJourney(t, store, {
+      options: '--for patroni --readwrite /db/',
+      narrowing: ['--readwrite /db/shop/', '--readwrite /db/'],
+      async change(line) {
+        if (!line.startsWith('user passwd')) return store.run(line);
+        await setPaused(true);
+        t.regex(await store.run(line), /warning: .*patronictl pause/);
+        return waitWithRoles('the old password is rejected', () => primary.hasLogged(/authentication failed/));
       },
-      120_000,
-    );
-  await runJourney(t, store, {
-    options: '--for patroni --readwrite /db/',
-    narrowing: ['--readwrite /db/shop/', '--readwrite /db/'],
-    async restart(kit) {
-      const [primary] = await findPrimaries();
-      const replicas = nodes.filter((node) => node !== primary);
-      for (const node of replicas) await node.restart(kit);
-      // With another namespace, the replica promotes itself now.
-      await until(
-        'the replica follows a leader',
-        async () => {
-          const [current] = await findPrimaries();
-          // With its old password, the primary may lose its lock.
-          const hasFailedOver = primary !== undefined && current !== undefined && current !== primary;
-          return hasFailedOver || replicas.some((node) => node.followsLeader());
-        },
-        120_000,
-      );
-      await primary?.restart(kit);
-    },
-    async check(round) {
-      await replicate(`round${round}`);
-    },
-  });
-  t.regex(await store.run('kv get --as root /db/shop/leader'), /^(one|two)$/m);
-});
+      async restart(kit) {
+        if (primary.isStarted()) await setPaused(true);
+        else {
+          await primary.restart(kit);
+          await until('there is a primary', () => primary.hasLogged(/the leader with the lock/), 120_000);
+        }
+        // With another namespace, the replica sees neither the pause nor the leader, and promotes itself.
+        await replica.restart(kit);
+        await waitWithRoles('the replica is running', () => replica.hasLogged(/no action\. I am/));
+        if (!isPaused) return;
+        await primary.restart(kit);
+        await waitWithRoles('the primary has its lock', () => primary.hasLogged(/the leader with the lock/));
+        await setPaused(false);
+      },
+      async check(round) {
+        await primary.query(`create table round${round} ()`);
+        await waitWithRoles(
+          'the replica has the new table',
+          async () => (await replica.query(`select count(*) from round${round}`)) === '0',
+        );
+        if (isPaused) return;
+        const cycles = primary.countCycles();
+        await waitWithRoles('the primary has renewed its lock twice', () => primary.countCycles() >= cycles + 2);
+      },
+    });
+    // PostgreSQL was never restarted, demoted or promoted, also between the checks.
+    t.is(await primary.query('select timeline_id from pg_control_checkpoint()'), '1');
+    t.is(primary.countDatabaseStarts(), 1);
+    t.regex(await store.run('kv get --as root /db/shop/leader'), /^one$/m);
+  },
+);
 
 onServersWith('coredns', 'dig', 'etcd').serial(`CoreDNS resolves stored and forwarded names: ${engine}`, async (t) => {
   const store = await startStore(t, engine);

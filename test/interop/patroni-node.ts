@@ -6,7 +6,7 @@ import type { ExecutionContext } from 'ava';
 import { stringify } from 'yaml';
 import { temporaryFolder } from '../support/folders.js';
 import { freePort } from '../support/ports.js';
-import { type RunningProgram, startStoppable } from '../support/programs.js';
+import { execute, type RunningProgram, startStoppable } from '../support/programs.js';
 import { shell } from '../support/shell.js';
 import type { InstalledKit } from './installed-kit.js';
 
@@ -34,15 +34,30 @@ export async function createPatroniNode(t: ExecutionContext, name: string) {
   };
   await shell(`chown postgres ${folder}`);
   const asPostgres = `setpriv --reuid=postgres --regid=postgres --clear-groups env --chdir=${folder}`.split(' ');
-  let running: RunningProgram | undefined;
+  const runs: RunningProgram[] = [];
+  let wrapper: readonly string[] = [];
+  const count = (pattern: RegExp): number => runs.flatMap(({ output }) => output().match(pattern) ?? []).length;
+  // A paused Patroni leaves PostgreSQL running. Teardowns run in reverse order, so this one follows Patroni's.
+  const stopDatabase = [...asPostgres, `${own.postgresql.bin_dir}/pg_ctl`, 'stop -D data -m immediate'];
+  t.teardown(async () => void (await shell(stopDatabase.join(' '))));
   return {
     async restart(kit: InstalledKit): Promise<void> {
-      await running?.stop();
+      await runs.at(-1)?.stop();
       writeFileSync(join(folder, 'patroni.yml'), stringify(own) + kit.read('patroni-etcd.yml'));
-      running = startStoppable(t, [...kit.wrapper, ...asPostgres, 'patroni-4', 'patroni.yml']);
+      wrapper = [...kit.wrapper, ...asPostgres];
+      runs.push(startStoppable(t, [...wrapper, 'patroni-4', 'patroni.yml']));
     },
-    /** Whether it has done so since its last start. */
-    followsLeader: (): boolean => running?.output().includes('a secondary, and following a leader') === true,
+    /** Runs patronictl with this node's configuration. */
+    async control(...words: readonly string[]): Promise<void> {
+      const [program = '', ...args] = [...wrapper, 'patronictl', '-c', 'patroni.yml', ...words];
+      await execute(program, args, { timeout: 120_000 });
+    },
+    isStarted: (): boolean => runs.length > 0,
+    /** Since its last start. */
+    hasLogged: (pattern: RegExp): boolean => pattern.test(runs.at(-1)?.output() ?? ''),
+    /** Counts the cycles in which it has renewed the leader's lock. */
+    countCycles: (): number => count(/the leader with the lock/g),
+    countDatabaseStarts: (): number => count(/starting PostgreSQL/g),
     /** Returns an empty text if the statement fails. */
     async query(sql: string): Promise<string> {
       return (await shell(`timeout 10 psql -h ${folder} -p ${port} -U postgres -Atc '${sql}'`)).stdout.trim();

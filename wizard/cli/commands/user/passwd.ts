@@ -17,6 +17,11 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
   const { name } = given;
   const who = quoteIfNeeded(name);
   const workspace = await readWorkspace(context);
+  const application = applicationUsersOf(workspace.plan).find((user) => user.name === name);
+  if (application?.application === 'patroni')
+    terminal.warn(
+      'Patroni demotes its primary when its password is rejected: run "patronictl pause" first, and "patronictl resume" once every node has the new one',
+    );
   const chosen = given.passwordStdin === true ? await readPasswordFromStdin(context, who) : undefined;
   if (terminal.interactive && chosen === undefined)
     await requireConfirmation(context, given, `Generate a new password for ${who}? The old one stops working.`);
@@ -36,10 +41,8 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
   const place = file === undefined ? 'not stored, as the user has no client kit' : `in ${terminal.path(file)}`;
   terminal.say(`it is ${place}`);
   terminal.say('clients that have the old password fail until they get the new one');
-  for (const user of applicationUsersOf(workspace.plan).filter(
-    (each) => each.name === name && signsInWithPassword(each),
-  ))
-    terminal.say(`replace the copies of ${applicationFiles(user).settings}, which has it too`);
+  if (application !== undefined && signsInWithPassword(application))
+    terminal.say(`replace the copies of ${applicationFiles(application).settings}, which has it too`);
   if (!workspace.engine.closesRevokedConnections)
     terminal.say('watches that were opened with the old password continue until the members restart');
   return printResult(terminal, { headline: `set the password of ${who}`, verifications });
