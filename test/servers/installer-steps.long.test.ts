@@ -38,7 +38,16 @@ onServers.serial(`without SSH, a command names its step, and repeating it contin
   const certificate = await readCertificate();
   t.like(await admin.quorate(...replace), { code: 2 });
   await install();
-  t.regex(await admin.done(...replace), /m3 has joined the cluster as a voter/);
+  // On an idle cluster, a learner of etcd 3.6 can be listed by its name, and yet not respond.
+  await until('m3 has announced itself', async () =>
+    /^m3 +learner/m.test((await admin.quorate('member', 'list')).stdout),
+  );
+  await h3.run(`systemctl kill --signal=STOP ${unit}`);
+  const [promoted] = await Promise.all([
+    admin.done(...replace),
+    h3.run(`sleep 10; systemctl kill --signal=CONT ${unit}`),
+  ]);
+  t.regex(promoted, /m3 has joined the cluster as a voter/);
   t.regex(await admin.done(...replace), /nothing changed/);
   t.is(await readCertificate(), certificate);
 

@@ -1,6 +1,7 @@
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { withRootClient } from '../../client/client.js';
 import { pollHealth } from '../../client/health.js';
+import { withAdvancingLog } from '../../client/idle-log.js';
 import { addLearner, tryPromote } from '../../client/membership.js';
 import { withLock } from '../../dir/lock.js';
 import { noEdit } from '../../dir/plan-store.js';
@@ -73,25 +74,30 @@ export async function startLearner(
   member: Member,
   options: MembershipOptions,
 ): Promise<JoinOutcome> {
-  const { plan, dir, signal, report } = workspace;
+  const { plan, dir, signal, report, runtime } = workspace;
   await deployMembershipChange(await reopenWorkspace(workspace), options);
   // It may have been started by hand.
   if (!(await withRootClient(plan, dir, (client) => tryPromote(client, member, signal)))) return 'waits-for-start';
   report.detail(`${member.name} has joined the cluster as a voter`);
-  await waitUntilServing(workspace, member);
+  const reason = (await runtime.driver.manager(dir)) === 'user' ? await waitUntilServing(workspace, member) : undefined;
+  if (reason !== undefined) report.warn(`not verified that ${member.name} serves clients: ${reason}`);
   return 'voter';
 }
 
 /** etcd repeats a lost announcement of itself after 7 s. */
 const servingTimeoutMs = 15_000;
 
-/** On an idle cluster, a member of etcd that was started by hand may serve clients only after its promotion. */
-async function waitUntilServing({ plan, dir, signal, report, runtime }: Workspace, member: Member): Promise<void> {
-  if ((await runtime.driver.manager(dir)) !== 'user') return;
-  const reasons = await withRootClient({ ...plan, members: [member] }, dir, (client) =>
-    pollHealth(client, [member], { timeoutMs: servingTimeoutMs, signal }),
+/**
+ * Waits for a member that was started by hand. On an idle cluster, etcd may run without serving clients.
+ * @returns why the member still does not serve them; undefined if it does
+ */
+export async function waitUntilServing({ plan, dir, signal }: Workspace, member: Member): Promise<string | undefined> {
+  const reasons = await withAdvancingLog(plan, dir, () =>
+    withRootClient({ ...plan, members: [member] }, dir, (client) =>
+      pollHealth(client, [member], { timeoutMs: servingTimeoutMs, signal }),
+    ),
   );
-  for (const [name, reason] of reasons) report.warn(`not verified that ${name} serves clients: ${reason}`);
+  return reasons.get(member.name);
 }
 
 /** Starts new members, and gives the others the member list and the revocations. */

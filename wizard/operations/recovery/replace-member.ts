@@ -1,11 +1,22 @@
 import assert from 'node:assert';
+import { acceptsConnections } from '../../client/health.js';
 import { WizardError } from '../../errors/errors.js';
 import { clientUrl, type Member, peerUrl } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
-import { type JoinOutcome, type MembershipOptions, startLearner, withMembershipLock } from '../members/add.js';
+import {
+  type JoinOutcome,
+  type MembershipOptions,
+  startLearner,
+  waitUntilServing,
+  withMembershipLock,
+} from '../members/add.js';
 import { rejectPortalHostRemoval } from '../members/remove.js';
 import { type RecoveryRequest, recoverCluster } from './recover.js';
+
+/** A member listens, and may be listed by its name, before it serves clients. */
+const finishesStarting = async (workspace: Workspace, member: Member): Promise<boolean> =>
+  (await acceptsConnections(member)) && (await waitUntilServing(workspace, member)) === undefined;
 
 /**
  * For members that the user installs: what an earlier call has left of this replacement.
@@ -25,8 +36,10 @@ async function continueReplacement(
   if (entry?.peerUrls.includes(peerUrl(member)) !== true) return undefined;
   const status = serving.find((each) => each.member.name === name)?.status;
   // A learner that has run and is down may have lost its data, with which it can't join again.
-  if (entry.learner)
-    return entry.name === '' || status !== undefined ? startLearner(workspace, planned, options) : undefined;
+  if (entry.learner) {
+    const canJoin = entry.name === '' || status !== undefined || (await finishesStarting(workspace, planned));
+    return canJoin ? startLearner(workspace, planned, options) : undefined;
+  }
   // A StatefulSet's pod can't be kept stopped.
   if (status?.errors.length !== 0 || plan.cluster.run === 'statefulset') return undefined;
   const what = `${name} is a healthy voter at that address`;
