@@ -137,6 +137,17 @@ function fatalText(line: string): string {
 }
 
 /**
+ * etcd logs a panic with its cause, and Go then repeats only the message. If `at` is the index of that repetition, returns
+ * the index of etcd's line, and otherwise `at`.
+ */
+function findLoggedPanic(lines: readonly string[], at: number): number {
+  const [, message] = /^panic: (.*)/.exec(lines[at] ?? '') ?? [];
+  if (message === undefined) return at;
+  const previous = lines.slice(0, at).findLastIndex((line) => fatalLinePattern.test(line));
+  return lines[previous]?.includes(`"msg":${JSON.stringify(message)}`) === true ? previous : at;
+}
+
+/**
  * Returns the index of the line with the last exit error, or -1. etcd 3.4 writes to the journal without levels, so its
  * error is the last line before systemd reports the exit.
  */
@@ -145,7 +156,7 @@ function findExitLine(lines: readonly string[]): number {
   const exit = lines.findLastIndex((line) => line.endsWith('Main process exited, code=exited, status=1/FAILURE'));
   const before = lines.slice(0, Math.max(exit, 0));
   const start = before.findLastIndex((line) => line.startsWith('etcd Version: '));
-  return start > marked ? before.findLastIndex((line) => line !== '') : marked;
+  return start > marked ? before.findLastIndex((line) => line !== '') : findLoggedPanic(lines, marked);
 }
 
 /**
