@@ -39,7 +39,7 @@ export function installFolder(plan: Plan, { name, application }: KitOwner): stri
   return `/etc/${application === 'http' ? name : application}/etcd`;
 }
 
-export const signsInWithPassword = ({ application, needsPassword }: ApplicationUser): boolean =>
+const signsInWithPassword = ({ application, needsPassword }: ApplicationUser): boolean =>
   applications[application].usesGateway === true || needsPassword === true;
 
 function settingsArtifact(plan: Plan, user: ApplicationUser, folder = installFolder(plan, user)): SettingsArtifact {

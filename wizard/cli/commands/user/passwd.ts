@@ -1,5 +1,4 @@
 import { newPasswordOf } from '../../../access/difference.js';
-import { applicationFiles, signsInWithPassword } from '../../../artifacts/application-kit.js';
 import type { ExitCode } from '../../../errors/errors.js';
 import { changePassword } from '../../../operations/users/change-password.js';
 import { applicationUsersOf } from '../../../plan/applications.js';
@@ -41,8 +40,6 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
   const place = file === undefined ? 'not stored, as the user has no client kit' : `in ${terminal.path(file)}`;
   terminal.say(`it is ${place}`);
   terminal.say('clients that have the old password fail until they get the new one');
-  if (application !== undefined && signsInWithPassword(application))
-    terminal.say(`replace the copies of ${applicationFiles(application).settings}, which has it too`);
   if (!workspace.engine.closesRevokedConnections)
     terminal.say('watches that were opened with the old password continue until the members restart');
   return printResult(terminal, { headline: `set the password of ${who}`, verifications });
