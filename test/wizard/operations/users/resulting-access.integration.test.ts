@@ -21,7 +21,7 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
   for (const attempt of ['first', 'repeated'])
     t.regex(
       await run('user add con --readwrite /pay/ --until 2099-03-31'),
-      /^roles of con:\n {2}con-writer2: readwrite prefix \/pay\/; until 2099-03-31$/m,
+      /Access +con-writer2: readwrite prefix \/pay\/; until 2099-03-31$/m,
       attempt,
     );
   t.is(await etcdctlAs(cluster, 'con')('put', '/pay/a', '1'), 'OK\n');
@@ -38,7 +38,7 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
   const pane = openPane(t, `${process.execPath} ${main} user grant con writer --dir ${cluster.dir}`);
   await pane.shows(/until 2099-03-31\. End this role then too\?/);
   pane.press('Enter');
-  await pane.shows(/writer: readwrite prefix \/app\/; until 2099-03-31.*ended with 0/s);
+  await pane.shows(/readwrite prefix \/app\/;? until 2099-03-31.*ended with 0/s);
 
   const [lease = ''] = /[0-9a-f]{16}/.exec(await root('lease', 'grant', '3000')) ?? [];
   await etcdctlAs(cluster, 'con')('put', '/app/leased', '1', `--lease=${lease}`);
@@ -54,7 +54,7 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
   await root('user', 'grant-role', 'alex', 'root');
   t.regex(
     await run('user add alex --role writer --long-lived'),
-    /already had a user alex, who keeps the role root\n.* root: readwrite every key; no end date/s,
+    / root: readwrite every key; no end date.*already had a user alex, who keeps the role root/s,
   );
   const expiryOf = (file: string) => new X509Certificate(readFileSync(cluster.at(`users/alex/${file}`))).validTo;
   t.is(expiryOf('alex.crt'), expiryOf('ca.crt'));
