@@ -71,8 +71,10 @@ export async function kitExampleLines(plan: Plan, { dir, terminal }: Context, us
   const load = loadKitLine(terminal.path(join(dir, kitFolder(user.name))), `${user.name}.env`);
   const request = exampleRequest(plan, user);
   if (request === undefined) return [load];
-  if (usesMlDsa(plan) || !(await findInPath('etcdctl'))) return [command('kv', ...request, '--as', user.name)];
-  return [load, ['etcdctl', ...request].map(quoteShellIfNeeded).join(' ')];
+  if (!usesMlDsa(plan) && (await findInPath('etcdctl')))
+    return [load, ['etcdctl', ...request].map(quoteShellIfNeeded).join(' ')];
+  const [verb, ...words] = [...request, '--as', user.name];
+  return [verb === 'put' ? command('kv put', ...words) : command('kv get', ...words)];
 }
 
 /** Suggests installing the upkeep timer after all members were started, unless upkeep has run or is scheduled. */

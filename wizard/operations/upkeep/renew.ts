@@ -143,7 +143,7 @@ function chooseFiles(
   if (names.length > 0) return held;
   if (!all) return filterDueForRenewal(held);
   const revoked = held.filter(({ standing }) => standing === 'revoked').map(({ name }) => name);
-  if (revoked.length > 0) report.say(`note: skipping revoked certificates: ${revoked.join(', ')}`);
+  if (revoked.length > 0) report.say(`skipped revoked certificates: ${revoked.join(', ')}`);
   return held.filter(({ standing }) => standing !== 'revoked');
 }
 
