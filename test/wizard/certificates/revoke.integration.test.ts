@@ -198,7 +198,7 @@ openssl.test(
     for (const options of [['--all'], ['--all', '--new-key']]) {
       const all = await cert('renew', ...options);
       t.is(all.code, 0, all.stderr);
-      t.regex(all.stderr, /skipping revoked certificates: ops, app\n3 certificates renewed/);
+      t.regex(all.stderr, /3 certificates renewed.*skipped revoked certificates: ops, app/s);
     }
     t.deepEqual(
       ['app', 'ops'].map((user) => serialOf(`users/${user}/${user}.crt`)),

@@ -212,6 +212,6 @@ judge('openssl').test('a mail address in the request of a user is left out, with
     csr,
   );
   const { stdout, stderr } = await done('cert', 'issue', 'client', 'ann', '--csr', csr);
-  t.regex(stderr, /note: the request asks for the name "ann@example.org", which is ignored/);
+  t.regex(stderr, /the request asks for the name "ann@example.org", which is ignored/);
   t.is(new X509Certificate(readFileSync(stdout.trim())).subjectAltName, undefined);
 });

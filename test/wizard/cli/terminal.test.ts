@@ -21,7 +21,7 @@ test('a table omits its optional columns only on a terminal that is too narrow',
   t.is(printed({ isTTY: false, columns: 21 }), whole);
 });
 
-test('a terminal gets the result, the warnings and three next steps; a script gets every line', (t) => {
+test('a terminal and a pipe get the result, the warnings and three next steps; --verbose adds the rest', (t) => {
   const output = (isTTY: boolean, verbose = false): string => {
     const stdout = Object.assign(new PassThrough(), { isTTY, columns: 80 });
     const options = { stdout, stderr: stdout, stdin: process.stdin, colors: false, plain: false };
@@ -38,13 +38,13 @@ test('a terminal gets the result, the warnings and three next steps; a script ge
   };
   t.is(output(true), '✔ done\nwarning: late\n\nNext\n  - a:\n      quorate up\n  - b\n  - c\n');
   t.regex(output(true, true), /detail.*- d\n$/s);
-  t.is(output(false), 'done\ndetail\na: quorate up\nb\nc\nd\nwarning: late\n');
+  t.is(output(false), 'done\nwarning: late\n\nNext\n  - a: quorate up\n  - b\n  - c\n');
 });
 
-test('paths within the working directory are shortened only on a terminal', (t) => {
+test('paths in results are relative to the working directory only on a terminal', (t) => {
   const shown = (isTTY: boolean, path: string): string => {
     const options = { stdout: { isTTY }, stderr: { isTTY } };
-    return new Terminal(options as ConstructorParameters<typeof Terminal>[0]).path(path);
+    return new Terminal(options as ConstructorParameters<typeof Terminal>[0]).resultPath(path);
   };
   const here = process.cwd();
   t.is(shown(true, `${here}/quorate/users`), 'quorate/users');

@@ -73,7 +73,7 @@ test("a difference has only the dates that exist, in the plan's format", (t) => 
 
 test('a difference is cut off after twenty lines', (t) => {
   const losses = (length: number): AccessDifference[] =>
-    Array.from({ length }, (_, at) => ({ user: 'ann', change: 'loses', access: `read key ${at}` }));
+    Array.from({ length }, (_, at) => ({ user: `u${at}`, change: 'loses', access: `read key ${at}` }));
   const twenty = [...losses(19), newPasswordOf('ann')];
   t.deepEqual(linesOf(twenty).slice(19), ['ann gains a new password']);
   t.deepEqual(linesOf(losses(22)).slice(20), ['and 2 more changes']);

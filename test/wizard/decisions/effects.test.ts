@@ -42,13 +42,13 @@ const until = '--until 2097-01-31';
 const cases: readonly (readonly [readonly string[], RegExp, RegExp?])[] = [
   [
     ['user revoke bob --write /team/', 'user revoke bob team'],
-    /bob did not have the role team\n.*bob still has read prefix \/pay\/, through the role bob-reader\nnothing changed/,
+    /^nothing changed.*bob did not have the role team.*bob still has read prefix \/pay\/, through the role bob-reader/s,
     /revoked|verified/,
   ],
   [['user grant bob team'], /nothing changed/, /granted|verified/],
   [['role revoke team --read /other/'], /nothing changed/, /verified/],
   [['role revoke team --read /pay/'], /each of bob, eve loses read prefix \/pay\//],
-  [['user grant bob --read /'], /bob gains read prefix \/ except prefix \/pay\/\n/],
+  [['user grant bob --read /'], /bob gains read prefix \/ except prefix \/pay\/ \(/],
   [
     [`user grant bob --write /team/ ${until}`],
     /end date has no effect .* write prefix \/team\/, through the role team/,
@@ -56,7 +56,7 @@ const cases: readonly (readonly [readonly string[], RegExp, RegExp?])[] = [
   ],
   [
     ['user add svc --readwrite /svc/', `user grant svc --readwrite /svc/ /migrate/ ${until}`],
-    /warning: svc's readwrite prefix \/svc\/ had no end date, and now ends on 2097-01-31\n {2}svc gains readwrite prefix \/migrate\/ until/,
+    /^svc gains readwrite prefix \/migrate\/ until.*warning: svc's readwrite prefix \/svc\/ had no end date, and now ends on 2097-01-31/s,
   ],
   [[`user add bob --role team ${until}`], /bob's read prefix \/pay\/ had no end date/],
   [
@@ -134,7 +134,7 @@ test.serial('whatever the store has can be taken away', async (t) => {
   for (const user of ['bob', '../Jo Doe']) await root.auth.userGrantRole(user, 'direct');
   t.regex(await said('role revoke direct --read /f/'), /loses read prefix \/f\//);
   t.regex(await said('user revoke bob --read /d/'), /bob loses read prefix \/d\//);
-  t.regex(await said('user revoke', '../Jo Doe', 'direct'), /loses read prefix \/e\//);
+  t.regex(await said('user revoke', '../Jo Doe', 'direct'), /loses .*read prefix \/e\//);
   await said('user remove --yes', '../Jo Doe');
   t.deepEqual(await root.auth.userList(), ['bob', 'eve', 'root']);
   t.deepEqual(await root.auth.userGet('bob'), ['bob-reader', 'team']);

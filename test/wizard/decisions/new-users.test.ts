@@ -162,6 +162,6 @@ testDecisions('adding an existing user', again, [
 test('--for takes an application, or app for none', (t) => {
   t.deepEqual(['patroni', 'app', undefined].map(parseApplication), ['patroni', undefined, undefined]);
   const hintFor = (given: string) => t.throws<WizardError>(() => parseApplication(given), { code: 'usage' }).hint ?? '';
-  t.regex(hintFor('30d'), /^other gRPC clients.*--until$/);
+  t.regex(hintFor('30d'), /^other HTTP clients use --for http.*--until$/);
   t.regex(hintFor('Prometheus'), /quorate monitoring FOLDER/);
 });

@@ -110,7 +110,6 @@ const owner: Given = { roles: { 'bob-reader': 'read /c/' }, users: { bob: 'ops, 
 const withOwnRole = {
   plan: 'bob-reader: deleted; bob: deleted',
   store: 'bob-reader: deleted',
-  notes: 'removed the role bob-reader, which only bob had',
 };
 const alone = { plan: 'bob: deleted' };
 

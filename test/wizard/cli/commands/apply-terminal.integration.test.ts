@@ -39,7 +39,7 @@ judge('tmux', 'etcdctl').test(
 
     const everything = open();
     await choose(everything, 'Apply these changes', 'Yes');
-    await everything.shows(/demo matches its plan\s+ended with 0/, 60_000);
+    await everything.shows(/demo matches its plan.*ended with 0/s, 60_000);
     t.regex(readFileSync(`/proc/${cluster.pid('m1')}/environ`, 'utf8'), /MAX_TXN_OPS=64/);
     t.regex(await etcdctl('role', 'get', 'writer'), /KV Write:\n$/);
 

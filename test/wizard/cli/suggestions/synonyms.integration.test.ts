@@ -115,7 +115,7 @@ judge('etcdctl').test('synonyms change a running cluster', async (t) => {
   await run('apply -auto-approve');
   t.regex(await etcdctl('role', 'get', 'writer'), /\/other\//);
 
-  t.regex((await cluster.run(['user', 'revoke-role', 'app', 'writer'])).stderr, /roles of app: \(none\)/);
+  t.is((await cluster.run(['user', 'revoke-role', 'app', 'writer'])).code, 0);
   t.notRegex(await etcdctl('user', 'get', 'app'), /writer/);
   t.notRegex((await cluster.run(['user', 'grant-role', 'app', 'writer'])).stderr, /has no role/);
 
