@@ -36,6 +36,24 @@ function obstacleOf(name: string, { facts, deferred, observed }: PlannedRollout)
   });
 }
 
+/**
+ * If no majority responds, the rollout restarts members together, as there seems to be no quorum to lose. But running
+ * members may only be slow to respond to this machine, and still serve their clients.
+ */
+function refuseUnseenOutage({ facts, observed, phases }: PlannedRollout): void {
+  if (hasQuorum(observed)) return;
+  const running = facts.flatMap(({ member, host }) => (host?.isRunning === false ? [] : member.name));
+  const needed = votersForRestart(votersIn(observed).length);
+  const keepsMajority = phases.every((steps) => {
+    const stopping = steps.filter((step) => startsMember(step) && running.includes(step.member));
+    return running.length - stopping.length >= needed;
+  });
+  if (keepsMajority || running.length < needed) return;
+  throw new WizardError('unhealthy', 'no majority of the members responds, so a restart might interrupt the cluster', {
+    hint: [{ text: 'if the machine is busy, try again later; otherwise', command: ['recover'] }],
+  });
+}
+
 function announcePause({ plan, report }: Workspace, observed: ObservedState): void {
   const { length } = votersIn(observed);
   if (hasQuorum(observed) && votersForRestart(length) === 0)
@@ -69,6 +87,7 @@ export async function restartInTurn(workspace: Workspace, members: readonly Memb
   const review = async (rollout: PlannedRollout): Promise<void> => {
     const omitted = members.find(({ name }) => !startedBy(rollout).includes(name));
     if (omitted !== undefined) throw obstacleOf(omitted.name, rollout);
+    refuseUnseenOutage(rollout);
     announcePause(workspace, rollout.observed);
   };
   const request = { members, scopes: new Set([scope]), restart: scope, startsStopped: true };

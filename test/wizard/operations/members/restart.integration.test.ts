@@ -57,6 +57,19 @@ for (const engine of bothEngines)
       t.is(await etcdctlFor(asUser(cluster, 'app', clientPort))('put', '/app/a', 'x'.repeat(2000)), 'OK\n');
   });
 
+test('restart stops no member while running members are slow to respond', async (t) => {
+  const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
+  await cluster.run(['up', '--detach']);
+  const before = pidsOf(cluster);
+  const slow = before.slice(1).map(Number);
+  for (const pid of slow) process.kill(pid, 'SIGSTOP');
+  const { code, stderr } = await cluster.run(['restart']);
+  for (const pid of slow.filter(isAlive)) process.kill(pid, 'SIGCONT');
+  t.is(code, 1, stderr);
+  t.regex(stderr, /no majority of the members responds/);
+  t.deepEqual(pidsOf(cluster), before);
+});
+
 test('a single member is restarted with a warning, unless it would load new settings', async (t) => {
   const cluster = await appliedCluster(t, { keyType: 'ecdsa-p256' });
   t.like(await cluster.run(['restart']), { code: 1 });
