@@ -88,6 +88,12 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ],
   ['alarm disarm, repair', run('to see the cause, and the steps that would repair it', 'recover --dry-run')],
 
+  // These are options of another command.
+  ['user extend', run('to move an end date', 'user grant USER ROLE --until DATE')],
+  ['config set', run('to change a setting', 'apply --set NAME=VALUE')],
+  ['cert add-san', run("to add a name to the members' certificates", 'apply --san NAME')],
+  ['generate', run('to write certificates and systemd units for hosts', 'init HOST --files-only')],
+
   ['reboot', run('to restart the members, but not their hosts', 'restart')],
 
   // etcdctl does these differently.
