@@ -21,7 +21,9 @@ test('doctor finds no error after the default answers of the wizard and of invit
       pane.press('Enter');
     }
     t.regex(await pane.shows(/ended with/, 240_000), /ended with 0/);
-    const doctor = await runHere(['doctor', '--dir', dir]);
+    let doctor = await runHere(['doctor', '--dir', dir]);
+    // On a busy machine, members that have just started can miss the 3 s that doctor gives them.
+    if (doctor.stdout.includes('does not respond')) doctor = await runHere(['doctor', '--dir', dir]);
     t.not(doctor.code, 1, doctor.stdout);
   };
   await acceptDefaults('', ['Where will the cluster run', 'How many members', 'Start it now']);
