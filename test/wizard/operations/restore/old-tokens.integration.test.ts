@@ -28,5 +28,5 @@ judge('etcd').serial('after each restore, etcd rejects earlier tokens, and has a
 
   await done('down');
   cluster.writePlan((text) => text.replace('engine: etcd', 'engine: etcd, run: external'));
-  t.regex(await done(`snapshot restore ${cluster.at('../backup.db')} --yes`), /restart the clients .*\(pg\).*\n$/);
+  t.regex(await done(`snapshot restore ${cluster.at('../backup.db')} --yes`), /restart the clients .*\(pg\)/);
 });

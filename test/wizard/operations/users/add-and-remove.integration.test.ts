@@ -143,7 +143,7 @@ test("existing client certificates with a user's name are reported by user add, 
   t.notRegex(await run('user', 'add', 'ann', '--role', 'writer'), /older certificates/);
 
   const removed = await cluster.run(['user', 'remove', 'hugo', '--yes']);
-  t.regex(removed.stderr, /revoked ([0-9a-f]{32}(, )?){4}\n/);
+  t.regex(removed.stderr, /revoked 4 certificates/);
   const { certificates } = JSON.parse(await run('cert', 'list', '--subject', 'hugo', '--json')) as {
     certificates: { profile: string; state: string }[];
   };
