@@ -5,7 +5,7 @@ import { beginnings, comparisonOn, rowsFor } from './run.js';
 
 const { serial: test } = judge('etcd', 'openssl');
 
-// CI runs the combined edits on the included store.
+// The other files of this folder run on the included store.
 for (const beginning of beginnings) {
   const compare = comparisonOn(testEngine('etcd'), beginning);
   for (const [at, row] of rowsFor[beginning].entries())

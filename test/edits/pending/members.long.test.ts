@@ -1,0 +1,18 @@
+// The cases that take too long for CI. single.long.test.ts runs them on etcd.
+
+import { testEngine } from '../../support/engines.js';
+import { judge } from '../../support/required-tools.js';
+import { combinedCases, singleCases } from './cases.js';
+import { comparisonOn, rowsFor } from './run.js';
+
+const { serial: test } = judge('etcd', 'openssl');
+
+const onThreeMembers = comparisonOn(testEngine(), 'three members');
+const onPlainCluster = comparisonOn(testEngine(), 'plain');
+
+test('commands have the same effect with pending edits of members as without', (t) =>
+  onThreeMembers(t, (plan, cluster) => combinedCases(rowsFor['three members'], plan, cluster)));
+
+// Singly, because the first edit makes commands refuse, which would hide the second.
+test('commands have the same effect with a pending portal or intermediate CA as without', (t) =>
+  onPlainCluster(t, (plan, cluster) => singleCases(rowsFor.plain, plan, cluster)));
