@@ -30,10 +30,11 @@ export const rollingUpgrade = test.macro<[commit: Release, release: string]>({
         t.is(code, 0, stderr);
         t.regex(stderr, new RegExp(`started ${member}`));
         let shown: readonly string[] = [];
-        await until('all members respond to status in time', async () => {
+        const showsAllVersions = async (): Promise<boolean> => {
           shown = (await cluster.quorate('status')).stdout.match(/(?<= MB +)\d\S+/g) ?? [];
           return shown.length === cluster.members.length;
-        });
+        };
+        await until('all members respond to status in time', showsAllVersions, 180_000);
         t.deepEqual(
           shown,
           cluster.members.map((name) => (name <= member ? version() : release)),

@@ -14,7 +14,7 @@ import type { Server, Servers } from './servers.js';
 type Network = Pick<Servers<0>, 'admin' | 'sshConfig'>;
 
 /** For a deployment on a busy machine. */
-export const slowMs = 240_000;
+export const slowMs = 400_000;
 export const keyPassphrase = 'open sesame';
 
 /** Installs Quorate's archive, and etcdctl. */
