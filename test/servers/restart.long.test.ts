@@ -36,7 +36,7 @@ for (const engine of bothEngines)
     await admin.done('restart', 'm1', 'm3');
     for (const host of [h1, h3]) {
       const app = await clientOf(t, { ...network, servers: [host] }, admin, 'app');
-      t.is(await app('put', '/app/a', 'x'.repeat(2000)), 'OK\n');
+      t.is(await app('put', '/app/a', 'x'.repeat(2000)), 'OK');
     }
   });
 
