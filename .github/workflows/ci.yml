@@ -90,7 +90,7 @@ jobs:
           export PATH="$PATH:/opt/quorate-tools/bin"
           bash .ci/isolated npm test -- --suite=unit,integration,long --part=${{ matrix.part }}/8
         env:
-          QUORATE_JUDGES: required
+          QUORATE_TOOLS: required
           QUORATE_TEST_ENGINE: ${{ matrix.engine }}
           QUORATE_TEST_SIZE: large
           QUORATE_TEST_SEED: ${{ github.run_number }}

@@ -6,10 +6,10 @@ import { stopBackgroundPortal } from '../../wizard/operations/portal/background.
 import { stopAllMembers } from '../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from '../support/folders.js';
 import { main, runHere } from '../support/quorate.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { openPane } from '../support/tmux.js';
 
-const { serial: test } = judge('tmux');
+const { serial: test } = requires('tmux');
 
 test('doctor finds no error after the default answers of the wizard and of invite', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');

@@ -6,7 +6,7 @@ import type { AccessDifference } from '../../wizard/access/access-difference.js'
 import { asUser, isAllowed } from '../support/etcdctl.js';
 import { rootClient, type TestCluster } from '../support/local-cluster.js';
 import { prepared } from '../support/prepared-cluster.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { sized } from '../support/size.js';
 import { AccessModel, operations, roleLines, sampleKeys, sampleSequences } from './access-model.js';
 
@@ -61,7 +61,7 @@ async function checkWithEtcdctl(t: ExecutionContext, cluster: TestCluster, model
     }
 }
 
-const { serial: test } = judge('etcd', 'etcdctl');
+const { serial: test } = requires('etcd', 'etcdctl');
 
 for (const [at, steps] of sampleSequences(sized(6, 60), 30).entries()) {
   const engine = at % 3 === 0 ? 'etcd' : 'included';

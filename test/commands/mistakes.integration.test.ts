@@ -9,10 +9,10 @@ import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { appliedCluster } from '../support/local-cluster.js';
 import { type Ended, runHere, runHint } from '../support/quorate.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { shared } from '../support/shared-fixture.js';
 
-const { serial } = judge('etcdctl');
+const { serial } = requires('etcdctl');
 
 const clusterOf = shared(async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine: testEngine(), keyType: 'ecdsa-p256' });

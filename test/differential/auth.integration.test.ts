@@ -1,4 +1,4 @@
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { askAuth, forgetAuth } from './auth.js';
 import { authCommand, secured } from './auth-commands.js';
 import { isAsked } from './not-asked.js';
@@ -10,7 +10,7 @@ import { startBoth } from './servers.js';
 // conformance: Auth.UserDelete{*} Auth.UserChangePassword{name password} Auth.UserGrantRole{*} Auth.UserRevokeRole{*}
 // conformance: Auth.RoleAdd{*} Auth.RoleGet{*} Auth.RoleList Auth.RoleDelete{*} Auth.RoleGrantPermission{*}
 // conformance: Auth.RoleRevokePermission{*}
-judge('etcd').test(
+requires('etcd').test(
   'random commands of users, and on users and roles, come to the same on ours and on etcd',
   async (t) => {
     const both = await startBoth(t);

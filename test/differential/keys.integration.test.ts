@@ -1,4 +1,4 @@
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { keyCommand } from './key-commands.js';
 import { askKeys } from './keys.js';
 import { isAsked } from './not-asked.js';
@@ -7,7 +7,7 @@ import { age, Sequence } from './sequence.js';
 import { startBoth } from './servers.js';
 
 // conformance: KV.Range{*} KV.Put{*} KV.DeleteRange{*} KV.Txn{*} KV.Compact{*}
-judge('etcd').test('random commands on keys come to the same on ours and on etcd', async (t) => {
+requires('etcd').test('random commands on keys come to the same on ours and on etcd', async (t) => {
   const both = await startBoth(t);
   await age(both);
   await checkSequences(t, keyCommand, async (commands) => {

@@ -4,7 +4,7 @@ import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
 import type { Method } from '../../cluster/wire/method.js';
 import { kvMethods, leaseMethods, watchMethods } from '../../cluster/wire/services.js';
 import { bytes } from '../support/bytes.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { plain, relative } from './plain.js';
 import type { Server } from './server.js';
 import { startBoth } from './servers.js';
@@ -87,7 +87,7 @@ const isProgress = (answer: unknown): boolean => {
 const eventsOf = (heard: readonly unknown[]): unknown[] =>
   heard.flatMap((answer) => (answer as { events?: unknown[] }).events ?? []);
 
-judge('etcd').test('what an API server of Kubernetes asks comes to the same on ours and on etcd', async (t) => {
+requires('etcd').test('what an API server of Kubernetes asks comes to the same on ours and on etcd', async (t) => {
   const { theirs, ours } = await startBoth(t);
   const [expected, actual] = await Promise.all([asApiServer(t, theirs), asApiServer(t, ours)]);
   t.true(expected.length > 20);

@@ -1,4 +1,4 @@
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { leaseCommand } from './lease-commands.js';
 import { askLeases, forgetLeases } from './leases.js';
 import { isAsked } from './not-asked.js';
@@ -8,7 +8,7 @@ import { startBoth } from './servers.js';
 
 // conformance: Lease.LeaseGrant{*} Lease.LeaseRevoke{*} Lease.LeaseTimeToLive{*} Lease.LeaseLeases
 // conformance: Lease.LeaseKeepAlive{*}
-judge('etcd').test('random commands on leases and their keys come to the same on ours and on etcd', async (t) => {
+requires('etcd').test('random commands on leases and their keys come to the same on ours and on etcd', async (t) => {
   const both = await startBoth(t);
   await age(both);
   await checkSequences(t, leaseCommand, async (commands) => {

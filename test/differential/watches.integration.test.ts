@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { askKeys } from './keys.js';
 import { isAsked } from './not-asked.js';
 import { checkSequences } from './property.js';
@@ -45,7 +45,7 @@ async function runOnBoth(
 }
 
 // conformance: Watch.Watch{create_request.key create_request.range_end create_request.start_revision create_request.prev_kv create_request.filters create_request.watch_id create_request.fragment cancel_request}
-judge('etcd').test('watches at random see the same on ours and on etcd', async (t) => {
+requires('etcd').test('watches at random see the same on ours and on etcd', async (t) => {
   const both = await startBoth(t);
   await age(both);
   await checkSequences(t, watchCommand, async (commands) => {

@@ -1,10 +1,10 @@
 import { bothEngines, engineOfRow } from '../support/engines.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import type { Topic } from './row.js';
 import { testTopic } from './run.js';
 import { topics } from './table.js';
 
-const tools = judge('etcd', 'etcdctl', 'curl', 'openssl', 'ss');
+const tools = requires('etcd', 'etcdctl', 'curl', 'openssl', 'ss');
 
 const differsByEngine = ({ rounds }: Topic): boolean =>
   rounds.some(({ rows }) => rows.some(({ only }) => only === 'etcd' || only === 'included'));

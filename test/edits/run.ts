@@ -6,7 +6,7 @@ import type { ExecutionContext } from 'ava';
 import { openCluster } from '../../wizard/library/open.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { digests, readTree } from '../lifecycle/processes.js';
-import type { Judge } from '../support/required-tools.js';
+import type { Requirement } from '../support/required-tools.js';
 import { Cluster } from './cluster.js';
 import { checkOneCluster, oldKit, processIds, request } from './observe.js';
 import type { AcceptedRow, Refused, Round, Row, Topic } from './row.js';
@@ -145,7 +145,7 @@ async function runTopic(t: ExecutionContext, cluster: Cluster, topic: Topic): Pr
   t.is(failures, 0);
 }
 
-export function testTopic(tools: Judge, kind: SiteKind, engine: EngineName, topic: Topic): void {
+export function testTopic(tools: Requirement, kind: SiteKind, engine: EngineName, topic: Topic): void {
   if ((topic.only ?? kind) !== kind) return;
   tools.serial(`${engine}: edits of ${topic.title} have their outcomes`, async (t) => {
     await runTopic(t, await Cluster.create(t, kind, engine, topic.spareHosts), topic);

@@ -3,7 +3,7 @@ import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { main } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
-import { asRoot, judge } from '../support/required-tools.js';
+import { asRoot, requires } from '../support/required-tools.js';
 import { sized } from '../support/size.js';
 import type { ApplicationReport } from './application.js';
 import { leaderOutage, type Outage, rollingRestarts } from './faults.js';
@@ -24,25 +24,28 @@ function checkUnnoticed(t: ExecutionContext, { writes, ...noticed }: Application
 
 const rolls = Array<string>(sized(2, 10)).fill(main);
 
-judge('go-with-etcd').serial('rolling restarts fail no write, lose no event and expire no lease', async (t) => {
+requires('go-with-etcd').serial('rolling restarts fail no write, lose no event and expire no lease', async (t) => {
   checkUnnoticed(t, await rollingRestarts(await startCluster(t, 'included'), rolls));
 });
 
-judge('go-with-etcd', 'etcd').serial('on etcd, rolling restarts lose no event and expire no lease', async (t) => {
+requires('go-with-etcd', 'etcd').serial('on etcd, rolling restarts lose no event and expire no lease', async (t) => {
   const report = await rollingRestarts(await startCluster(t, 'etcd'), rolls);
   t.log(report);
   t.like(report, intact);
 });
 
-judge('go-with-etcd').serial('an upgrade from 0.7.0 and a downgrade lose no event and expire no lease', async (t) => {
-  const previous = await releasedMain('0.7.0');
-  const cluster = await startCluster(t, 'included', previous);
-  // A member of 0.7.0 still fails the writes of its own clients when it stops.
-  const upgrade = await rollingRestarts(cluster, [main]);
-  t.log(upgrade);
-  t.like(upgrade, intact);
-  checkUnnoticed(t, await rollingRestarts(cluster, [previous]));
-});
+requires('go-with-etcd').serial(
+  'an upgrade from 0.7.0 and a downgrade lose no event and expire no lease',
+  async (t) => {
+    const previous = await releasedMain('0.7.0');
+    const cluster = await startCluster(t, 'included', previous);
+    // A member of 0.7.0 still fails the writes of its own clients when it stops.
+    const upgrade = await rollingRestarts(cluster, [main]);
+    t.log(upgrade);
+    t.like(upgrade, intact);
+    checkUnnoticed(t, await rollingRestarts(cluster, [previous]));
+  },
+);
 
 async function countRunsWithStepBack(t: ExecutionContext, engine: EngineName, outage: Outage): Promise<number> {
   const cluster = await startCluster(t, engine);
@@ -57,7 +60,7 @@ async function countRunsWithStepBack(t: ExecutionContext, engine: EngineName, ou
 }
 
 for (const [outage, tools] of [
-  ['frozen', judge('go-with-etcd', 'etcd')],
+  ['frozen', requires('go-with-etcd', 'etcd')],
   ['cut off', asRoot('go-with-etcd', 'etcd', 'nft', 'ss')],
 ] as const) {
   tools.serial(`with a leader that is ${outage}, a counter goes backwards no more often than on etcd`, async (t) => {

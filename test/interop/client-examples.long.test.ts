@@ -7,7 +7,7 @@ import { copyOut } from '../support/kit-copies.js';
 import { codeBlocks } from '../support/markdown.js';
 import { prepared } from '../support/prepared-cluster.js';
 import { execute } from '../support/programs.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
 /** Also the releases that .ci/install provides, and the machine's own. */
 const nodes = new Set(
@@ -23,21 +23,24 @@ const examples = [
 ] as const;
 
 for (const engine of ['included', 'etcd'] as const)
-  judge('go-with-etcd', 'python3', 'etcd').serial(`${engine}: the manual's programs connect with a kit`, async (t) => {
-    const { cluster, done } = await prepared(t, { engine, keyType: defaultKeyType });
-    await done('up -d');
-    const kit = copyOut(cluster, 'users/app');
-    symlinkSync(resolve('node_modules'), join(kit, 'node_modules'));
-    // Go finds Debian's sources by their /v3 paths only for a module within GOPATH.
-    mkdirSync(join(kit, 'src/example'), { recursive: true });
-    writeFileSync(join(kit, 'src/example/go.mod'), 'module example\n');
-    const page = readFileSync('docs/how-to/applications.md', 'utf8');
-    for (const { title, language, file, command } of examples) {
-      writeFileSync(join(kit, file), codeBlocks(page, language).join(''));
-      const { stdout } = await execute('bash', ['-c', `. ./app.env && ${command}`], {
-        cwd: kit,
-        timeout: 600_000,
-      });
-      t.is(stdout, `hello from ${title}\n`, command);
-    }
-  });
+  requires('go-with-etcd', 'python3', 'etcd').serial(
+    `${engine}: the manual's programs connect with a kit`,
+    async (t) => {
+      const { cluster, done } = await prepared(t, { engine, keyType: defaultKeyType });
+      await done('up -d');
+      const kit = copyOut(cluster, 'users/app');
+      symlinkSync(resolve('node_modules'), join(kit, 'node_modules'));
+      // Go finds Debian's sources by their /v3 paths only for a module within GOPATH.
+      mkdirSync(join(kit, 'src/example'), { recursive: true });
+      writeFileSync(join(kit, 'src/example/go.mod'), 'module example\n');
+      const page = readFileSync('docs/how-to/applications.md', 'utf8');
+      for (const { title, language, file, command } of examples) {
+        writeFileSync(join(kit, file), codeBlocks(page, language).join(''));
+        const { stdout } = await execute('bash', ['-c', `. ./app.env && ${command}`], {
+          cwd: kit,
+          timeout: 600_000,
+        });
+        t.is(stdout, `hello from ${title}\n`, command);
+      }
+    },
+  );

@@ -5,7 +5,7 @@ import type { Etcd3, IOptions } from 'etcd3';
 import { kitFiles } from '../../wizard/dir/layout.js';
 import { readPassword } from '../../wizard/dir/passwords.js';
 import { testAuthority } from '../support/certificates.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { asEtcd3 } from './as-etcd3.js';
 import { LocalCluster } from './local-cluster.js';
 import { page } from './pages.js';
@@ -113,7 +113,7 @@ test.serial('nobody gets through the handshake without a certificate of the auth
   t.regex(cluster.log('m1'), /"rejected connection on client endpoint"/);
 });
 
-judge('etcdctl').serial('etcdctl finds five members healthy', async (t) => {
+requires('etcdctl').serial('etcdctl finds five members healthy', async (t) => {
   const { stdout, stderr } = await cluster.shell('root', 'etcdctl endpoint health --cluster');
   t.is(`${stdout}${stderr}`.match(/is healthy/g)?.length, 5);
 });

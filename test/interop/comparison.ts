@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import type { Judge } from '../support/required-tools.js';
+import type { Requirement } from '../support/required-tools.js';
 import { comparable } from './answers.js';
 import { LocalCluster } from './local-cluster.js';
 import { readStory, type Step } from './stories.js';
@@ -22,11 +22,11 @@ wait_for_lines() {
 /** Two clusters of the same plan, ours and a real etcd's, for as long as the file's tests run. */
 export class Comparison {
   #clusters: Promise<readonly [theirs: LocalCluster, ours: LocalCluster]> | undefined;
-  readonly #judge: Judge;
+  readonly #requirement: Requirement;
 
-  constructor(judge: Judge, count: number) {
-    this.#judge = judge;
-    if (!judge.present) return;
+  constructor(requirement: Requirement, count: number) {
+    this.#requirement = requirement;
+    if (!requirement.present) return;
     test.before(`${count} of each engine come up`, async () => {
       this.#clusters = Promise.all([LocalCluster.start('etcd', count), LocalCluster.start('included', count)]);
       await this.#clusters;
@@ -39,7 +39,7 @@ export class Comparison {
   /** Tests that every command of the story comes to the same with both. Stories go on where the one before ended. */
   story(name: string): void {
     const { title, steps } = readStory(name);
-    this.#judge.serial(title, async (t) => {
+    this.#requirement.serial(title, async (t) => {
       const differing: Record<string, unknown> = {};
       for (const step of steps) {
         const [expected, got] = await this.#answers(t, step);
@@ -51,7 +51,7 @@ export class Comparison {
 
   /** Tests that asking comes to the same with both. */
   same(title: string, ask: (cluster: LocalCluster) => Promise<unknown>): void {
-    this.#judge.serial(title, async (t) => {
+    this.#requirement.serial(title, async (t) => {
       const [theirs, ours] = await Promise.all((await this.#both()).map(ask));
       t.deepEqual(ours, theirs);
     });

@@ -4,7 +4,7 @@ import { type TestAuthority, testAuthority } from '../support/certificates.js';
 import { atPort, etcdctlFor, runEtcdctl } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { freePort } from '../support/ports.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { engines, retryUntil, startMember, written } from './single-member.js';
 
 async function configFile(folder: string, authority: TestAuthority, port: number): Promise<string> {
@@ -35,7 +35,7 @@ client-transport-security:
 }
 
 for (const [name, program, args] of engines) {
-  judge('etcd', 'etcdctl').test(`${name} serves with mutual TLS by a configuration file of etcd`, async (t) => {
+  requires('etcd', 'etcdctl').test(`${name} serves with mutual TLS by a configuration file of etcd`, async (t) => {
     const folder = temporaryFolder(t);
     const authority = await testAuthority(t);
     const port = await freePort();

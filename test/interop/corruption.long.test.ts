@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { Backend } from '../../cluster/store/index.js';
 import type { Ended } from '../support/quorate.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 
 // One member's data is changed on its disk: what the others find, and what etcdctl says then.
 
-const etcdctl = judge('etcdctl');
+const etcdctl = requires('etcdctl');
 let cluster: LocalCluster;
 
 if (etcdctl.present) {

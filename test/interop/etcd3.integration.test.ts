@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { type Etcd3, type IKeyValue, Range, type Watcher } from 'etcd3';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { asEtcd3 } from './as-etcd3.js';
 import { Comparison } from './comparison.js';
@@ -15,7 +15,7 @@ import type { LocalCluster } from './local-cluster.js';
 // conformance: Auth.UserGrantRole{user role} Auth.UserRevokeRole{name role} Auth.UserList{*} Auth.RoleList{*}
 // conformance: Auth.RoleAdd{name} Auth.RoleGet{role} Auth.RoleGrantPermission{name perm} Auth.RoleRevokePermission{role key range_end} Auth.RoleDelete{role}
 
-const comparison = new Comparison(judge('etcd'), 3);
+const comparison = new Comparison(requires('etcd'), 3);
 
 /**
  * Seconds, for leases, locks and elections. If a keep-alive response arrives after a revocation, etcd3 leaves a timer of

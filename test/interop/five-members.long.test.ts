@@ -1,7 +1,7 @@
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { LocalCluster } from './local-cluster.js';
 
-judge('etcd', 'etcdctl').serial('five members of etcd come up from one plan', async (t) => {
+requires('etcd', 'etcdctl').serial('five members of etcd come up from one plan', async (t) => {
   const theirs = await LocalCluster.start('etcd', 5);
   try {
     const { stdout, stderr } = await theirs.shell('app', 'etcdctl put /app/1 one && etcdctl endpoint health --cluster');

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 import { EtcdClient } from '#cluster';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { GrowingCluster } from './growing-cluster.js';
 
-const judged = judge('etcdctl');
+const judged = requires('etcdctl');
 
 /** One client that puts key after key; what was acknowledged is noted. */
 class Writer {

@@ -2,7 +2,7 @@ import type { ExecutionContext } from 'ava';
 import { type EtcdClient, keysWithPrefix } from '#cluster';
 import { main, quorate } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 
@@ -65,7 +65,7 @@ async function moveLeader(cluster: LocalCluster, to: string): Promise<void> {
   await until(`${to} leads`, async () => (await cluster.shell('root', command)).code === 0);
 }
 
-judge('etcdctl').serial(
+requires('etcdctl').serial(
   'from 0.6.0 to this version and back, no write is applied twice, and none fails between upgraded members',
   async (t) => {
     const previous = await releasedMain('0.6.0');

@@ -1,12 +1,12 @@
 // Needs its own process: its members would keep running during the tests of other files.
 
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { Comparison } from './comparison.js';
 import { nestedAnswers } from './nested-txn.js';
 
 // One member of each engine.
 
-const comparison = new Comparison(judge('etcd', 'etcdctl', 'curl'), 1);
+const comparison = new Comparison(requires('etcd', 'etcdctl', 'curl'), 1);
 
 for (const story of ['put-and-get', 'delete', 'txn', 'compaction', 'bytes', 'members', 'snapshots', 'strangers']) {
   comparison.story(story);

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../support/folders.js';
 import type { TestCluster } from '../support/local-cluster.js';
 import { prepared } from '../support/prepared-cluster.js';
 import { execute } from '../support/programs.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { startApiServer } from './api-server.js';
 
 const engine = testEngine();
@@ -49,7 +49,7 @@ async function startKubernetes(
   return async (...args) => (await execute('kubectl', [...connection, ...args], { timeout: 30_000 })).stdout;
 }
 
-judge('kube-apiserver', 'kubectl', 'etcd').serial(
+requires('kube-apiserver', 'kubectl', 'etcd').serial(
   `the API server lists and watches the data of a lagging survivor: ${engine}`,
   async (t) => {
     const { cluster, done } = await prepared(t, { engine, count: 3 });

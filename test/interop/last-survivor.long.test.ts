@@ -6,7 +6,7 @@ import { EtcdClient } from '#cluster';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
 import { appliedCluster, type TestCluster } from '../support/local-cluster.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { eventually } from '../support/wait.js';
 
 const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
@@ -34,7 +34,7 @@ async function startWith(t: ExecutionContext, cluster: TestCluster, name: string
   return { said: () => said, ended, stop };
 }
 
-judge('etcd').test(
+requires('etcd').test(
   'the last survivor of three becomes a cluster of its own, with keys, leases, users and auth',
   async (t) => {
     const cluster = await appliedCluster(t, { count: 3 });

@@ -10,11 +10,11 @@ import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
 import { put } from '../cluster/store/operations.js';
 import { freePorts } from '../support/ports.js';
 import { releasedMain } from '../support/released.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 
-const { serial } = judge('etcdctl');
+const { serial } = requires('etcdctl');
 const forced = { ETCD_FORCE_NEW_CLUSTER: 'true' };
 
 async function three(t: ExecutionContext, program?: string): Promise<LocalCluster> {

@@ -1,10 +1,10 @@
 // Needs its own process: its members would keep running during the tests of other files.
 
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { Comparison } from './comparison.js';
 
 // One member of each engine, and others that never come.
 
-const comparison = new Comparison(judge('etcd', 'etcdctl'), 1);
+const comparison = new Comparison(requires('etcd', 'etcdctl'), 1);
 
 comparison.story('changing-members');

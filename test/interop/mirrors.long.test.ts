@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import test from 'ava';
 import { keysWithPrefix } from '#cluster';
 import { kitFiles } from '../../wizard/dir/layout.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { LocalCluster } from './local-cluster.js';
 
 // Whole programs of etcdctl's, which put many things together, between a real etcd and ours and on each.
 // conformance: etcdctl make-mirror, etcdctl check datascale, etcdctl check perf
 
-const judged = judge('etcd', 'etcdctl');
+const judged = requires('etcd', 'etcdctl');
 let theirs: LocalCluster;
 let ours: LocalCluster;
 

@@ -10,7 +10,7 @@ import { copyOut } from '../support/kit-copies.js';
 import { createLink } from '../support/network-link.js';
 import { freePort } from '../support/ports.js';
 import { execute, startProgram } from '../support/programs.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { inKit, shell } from '../support/shell.js';
 import { eventually } from '../support/wait.js';
 import { startApiServer } from './api-server.js';
@@ -32,7 +32,7 @@ const prints = (line: string, expected: RegExp) =>
   eventually(`${line} prints ${expected}`, async () => expected.test((await shell(line)).stdout) || undefined);
 
 for (const kind of ['included', 'etcd'] as const)
-  judge('etcd', 'etcdctl').serial(`${kind}: read-only reads every key and writes none`, async (t) => {
+  requires('etcd', 'etcdctl').serial(`${kind}: read-only reads every key and writes none`, async (t) => {
     const { dir, run } = await startStore(t, kind);
     await run('role add read-only --preset read-only');
     await run('user add ann --role read-only');

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { startOurs, startTheirs } from '../differential/servers.js';
 import { execute } from '../support/programs.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
 // Two clients that others wrote in another language, one over gRPC and one over the JSON gateway.
 
@@ -16,7 +16,7 @@ async function answersTo(script: string, url: string): Promise<readonly string[]
   return stdout.split('\n').filter((line) => !line.includes('debug_error_string'));
 }
 
-/** What a judge needs: the program, or the name of what is missing. */
+/** What a test needs: the program, or the name of what is missing. */
 const pythonWith = (module: string): string =>
   spawnSync(python, ['-c', `import ${module}`]).status === 0 ? 'python3' : `${python} with ${module}`;
 
@@ -24,7 +24,7 @@ for (const [module, script] of [
   ['etcd3', 'grpc_client.py'],
   ['etcd3gw', 'json_client.py'],
 ] as const) {
-  judge('etcd', pythonWith(module)).test(
+  requires('etcd', pythonWith(module)).test(
     `the Python client ${module} gets the same answers from ours as from a real etcd`,
     async (t) => {
       const [ours, theirs] = await Promise.all([startOurs(t), startTheirs(t)]);

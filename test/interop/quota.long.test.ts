@@ -1,9 +1,9 @@
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { Comparison } from './comparison.js';
 
 // One member of each engine, whose stores may grow to 16 MiB.
 
-const comparison = new Comparison(judge('etcd', 'etcdctl'), 1);
+const comparison = new Comparison(requires('etcd', 'etcdctl'), 1);
 
 comparison.same('both engines take the quota from the environment', async (cluster) => {
   await cluster.kill(['m1']);

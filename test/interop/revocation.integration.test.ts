@@ -8,7 +8,7 @@ import { atPort, connectionFlags, etcdctlFor, runEtcdctl } from '../support/etcd
 import { temporaryFolder } from '../support/folders.js';
 import { freePort } from '../support/ports.js';
 import { execute } from '../support/programs.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { engines, retryUntil, startMember } from './single-member.js';
 
@@ -60,7 +60,7 @@ const health = async (port: number, { ca, cert, key }: Certificate): Promise<str
     .stdout;
 
 for (const [name, program, args] of engines) {
-  judge('etcd', 'etcdctl', 'curl').test(
+  requires('etcd', 'etcdctl', 'curl').test(
     `GHSA-3wh4-j44w-pg92: ${name} lets nobody in with a revoked certificate, at no port`,
     async (t) => {
       const { port, probes, certificate, revocations, crl } = await start(t, program, args, []);
@@ -84,40 +84,46 @@ for (const [name, program, args] of engines) {
     },
   );
 
-  judge('etcd', 'etcdctl').test(`${name} lets in whose certificate names an allowed host, and no others`, async (t) => {
-    const allowed = ['--client-cert-allowed-hostname=ann.example.com'];
-    const { port, certificate } = await start(t, program, args, allowed);
-    await etcdctlFor(atPort(port, certificate('ann', 'DNS:ann.example.com')))('put', 'a', 'b', ...retryUntil);
-    t.is(await etcdctlFor(atPort(port, certificate('any', 'DNS:*.example.com')))('get', 'a'), 'a\nb\n');
-    for (const [who, names] of [
-      ['bob', 'DNS:bob.example.com'],
-      ['ann.example.com', 'IP:127.0.0.1'],
-    ] as const) {
-      t.like(await runEtcdctl(atPort(port, certificate(who, names)), 'get', 'a'), { outcome: 'rejected' }, who);
-    }
-  });
+  requires('etcd', 'etcdctl').test(
+    `${name} lets in whose certificate names an allowed host, and no others`,
+    async (t) => {
+      const allowed = ['--client-cert-allowed-hostname=ann.example.com'];
+      const { port, certificate } = await start(t, program, args, allowed);
+      await etcdctlFor(atPort(port, certificate('ann', 'DNS:ann.example.com')))('put', 'a', 'b', ...retryUntil);
+      t.is(await etcdctlFor(atPort(port, certificate('any', 'DNS:*.example.com')))('get', 'a'), 'a\nb\n');
+      for (const [who, names] of [
+        ['bob', 'DNS:bob.example.com'],
+        ['ann.example.com', 'IP:127.0.0.1'],
+      ] as const) {
+        t.like(await runEtcdctl(atPort(port, certificate(who, names)), 'get', 'a'), { outcome: 'rejected' }, who);
+      }
+    },
+  );
 }
 
-judge('etcd', 'etcdctl').test('an etcdctl that is watching is cut off when its certificate is revoked', async (t) => {
-  const [, program = '', args = []] = engines[1] ?? [];
-  const { port, certificate, revocations, crl } = await start(t, program, args, []);
-  const [ann, bob] = [certificate('ann'), certificate('bob')];
-  await etcdctlFor(atPort(port, ann))('put', 'a', '1', ...retryUntil);
-  const watch = spawn('etcdctl', [...connectionFlags(atPort(port, bob)), 'watch', 'a']);
-  t.teardown(() => watch.kill('SIGKILL'));
-  let seen = '';
-  watch.stdout.on('data', (text) => {
-    seen += text;
-  });
-  await until('the watch sees a put', async () => {
-    await etcdctlFor(atPort(port, ann))('put', 'a', '2');
-    return seen.includes('PUT');
-  });
-  revocations.revoke(bob.cert);
-  revocations.write(crl);
-  // Refused from then on, which is after what was open was closed.
-  t.like(await runEtcdctl(atPort(port, bob), 'get', 'a'), { outcome: 'rejected' });
-  await etcdctlFor(atPort(port, ann))('put', 'a', 'secret');
-  await etcdctlFor(atPort(port, ann))('put', 'a', 'secret');
-  t.false(/secret/.test(seen));
-});
+requires('etcd', 'etcdctl').test(
+  'an etcdctl that is watching is cut off when its certificate is revoked',
+  async (t) => {
+    const [, program = '', args = []] = engines[1] ?? [];
+    const { port, certificate, revocations, crl } = await start(t, program, args, []);
+    const [ann, bob] = [certificate('ann'), certificate('bob')];
+    await etcdctlFor(atPort(port, ann))('put', 'a', '1', ...retryUntil);
+    const watch = spawn('etcdctl', [...connectionFlags(atPort(port, bob)), 'watch', 'a']);
+    t.teardown(() => watch.kill('SIGKILL'));
+    let seen = '';
+    watch.stdout.on('data', (text) => {
+      seen += text;
+    });
+    await until('the watch sees a put', async () => {
+      await etcdctlFor(atPort(port, ann))('put', 'a', '2');
+      return seen.includes('PUT');
+    });
+    revocations.revoke(bob.cert);
+    revocations.write(crl);
+    // Refused from then on, which is after what was open was closed.
+    t.like(await runEtcdctl(atPort(port, bob), 'get', 'a'), { outcome: 'rejected' });
+    await etcdctlFor(atPort(port, ann))('put', 'a', 'secret');
+    await etcdctlFor(atPort(port, ann))('put', 'a', 'secret');
+    t.false(/secret/.test(seen));
+  },
+);

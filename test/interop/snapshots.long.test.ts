@@ -6,14 +6,14 @@ import { everything } from '#cluster';
 import { mountNamespace, withMountNamespace } from '../support/mounts.js';
 import { execute } from '../support/programs.js';
 import { type Ended, main, runHere, start } from '../support/quorate.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { LocalCluster } from './local-cluster.js';
 
 // conformance: Maintenance.Snapshot Maintenance.HashKV
 
 // Snapshots by command, of both engines and from one to the other, as users do it. The tests go on with each other's clusters.
 
-const etcd = judge('etcd', 'etcdctl');
+const etcd = requires('etcd', 'etcdctl');
 let ours: LocalCluster;
 let theirs: LocalCluster;
 let folder: string;

@@ -10,7 +10,7 @@ import { copyOut } from '../support/kit-copies.js';
 import { plannedCluster } from '../support/local-cluster.js';
 import { freePort } from '../support/ports.js';
 import { startProgram } from '../support/programs.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { shared } from '../support/shared-fixture.js';
 import { shell } from '../support/shell.js';
 import { eventually } from '../support/wait.js';
@@ -168,7 +168,7 @@ for (const [title, engine, settings] of [
   const siteOf = shared((t) => startSite(t, engine, settings));
   for (const [name, [program, connect]] of Object.entries(clients)) {
     const isServed = settings === '' || !needTls13.includes(name);
-    judge('etcd', 'curl', program).serial(
+    requires('etcd', 'curl', program).serial(
       `${title}: ${name} ${isServed ? 'connects' : 'fails'} with P-384`,
       async (t) => {
         const output = await connect(await siteOf(t), t);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { asUser, isAllowed } from '../support/etcdctl.js';
 import { appliedCluster } from '../support/local-cluster.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { credentialsOf } from './clients.js';
 import { etcdctl, etcdctlWithRetries } from './etcdctl.js';
 import type { Site } from './site.js';
@@ -9,7 +9,7 @@ import type { Site } from './site.js';
 const here: Pick<Site, 'onAdminMachine'> = { onAdminMachine: (program, ...args) => [program, args] };
 
 for (const engine of ['included', 'etcd'] as const)
-  judge('etcd', 'etcdctl').test(`a rejected client is told from an unavailable member: ${engine}`, async (t) => {
+  requires('etcd', 'etcdctl').test(`a rejected client is told from an unavailable member: ${engine}`, async (t) => {
     const [cluster, other] = [await appliedCluster(t, { engine }), await appliedCluster(t)];
     const app = await credentialsOf({ user: 'app', folder: cluster.at('users/app') });
     const outcome = async (credentials = app, key = '/app/a') =>

@@ -1,6 +1,6 @@
 import { onServers } from '../servers/servers.js';
 import { testEngine } from '../support/engines.js';
-import { type Judge, judge } from '../support/required-tools.js';
+import { type Requirement, requires } from '../support/required-tools.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';
@@ -10,8 +10,8 @@ import { describeFailure } from './trials.js';
 
 const engine = testEngine();
 
-const needs: Readonly<Record<SiteKind, Judge>> = {
-  local: judge('etcd', 'etcdctl', 'curl'),
+const needs: Readonly<Record<SiteKind, Requirement>> = {
+  local: requires('etcd', 'etcdctl', 'curl'),
   servers: onServers,
 };
 

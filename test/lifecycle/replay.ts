@@ -1,12 +1,12 @@
 import { main } from '../support/quorate.js';
-import type { Judge } from '../support/required-tools.js';
+import type { Requirement } from '../support/required-tools.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { parseSequence } from './sequence.js';
 import type { SiteKind } from './site.js';
 import { expectToPass } from './trials.js';
 import type { WrittenSequence } from './written.js';
 
-export function testSequence(needs: Judge, site: SiteKind, { title, text }: WrittenSequence): void {
+export function testSequence(needs: Requirement, site: SiteKind, { title, text }: WrittenSequence): void {
   needs.serial(title, async (t) => {
     const sequence = parseSequence(text);
     // The previous release has to be built first.

@@ -1,10 +1,10 @@
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { currentBuilds, ownClusters } from './search.js';
 import { search, setting } from './trials.js';
 
 // The random search. README.md beside this file lists its variables.
 
-judge('etcd', 'etcdctl', 'curl').test('the invariants hold after every step of random sequences', async (t) => {
+requires('etcd', 'etcdctl', 'curl').test('the invariants hold after every step of random sequences', async (t) => {
   const current = await currentBuilds();
   const builds = setting('BUILD') === 'released' ? { ...current, underTest: current.released } : current;
   await search(t, ownClusters(setting('SITE') === 'servers' ? 'servers' : 'local', builds));

@@ -1,6 +1,6 @@
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { testSequence } from './replay.js';
 import { quickSequences } from './written.js';
 
 for (const sequence of Object.values(quickSequences))
-  testSequence(judge('etcd', 'etcdctl', 'curl', 'openssl'), 'local', sequence);
+  testSequence(requires('etcd', 'etcdctl', 'curl', 'openssl'), 'local', sequence);

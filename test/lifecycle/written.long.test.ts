@@ -1,8 +1,8 @@
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { testSequence } from './replay.js';
 import { writtenSequences } from './written.js';
 
 const { included, etcd } = writtenSequences;
 
 for (const sequence of [...included, ...etcd])
-  testSequence(judge('etcd', 'etcdctl', 'curl', 'openssl'), 'local', sequence);
+  testSequence(requires('etcd', 'etcdctl', 'curl', 'openssl'), 'local', sequence);

@@ -2,7 +2,7 @@ import type { OutgoingHttpHeaders } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { cpuSeconds, memoryMegabytes } from '../../bench/processes.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import type { Client, Outcome } from './client.js';
 import type { ClusterOptions, Member } from './members.js';
@@ -34,7 +34,7 @@ export function testLimits(cases: readonly LimitCase[]): void {
     const { subject, variant, limit, factors = [2] } = limitCase;
     const name = variant === undefined ? subject : `${subject} (${variant})`;
     for (const factor of factors)
-      judge('prlimit').serial(`${name}, ${factor} times the limit`, (t) => checkLimit(t, limitCase, limit * factor));
+      requires('prlimit').serial(`${name}, ${factor} times the limit`, (t) => checkLimit(t, limitCase, limit * factor));
   }
 }
 

@@ -7,7 +7,7 @@ import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main, quorate } from '../support/quorate.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
 const top = fileURLToPath(new URL('../../../', import.meta.url));
 
@@ -28,7 +28,7 @@ test('an older Node.js gets a sentence that names the oldest one that works', as
   t.regex(stderr, /^error: Quorate needs Node\.js 20\.19 or later, and this is v[\d.]+\n$/);
 });
 
-judge('groff').test('the manual page is roff without mistakes, and has every command', (t) => {
+requires('groff').test('the manual page is roff without mistakes, and has every command', (t) => {
   const page = join(top, 'dist/man/quorate.1');
   const child = execFileSync('sh', ['-c', 'groff -ww -man -Tutf8 -rLL=100n "$0" 2>&1', page], { encoding: 'utf8' });
   t.notRegex(child, /^(groff|troff|an\.tmac)[:<]/m);

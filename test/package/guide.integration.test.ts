@@ -10,11 +10,11 @@ import { guidePages, serversPage, shellCommandsOf } from '../support/guide.js';
 import { codeBlocks } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
 // In namespaces of its own: the commands use the default ports, and no member outlives them.
 const isolated = 'unshare --map-root-user --net --pid --fork --kill-child --mount-proc';
-const withTools = judge('etcdctl', 'unshare', 'ip', 'script');
+const withTools = requires('etcdctl', 'unshare', 'ip', 'script');
 
 /** @returns the screen @throws if a command fails */
 async function run(t: ExecutionContext, commands: string): Promise<string> {

@@ -6,13 +6,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { type FindingCode, inspectCertificate } from '#pki';
 import { engines } from '../interop/single-member.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { declared } from './every-profile.js';
 import { askHealth, type Identity, listen, startServing } from './handshakes.js';
 import { type Bench, bench, later } from './setting.js';
 
-const judges = judge('etcd', 'etcdctl', 'openssl');
+const withTools = requires('etcd', 'etcdctl', 'openssl');
 
 const now = new Date();
 
@@ -64,7 +64,7 @@ function weakOnes({ path, ca }: Bench, names: readonly string[]): Bad {
 }
 
 for (const [engine, program, args] of engines) {
-  judges.test(`${engine} rejects clients with an invalid certificate`, async (t) => {
+  withTools.test(`${engine} rejects clients with an invalid certificate`, async (t) => {
     const setting = await oldBench(t);
     const ca = setting.authority.certificate.pem;
     const port = await startServing(t, setting, program, args, now);
@@ -79,7 +79,7 @@ for (const [engine, program, args] of engines) {
   });
 }
 
-judges.test('etcdctl and Node reject members with an invalid certificate', async (t) => {
+withTools.test('etcdctl and Node reject members with an invalid certificate', async (t) => {
   const setting = await oldBench(t);
   const ca = setting.authority.certificate.pem;
   const client = await setting.write('client', { profile: 'client', commonName: 'app', names: [], now });
@@ -115,7 +115,7 @@ const explanations: Readonly<Record<string, FindingCode>> = {
   'for other names': 'names-missing',
 };
 
-judge('openssl').test(
+requires('openssl').test(
   'the reason why each is rejected is found in its file, and a valid certificate has no findings',
   async (t) => {
     const setting = await oldBench(t);

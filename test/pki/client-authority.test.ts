@@ -4,13 +4,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClientAuthority, createAuthority, generateKey, peerName } from '#pki';
 import { temporaryFolder } from '../support/folders.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
 const now = new Date();
 const subject = { commonName: 'demo CA', days: 3650, keyType: 'ecdsa-p256', now } as const;
 
 for (const root of [undefined, { commonName: 'demo root CA', days: 3650 }]) {
-  judge('openssl').test(
+  requires('openssl').test(
     `a CA ${root === undefined ? 'below a root' : 'below an intermediate'} issues clients, and openssl accepts nothing else of it`,
     async (t) => {
       const folder = temporaryFolder(t);

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, lstatSync, symlinkSync, writeFileSync } from 'node:fs';
 import { ensureFolder, PkiError, readBundle, readClientFiles, replaceFile } from '#pki';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { authority, workshop } from './workshop.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 
 openssl.test('client certificates and keys are read in PEM and DER, and must match', async (t) => {
   const { path, make } = await workshop(t);

@@ -3,13 +3,13 @@ import { createPublicKey, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { classicalKeyTypes, createCertificateRequest, type KeyType } from '#pki';
 import { generateKey } from '../../pki/x509/keys.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { byOpenssl, type ClassicalKeyType, certify, opensslKeys } from './requests.js';
 import { stepRequests } from './requests-of-step.js';
 import { ask, bench, freshFolder } from './setting.js';
 
-const openssl = judge('openssl');
-const certtool = judge('certtool');
+const openssl = requires('openssl');
+const certtool = requires('certtool');
 
 const certtoolKeys: Readonly<Record<ClassicalKeyType, readonly string[]>> = {
   'ecdsa-p256': ['--key-type', 'ecdsa', '--curve', 'secp256r1'],

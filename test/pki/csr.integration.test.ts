@@ -6,11 +6,11 @@ import { createCertificateRequest, type FieldFinding, PkiError, parseCertificate
 import { parseCertificates } from '../../pki/x509/bundle.js';
 import { generateKey, keyFromPem, keyToPem } from '../../pki/x509/keys.js';
 import { fc } from '../support/fast-check.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { byOpenssl, certify, opensslKeys } from './requests.js';
 import { ask, type Bench, bench, freshFolder, now } from './setting.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 
 test('only names that are both requested and granted are issued', async (t) => {
   const setting = await bench(t);

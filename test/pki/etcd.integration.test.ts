@@ -6,11 +6,11 @@ import type { ExecutionContext } from 'ava';
 import { type Issued, type KeyType, writeKeyPair } from '#pki';
 import { etcdctlFor, etcdctlWith, runEtcdctl } from '../support/etcdctl.js';
 import { freePort } from '../support/ports.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { startServing } from './handshakes.js';
 import { type Bench, bench } from './setting.js';
 
-const etcd = judge('etcd', 'etcdctl');
+const etcd = requires('etcd', 'etcdctl');
 
 interface Member {
   readonly name: string;

@@ -4,12 +4,12 @@ import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { type Finding, inspectAuthority, inspectCertificate, inspectCrl, readCertificates } from '#pki';
 import { fc } from '../support/fast-check.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { hostileOctets } from './hostile-octets.js';
 import { bench, later, now as then } from './setting.js';
 import { authority, leaf, type Piece, type Wanted, type Workshop, workshop } from './workshop.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 
 const codes = (findings: readonly Finding[]): string[] =>
   findings.map(({ code }) => code).filter((code) => code !== 'valid');
@@ -288,7 +288,7 @@ test('a certificate with one damaged byte gives an error, also if it is in its p
   }
 });
 
-judge('openssl', 'etcd').test(
+requires('openssl', 'etcd').test(
   'files that we read, but servers do not, are found, and the command of the hint mends them',
   async (t) => {
     const { make, path } = await workshop(t);

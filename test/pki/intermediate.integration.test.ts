@@ -13,7 +13,7 @@ import {
   readExistingKeyPair,
   writeKeyPair,
 } from '#pki';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { ask, freshFolder, later, now } from './setting.js';
 
 const root = { commonName: 'Test root CA', days: 3650 };
@@ -42,7 +42,7 @@ async function placed(t: ExecutionContext, at: Date = now) {
   return { folder, authority, paths, ca: path('root.crt') };
 }
 
-judge('openssl', 'certtool').test(
+requires('openssl', 'certtool').test(
   'openssl and certtool verify a leaf through its intermediate up to the root, and the revocation list is current',
   async (t) => {
     // certtool judges by its own clock.

@@ -3,11 +3,11 @@ import test from 'ava';
 import { classicalKeyTypes, type FieldFinding, type KeyType, type LeafRequest, type PkiError } from '#pki';
 import { newSerial } from '../../pki/ledger/serials.js';
 import { fc } from '../support/fast-check.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { ask, bench, later, memberNames, now } from './setting.js';
 
-const openssl = judge('openssl');
-const certtool = judge('certtool');
+const openssl = requires('openssl');
+const certtool = requires('certtool');
 
 const atNow = ['-attime', String(now.getTime() / 1000)];
 

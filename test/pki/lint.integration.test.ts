@@ -13,7 +13,7 @@ import {
 } from '#pki';
 import { derTags } from '../../pki/x509/der.js';
 import { fc } from '../support/fast-check.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { der, derOid, derSequence } from './der-write.js';
 import { specimens } from './every-profile.js';
 import { hostileOctets } from './hostile-octets.js';
@@ -21,7 +21,7 @@ import { extension, extensions, integer, name, plant, plantBehind, swap, time } 
 import { bench, later, now } from './setting.js';
 import { type Piece, type Wanted, type Workshop, workshop } from './workshop.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 
 const good = {
   leaf: [
@@ -329,7 +329,7 @@ for (const keyType of classicalKeyTypes) {
   });
 }
 
-judge('openssl', 'certtool').test(
+requires('openssl', 'certtool').test(
   'a revocation list with all reasons, and with thousands of entries, violates no rule, and openssl and certtool read it',
   async (t) => {
     const { authority: signer, path } = await bench(t);

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { readCertificates } from '#pki';
 import { temporaryFolder } from '../support/folders.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
-judge('openssl').test('a certificate with malformed alternative names is unreadable on every Node.js', async (t) => {
+requires('openssl').test('a certificate with malformed alternative names is unreadable on every Node.js', async (t) => {
   const folder = temporaryFolder(t);
   // A sequence with an integer, where names belong.
   const request =

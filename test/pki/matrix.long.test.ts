@@ -7,15 +7,15 @@ import { writeFile } from 'node:fs/promises';
 import test from 'ava';
 import { classicalKeyTypes } from '#pki';
 import { engines } from '../interop/single-member.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { type Specimen, specimens } from './every-profile.js';
 import { askHealth, listen, startServing } from './handshakes.js';
 import { ask, type Bench, bench } from './setting.js';
 
-const openssl = judge('openssl');
-const certtool = judge('certtool');
-const etcdctl = judge('etcdctl');
+const openssl = requires('openssl');
+const certtool = requires('certtool');
+const etcdctl = requires('etcdctl');
 
 /** What was accepted of what, in words: `peer as server: true`. */
 type Verdicts = readonly string[];
@@ -127,7 +127,7 @@ async function end(child: ChildProcess): Promise<void> {
 }
 
 for (const [engine, program, args] of engines) {
-  judge('etcd').test(
+  requires('etcd').test(
     `${engine} accepts the client certificates of every profile, and serves with the server certificates`,
     async (t) => {
       const now = new Date();

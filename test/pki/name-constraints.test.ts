@@ -1,11 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import test from 'ava';
 import { createAuthority, type PkiError, parseSubtree, type Subtree } from '#pki';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { ask, freshFolder } from './setting.js';
 import { leaf, workshop } from './workshop.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 const subtrees = (...texts: readonly string[]): Subtree[] => texts.flatMap((text) => parseSubtree(text) ?? []);
 const permitted = subtrees('m1', 'localhost', 'store.example', '127.0.0.0/8', '10.1.0.0/17', '::1', '2001:db8::/33');
 

@@ -9,7 +9,7 @@ import {
   type PkiError,
   passphraseProblems,
 } from '#pki';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { ask, freshFolder, now } from './setting.js';
 
 const create = (folder: string, passphrase?: string) =>
@@ -26,37 +26,43 @@ async function createQuickly(folder: string): Promise<void> {
 
 const request = { profile: 'client', commonName: 'ann', names: [], days: 1, keyType: 'ecdsa-p256', now } as const;
 
-judge('openssl', 'certtool').test('openssl and certtool open an encrypted key, and show its encryption', async (t) => {
-  const pki = `${await freshFolder(t)}/pki`;
-  await create(pki, words);
-  const key = `${pki}/ca.key`;
-  t.is((await stat(key)).mode & 0o777, 0o600);
-  const structure = await ask('openssl', 'asn1parse', '-in', key);
-  t.regex(structure, /PBES2[\s\S]*PBKDF2[\s\S]*INTEGER +:0927C0[\s\S]*hmacWithSHA256[\s\S]*aes-256-cbc/);
-  const certificateKey = await ask('openssl', 'x509', '-in', `${pki}/ca.crt`, '-noout', '-pubkey');
-  t.is(await ask('openssl', 'pkey', '-in', key, '-passin', `pass:${words}`, '-pubout'), certificateKey);
-  t.regex(await ask('openssl', 'pkey', '-in', key, '-passin', 'pass:another'), /bad decrypt/);
-  t.regex(
-    await ask('certtool', '-k', '--pkcs8', '--infile', key, '--password', words),
-    /Public Key Info:[\s\S]*EC\/ECDSA/,
-  );
-});
+requires('openssl', 'certtool').test(
+  'openssl and certtool open an encrypted key, and show its encryption',
+  async (t) => {
+    const pki = `${await freshFolder(t)}/pki`;
+    await create(pki, words);
+    const key = `${pki}/ca.key`;
+    t.is((await stat(key)).mode & 0o777, 0o600);
+    const structure = await ask('openssl', 'asn1parse', '-in', key);
+    t.regex(structure, /PBES2[\s\S]*PBKDF2[\s\S]*INTEGER +:0927C0[\s\S]*hmacWithSHA256[\s\S]*aes-256-cbc/);
+    const certificateKey = await ask('openssl', 'x509', '-in', `${pki}/ca.crt`, '-noout', '-pubkey');
+    t.is(await ask('openssl', 'pkey', '-in', key, '-passin', `pass:${words}`, '-pubout'), certificateKey);
+    t.regex(await ask('openssl', 'pkey', '-in', key, '-passin', 'pass:another'), /bad decrypt/);
+    t.regex(
+      await ask('certtool', '-k', '--pkcs8', '--infile', key, '--password', words),
+      /Public Key Info:[\s\S]*EC\/ECDSA/,
+    );
+  },
+);
 
-judge('openssl').test('keys that openssl encrypted are opened, also with scrypt and in the old format', async (t) => {
-  const pki = `${await freshFolder(t)}/pki`;
-  await create(pki);
-  const key = `${pki}/ca.key`;
-  await rename(key, `${pki}/plain`);
-  for (const args of [
-    ['pkcs8', '-topk8', '-scrypt'],
-    ['pkcs8', '-topk8', '-v2', 'aes-128-cbc', '-v2prf', 'hmacWithSHA1'],
-    ['ec', '-aes256'],
-  ]) {
-    await ask('openssl', ...args, '-in', `${pki}/plain`, '-out', key, '-passout', `pass:${words}`);
-    await t.throwsAsync(openAuthority(pki), { code: 'passphrase-needed' });
-    t.is((await (await openAuthority(pki, words)).issue(request)).notes.length, 0, args.join(' '));
-  }
-});
+requires('openssl').test(
+  'keys that openssl encrypted are opened, also with scrypt and in the old format',
+  async (t) => {
+    const pki = `${await freshFolder(t)}/pki`;
+    await create(pki);
+    const key = `${pki}/ca.key`;
+    await rename(key, `${pki}/plain`);
+    for (const args of [
+      ['pkcs8', '-topk8', '-scrypt'],
+      ['pkcs8', '-topk8', '-v2', 'aes-128-cbc', '-v2prf', 'hmacWithSHA1'],
+      ['ec', '-aes256'],
+    ]) {
+      await ask('openssl', ...args, '-in', `${pki}/plain`, '-out', key, '-passout', `pass:${words}`);
+      await t.throwsAsync(openAuthority(pki), { code: 'passphrase-needed' });
+      t.is((await (await openAuthority(pki, words)).issue(request)).notes.length, 0, args.join(' '));
+    }
+  },
+);
 
 test('without the right passphrase the key cannot be opened, but the CA can be inspected', async (t) => {
   const pki = `${await freshFolder(t)}/pki`;

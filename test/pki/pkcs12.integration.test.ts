@@ -3,10 +3,10 @@ import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { createPkcs12, type KeyType, pkcs12PasswordProblem, readBundle } from '#pki';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { bench } from './setting.js';
 
-const judges = judge('openssl', 'keytool', 'certtool');
+const withTools = requires('openssl', 'keytool', 'certtool');
 const password = 'open "sesame" $1';
 const alias = 'app of demo';
 
@@ -91,7 +91,7 @@ const cases = [
 ] as const;
 
 for (const [keyType, form] of cases) {
-  judges.test(
+  withTools.test(
     `openssl, Java and GnuTLS open a PKCS#12 file in the ${form} form with a ${keyType} key and its complete chain`,
     async (t) => {
       const isLegacy = form === 'legacy';

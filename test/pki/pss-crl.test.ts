@@ -3,9 +3,9 @@ import { parseCertificate } from '#pki';
 import { isCrlSignedBy } from '../../pki/verify/revocation.js';
 import { CompanyPki } from '../support/company-pki.js';
 import { temporaryFolder } from '../support/folders.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
-judge('openssl').test('a revocation list with an RSA-PSS signature counts for its CA, and for no other', (t) => {
+requires('openssl').test('a revocation list with an RSA-PSS signature counts for its CA, and for no other', (t) => {
   const pki = new CompanyPki(temporaryFolder(t));
   for (const name of ['ca', 'other'])
     pki.openssl(`req -x509 -newkey rsa:2048 -nodes -keyout ${name}.key -out ${name}.crt -subj /CN=CA`);

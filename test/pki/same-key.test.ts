@@ -5,9 +5,9 @@ import { haveSameKey } from '../../pki/index.js';
 import { testAuthority } from '../support/certificates.js';
 import { temporaryFolder } from '../support/folders.js';
 import { opensslFiles } from '../support/hand-made-etcd.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
-judge('openssl').test('a key can still be loaded after keys of different types were compared', async (t) => {
+requires('openssl').test('a key can still be loaded after keys of different types were compared', async (t) => {
   const folder = temporaryFolder(t);
   await opensslFiles(folder, {});
   const rsa = { pem: await readFile(join(folder, 'ca.crt'), 'utf8') };

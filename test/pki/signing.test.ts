@@ -19,9 +19,9 @@ import {
 } from '../../pki/x509/keys.js';
 import type { Profile } from '../../pki/x509/profiles.js';
 import { temporaryFolder } from '../support/folders.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
-const withOpenssl = judge('openssl');
+const withOpenssl = requires('openssl');
 
 /** @returns all output, on one line */
 function openssl(input: string, words: string, ...more: readonly string[]): string {

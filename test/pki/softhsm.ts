@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
 // SoftHSM 2: a token in files, from Debian.
 
@@ -15,7 +15,7 @@ const built = await import(name).then(
   () => true,
   () => false,
 );
-export const softhsm = judge('softhsm2-util', 'openssl');
+export const softhsm = requires('softhsm2-util', 'openssl');
 export const canSpeak = built;
 
 export interface Token {

@@ -11,11 +11,11 @@ import {
   type PkiError,
   readCertificates,
 } from '#pki';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { ask, freshFolder } from './setting.js';
 import { authority, ec, type Piece, type Wanted, workshop } from './workshop.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 const reasonsOf = (error: PkiError | undefined): readonly string[] => (error?.details.reasons ?? []) as string[];
 const keyOf = ({ key }: Piece) => createPrivateKey(readFileSync(key));
 const chainOf = async (...paths: readonly string[]) => {

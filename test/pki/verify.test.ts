@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { chmod, rm, writeFile } from 'node:fs/promises';
 import test from 'ava';
 import { type Finding, inspectKeyPair, readCertificate } from '#pki';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { type Bench, bench, later, now } from './setting.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 
 test('a valid key pair has one finding: its remaining days', async (t) => {
   const { ca, write } = await bench(t);

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Judge, judge, unavailable } from '../support/required-tools.js';
+import { type Requirement, requires, unavailable } from '../support/required-tools.js';
 import { bootTimeoutMs, script } from './boot.js';
 
 // Servers for tests: containers on this machine that boot systemd and sshd in about two seconds, each with an address of its own.
@@ -23,7 +23,7 @@ import { bootTimeoutMs, script } from './boot.js';
 export { bootServers, type Server, type Servers } from './boot.js';
 
 /** What tests with servers need. `.ci/run` installs it. */
-const programs = judge('systemd-nspawn', 'sshd', 'sudo', 'ip', 'unshare', 'etcd');
+const programs = requires('systemd-nspawn', 'sshd', 'sudo', 'ip', 'unshare', 'etcd');
 
 /** Containers need root, and more than many a container gives to root. Runs one that does nothing. @returns why that failed */
 function obstacle(): string | undefined {
@@ -40,16 +40,16 @@ function obstacle(): string | undefined {
   }
 }
 
-function bootable(): Judge {
+function bootable(): Requirement {
   const why = programs.present ? obstacle() : undefined;
   return why === undefined ? programs : unavailable(`servers can't be booted here: ${why}`);
 }
 
 /** Tests that boot servers. `npm run test:integration` has the short ones; `npm run test:long` the others. */
-export const onServers: Judge = bootable();
+export const onServers: Requirement = bootable();
 
 /** Like `onServers`, for tests that need more programs. */
-export function onServersWith(...names: readonly string[]): Judge {
-  const more = judge(...names);
+export function onServersWith(...names: readonly string[]): Requirement {
+  const more = requires(...names);
   return more.present ? onServers : more;
 }

@@ -3,19 +3,19 @@ import { delimiter, join } from 'node:path';
 import test, { type ImplementationFn } from 'ava';
 import which from 'which';
 
-// Programs from outside that judge ours: etcd, etcdctl, openssl, systemd-analyze…
-// Where one is missing its checks are left out, named, and counted as skipped; QUORATE_JUDGES=required makes them fail.
+// Tests that need other programs, such as etcd, openssl or systemd-analyze. If one is missing, they are listed as
+// skipped. With QUORATE_TOOLS=required, they fail instead.
 
-export interface Judge {
+export interface Requirement {
   /** Whether all of its programs are on PATH. */
   readonly present: boolean;
-  /** AVA's `test`, for what can't be checked without this judge. */
+  /** AVA's `test`, for a test that needs these programs. */
   test(title: string, implementation: ImplementationFn<[]>): void;
   /** AVA's `test.serial`, likewise. */
   serial(title: string, implementation: ImplementationFn<[]>): void;
 }
 
-const required = process.env.QUORATE_JUDGES === 'required';
+const required = process.env.QUORATE_TOOLS === 'required';
 /** Not in Debian: CI may have to do without. */
 const optional: readonly string[] = ['pwsh'];
 
@@ -32,10 +32,10 @@ function onPath(program: string): boolean {
 
 /**
  * @example
- * const etcd = judge('etcd', 'etcdctl');
+ * const etcd = requires('etcd', 'etcdctl');
  * etcd.test('a put is read back by etcdctl', async (t) => { … });
  */
-export function judge(...programs: readonly string[]): Judge {
+export function requires(...programs: readonly string[]): Requirement {
   const missing = programs.filter((program) => !onPath(program)).join(', ');
   if (missing === '')
     return {
@@ -46,18 +46,18 @@ export function judge(...programs: readonly string[]): Judge {
   return unavailable(`not on PATH: ${missing}`, optional.includes(missing));
 }
 
-/** Like `judge`, for tests that also need root. */
-export const asRoot = (...programs: readonly string[]): Judge =>
-  process.getuid?.() === 0 ? judge(...programs) : unavailable('this needs root');
+/** Like `requires`, for tests that also need root. */
+export const asRoot = (...programs: readonly string[]): Requirement =>
+  process.getuid?.() === 0 ? requires(...programs) : unavailable('this needs root');
 
 /** For tests of what only Linux has, such as /proc. */
-export const onLinux: Judge = process.platform === 'linux' ? judge() : unavailable('this needs Linux');
+export const onLinux: Requirement = process.platform === 'linux' ? requires() : unavailable('this needs Linux');
 
 /** For tests that can't run on this machine: they are skipped and listed, or fail if they are required. */
-export function unavailable(reason: string, isOptional = false): Judge {
+export function unavailable(reason: string, isOptional = false): Requirement {
   const leaveOut = (title: string): void => {
     if (required && !isOptional) {
-      test(title, (t) => t.fail(`QUORATE_JUDGES=required, but ${reason}`));
+      test(title, (t) => t.fail(`QUORATE_TOOLS=required, but ${reason}`));
       return;
     }
     process.stderr.write(`skipped, ${reason} — ${title}\n`);

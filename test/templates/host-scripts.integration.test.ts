@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { filesBelow } from '../support/folders.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -15,7 +15,7 @@ const sourcedBy = (script: string): string[] =>
   [...read(script).matchAll(/^\. (\.\/\S+)$/gm)].map(([, name = '']) => join(dirname(script), name));
 
 for (const folder of ['templates', 'test', 'bench', '.ci'])
-  judge('shellcheck').test(`the shell scripts in ${folder}/ pass ShellCheck`, (t) => {
+  requires('shellcheck').test(`the shell scripts in ${folder}/ pass ShellCheck`, (t) => {
     const scripts = filesBelow(join(root, folder))
       .map((path) => join(folder, path))
       .filter((path) => !path.includes('node_modules') && isShellScript(path));

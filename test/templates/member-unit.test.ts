@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { type CertificateUnits, certificateUnits, type MemberUnit, memberUnit, TemplateError } from '#templates';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { hostileValues } from './hostile.js';
 import { verified } from './systemd.js';
 
@@ -28,7 +28,7 @@ const certificates: CertificateUnits = {
 };
 const beside = certificateUnits(certificates);
 
-const systemd = judge('systemd-analyze');
+const systemd = requires('systemd-analyze');
 
 for (const lowPort of [true, false]) {
   systemd.test(

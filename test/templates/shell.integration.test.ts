@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { environmentFile, type Kit, kitEnvironment, kitReadme, quoteShellIfNeeded, TemplateError } from '#templates';
 import { addRelocation } from '../../wizard/artifacts/kit-relocation.js';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { hostileValues } from './hostile.js';
 
 /** What a shell has in a variable after it has sourced a file: everything up to the NUL. */
@@ -37,7 +37,7 @@ const kitAt = (folder: string): Kit => ({
 });
 
 for (const shell of ['sh', 'dash', 'bash'] as const) {
-  const present = judge(shell);
+  const present = requires(shell);
 
   present.test(`${shell} takes every hostile folder out of a kit's environment as it was put in`, (t) => {
     for (const folder of hostileValues) {
@@ -103,7 +103,7 @@ const shells = {
 } as const;
 
 for (const [shell, [options, heading]] of Object.entries(shells))
-  judge(shell).test(`the lines in a kit's README work in ${shell}, wherever the kit was unpacked`, (t) => {
+  requires(shell).test(`the lines in a kit's README work in ${shell}, wherever the kit was unpacked`, (t) => {
     for (const name of ['app', "o'neil", 'a b', 'Zoë’s $HOME']) {
       const kit = {
         ...kitAt('/the/admin'),
@@ -129,7 +129,7 @@ for (const [shell, [options, heading]] of Object.entries(shells))
   });
 
 for (const [shell, [options, heading]] of Object.entries(shells))
-  judge(shell).test(`the line for one endpoint in root's README works in ${shell}`, (t) => {
+  requires(shell).test(`the line for one endpoint in root's README works in ${shell}`, (t) => {
     const readme = kitReadme({ ...kitAt('/x'), isRoot: true });
     const [, line = ''] = new RegExp(`In ${heading}\\b[^\n]*:\\n\\n {4}(.*snapshot save.*)\\n`).exec(readme) ?? [];
     const bin = mkdtempSync(join(tmpdir(), 'quorate-bin-'));

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import test from 'ava';
 import { parse } from 'yaml';
 import { type StaticPod, staticPod } from '#templates';
-import { judge } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.js';
 import { hostileValues } from './hostile.js';
 
 const pod: StaticPod = {
@@ -19,7 +19,7 @@ const pod: StaticPod = {
 // PyYAML reads YAML 1.1 as Kubernetes' parser does: yes, on and 1:20 are no text there.
 const pyYaml = spawnSync('python3', ['-c', 'import yaml']).status === 0;
 
-judge(pyYaml ? 'python3' : 'python3-yaml').test(
+requires(pyYaml ? 'python3' : 'python3-yaml').test(
   'another parser takes every hostile value out of a manifest as it was put in',
   (t) => {
     const script = 'import json, sys, yaml; json.dump(yaml.safe_load(sys.stdin), sys.stdout)';

@@ -4,10 +4,10 @@ import type { ExecutionContext } from 'ava';
 import { type TestAuthority, testAuthority } from '../../support/certificates.js';
 import { type Etcdctl, etcdctlFor } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { startMember } from './member.js';
 
-const etcdctl = judge('etcdctl');
+const etcdctl = requires('etcdctl');
 
 /** etcdctl as this user, over mutual TLS; gives what it prints, or throws with what it says. */
 async function clientOf(

@@ -1,11 +1,11 @@
 import type { ExecutionContext } from 'ava';
 import type { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
 import { startEtcd } from '../../support/etcd.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { startMember } from './member.js';
 import { answered, authSituations, callsTo, keySituations, type Situation } from './situations.js';
 
-const etcd = judge('etcd');
+const etcd = requires('etcd');
 
 const invalidSort = '3 etcdserver: invalid sort option';
 const denied = '7 etcdserver: permission denied';

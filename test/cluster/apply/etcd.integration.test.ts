@@ -5,7 +5,7 @@ import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.js';
 import { deleteRangeToProto, putToProto, txnToProto } from '../../../cluster/wire/requests.js';
 import { kvMethods } from '../../../cluster/wire/services.js';
 import { startEtcd } from '../../support/etcd.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { carryOut, password } from '../auth/real-etcd.js';
 import { annsGrants, grants } from './grants.js';
 
@@ -15,7 +15,7 @@ function attempt(calls: FailoverCaller, action: Put | DeleteRange | Txn): Promis
   return calls.anywhere(kvMethods.deleteRange, deleteRangeToProto(action), 'once');
 }
 
-judge('etcd').test('a real etcd allows and denies the same operations on keys', async (t) => {
+requires('etcd').test('a real etcd allows and denies the same operations on keys', async (t) => {
   const { endpoint } = await startEtcd(t);
   const client = connect({ endpoints: [endpoint] });
   t.teardown(() => client.close());

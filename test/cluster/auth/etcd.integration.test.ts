@@ -2,7 +2,7 @@ import type { ExecutionContext } from 'ava';
 import { connect, type EtcdClient } from '../../../cluster/client/client.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { startEtcd } from '../../support/etcd.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { carryOut } from './real-etcd.js';
 import { type Situation, situations } from './situations.js';
 
@@ -26,7 +26,7 @@ async function compare(t: ExecutionContext, client: EtcdClient, situation: Situa
   t.is(code, expected === 'counts' || expected === 'does not count' ? 'success' : expected, title);
 }
 
-judge('etcd').test('a real etcd returns the same results for all operations on users and roles', async (t) => {
+requires('etcd').test('a real etcd returns the same results for all operations on users and roles', async (t) => {
   const { endpoint } = await startEtcd(t);
   const client = connect({ endpoints: [endpoint] });
   t.teardown(() => client.close());

@@ -7,9 +7,9 @@ import { authRevision } from '../../../cluster/numbers.js';
 import { authMethods, kvMethods } from '../../../cluster/wire/services.js';
 import { startEtcd } from '../../support/etcd.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
-judge('etcd').test('a real etcd accepts our signed tokens, and we accept its tokens', async (t) => {
+requires('etcd').test('a real etcd accepts our signed tokens, and we accept its tokens', async (t) => {
   const folder = temporaryFolder(t);
   const privateKeyFile = join(folder, 'jwt.key');
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });

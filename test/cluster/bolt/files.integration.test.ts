@@ -7,10 +7,10 @@ import { pageKinds, type Row, readPageHeader } from '../../../cluster/bolt/forma
 import { ClusterError } from '../../../cluster/errors.js';
 import { etcdutl } from '../../support/etcdctl.js';
 import { fc } from '../../support/fast-check.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { boltFile, type Content, numbered, readAll, row } from './files.js';
 
-const etcdctl = judge('etcdctl');
+const etcdctl = requires('etcdctl');
 
 const contents: Readonly<Record<string, Content>> = {
   'no bucket at all': {},

@@ -5,9 +5,9 @@ import { revision } from '../../../cluster/numbers.js';
 import { keysWithPrefix, putOperation, rangeOperation } from '../../../cluster/operations/kv.js';
 import { type TestAuthority, testAuthority } from '../../support/certificates.js';
 import { startEtcd } from '../../support/etcd.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
-const etcd = judge('etcd');
+const etcd = requires('etcd');
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();
 
 async function plainClient(t: ExecutionContext): Promise<EtcdClient> {

@@ -5,9 +5,9 @@ import { type FlagFinding, readMemberConfig } from '../../../cluster/config/inde
 import { ClusterError } from '../../../cluster/errors.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { execute } from '../../support/programs.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
-const etcd = judge('etcd');
+const etcd = requires('etcd');
 
 etcd.test('all flags of the installed etcd are known', async (t) => {
   const { stdout, stderr } = await execute('etcd', ['--help']);

@@ -10,7 +10,7 @@ import { TlsMaterial } from '../../../cluster/tls/material.js';
 import { etcdctlFor } from '../../support/etcdctl.js';
 import { fc } from '../../support/fast-check.js';
 import { frame, preface, rawConnection } from '../../support/raw-http2.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { startFront } from '../api/http/front.js';
 import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
 
@@ -198,7 +198,7 @@ const survivesAnyOpening = test.macro(async (t, scheme: string) => {
 test('whatever follows, other clients are not affected', survivesAnyOpening, 'http');
 test('whatever follows over TLS, other clients are not affected', survivesAnyOpening, 'https');
 
-judge('etcdctl').test('etcdctl can use single members by their URLs', async (t) => {
+requires('etcdctl').test('etcdctl can use single members by their URLs', async (t) => {
   const { url: endpoint } = await startFront(t);
   const etcdctl = etcdctlFor({ endpoints: [endpoint] });
   for (const words of [['endpoint', 'status'], ['endpoint', 'hashkv'], ['defrag']]) {

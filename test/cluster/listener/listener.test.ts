@@ -23,7 +23,7 @@ import { Listener, type ListenerLimits } from '../../../cluster/listener/listene
 import { TlsMaterial } from '../../../cluster/tls/material.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
 import { recordingLogger } from '../../support/recording-logger.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { connectStubbornly, stubbornClients } from '../../support/stubborn-clients.js';
 import { until, within } from '../../support/wait.js';
 import { contentsOf, folderOf, issue, makeAuthority } from '../tls/certificates.js';
@@ -234,7 +234,7 @@ test('GHSA-6vch-q96h-7gc3: a client that connects without a handshake is disconn
   t.deepEqual(plain.logger.warnings(), ['closed a connection: the client sent no request in time']);
 });
 
-judge('openssl').test('openssl s_client cannot renegotiate TLS 1.2', async (t) => {
+requires('openssl').test('openssl s_client cannot renegotiate TLS 1.2', async (t) => {
   const { files } = identity(t);
   const { port } = await listenOn(t, files);
   const own = ['-cert', files.cert, '-key', files.key, '-CAfile', files.ca ?? ''];

@@ -4,7 +4,7 @@ import { everything } from '../../../cluster/operations/kv.js';
 import { leaseMethods } from '../../../cluster/wire/services.js';
 import { startEtcd } from '../../support/etcd.js';
 import { etcdutl } from '../../support/etcdctl.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { calls, history, saved } from './history.js';
 
@@ -12,7 +12,7 @@ import { calls, history, saved } from './history.js';
 
 // The same history in ours and in a real etcd: the same checksums, and a snapshot of ours is a store of etcd's.
 
-const etcd = judge('etcd', 'etcdctl');
+const etcd = requires('etcd', 'etcdctl');
 
 etcd.test('after every step of a history HashKV returns the same as etcd, at each revision', async (t) => {
   const [member, real] = [await startMember(t), await startEtcd(t)];

@@ -15,13 +15,13 @@ import { startEtcd } from '../../support/etcd.js';
 import { etcdctlFor, etcdutl } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { access, answersOf, history, saved, signedIn } from './history.js';
 
 // What a snapshot holds, of ours or of a real etcd, is what a cluster of ours begins with.
 
-const etcd = judge('etcd', 'etcdctl');
+const etcd = requires('etcd', 'etcdctl');
 
 function clientOf(t: ExecutionContext, endpoint: string): EtcdClient {
   const client = connect({ endpoints: [endpoint] });

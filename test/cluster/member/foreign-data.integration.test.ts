@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { execute } from '../../support/programs.js';
 import { main, quorate } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 
 interface Place {
@@ -46,7 +46,7 @@ async function whileRunning(t: ExecutionContext, member: ChildProcess, work: () 
   await ended;
 }
 
-judge('etcd', 'etcdctl').test(
+requires('etcd', 'etcdctl').test(
   '`serve` refuses the data folder of an etcd, and its hint has a command that imports the data',
   async (t) => {
     const { flags, etcdctl } = await place(t);

@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { type PeerHttpState, peerHandler } from '../../../cluster/member/peer-pages.js';
 import { clusterId, memberId } from '../../../cluster/numbers.js';
 import { startEtcd } from '../../support/etcd.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { post } from '../api/http/front.js';
 
 const started: PeerHttpState = {
@@ -39,7 +39,7 @@ test('a member returns its version from the beginning, and the member list once 
   }
 });
 
-judge('etcd').test('/version on the peer port is served and refused like by a real etcd', async (t) => {
+requires('etcd').test('/version on the peer port is served and refused like by a real etcd', async (t) => {
   const [ours, { endpoint }] = [await serve(t, started), await startEtcd(t)];
   const { body } = await post(`${endpoint}/v3/cluster/member/list`, {});
   const [theirs = ''] = (body as { members: [{ peerURLs: string[] }] }).members[0].peerURLs;

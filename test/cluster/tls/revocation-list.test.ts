@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { toCertificateId } from '../../../cluster/tls/certificate-id.js';
 import { CrlSet, readCrls } from '../../../cluster/tls/revocation-list.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { type Authority, folderOf, issue, makeAuthority } from './certificates.js';
 import { type ListOptions, Revocations } from './revocations.js';
 
@@ -113,7 +113,7 @@ test('a signature is verified: RSA-PSS', (t) => {
   t.is(readCrls(readFileSync(list), [certificateIn(authority.cert)]).length, 1);
 });
 
-judge('certtool').test('a revocation list of certtool is read', (t) => {
+requires('certtool').test('a revocation list of certtool is read', (t) => {
   const { folder, authority, root, bad } = setUp(t);
   const template = join(folder, 'crl.tmpl');
   writeFileSync(template, 'crl_next_update = 5\ncrl_number = 7\n');

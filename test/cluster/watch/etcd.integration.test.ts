@@ -1,11 +1,11 @@
 import { startEtcd } from '../../support/etcd.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { startMember } from '../api/member.js';
 import { play } from './script.js';
 
 // conformance: Watch.Watch{create_request cancel_request progress_request}
 
-const etcd = judge('etcd');
+const etcd = requires('etcd');
 
 /** As from 3.5 on: a start below zero is compacted, and a stream without watchers makes no progress. */
 const negative = ['-1 at 10, created, canceled, because etcdserver: mvcc: required revision has been compacted'];

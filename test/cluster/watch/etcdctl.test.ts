@@ -4,7 +4,7 @@ import type { ExecutionContext } from 'ava';
 import { connect } from '../../../cluster/client/client.js';
 import { revision } from '../../../cluster/numbers.js';
 import { startEtcd } from '../../support/etcd.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 import { startMember } from '../api/member.js';
 
@@ -56,7 +56,7 @@ async function playAt(t: ExecutionContext, endpoint: string): Promise<Record<str
 /** Ids, terms and pids differ. */
 const plain = (text: string): string => text.replace(/"(cluster_id|member_id|raft_term)":\d+/g, '"$1":#');
 
-judge('etcd', 'etcdctl').test('etcdctl watches like with a real etcd', async (t) => {
+requires('etcd', 'etcdctl').test('etcdctl watches like with a real etcd', async (t) => {
   const [ours, theirs] = [
     await playAt(t, (await startMember(t)).endpoint),
     await playAt(t, (await startEtcd(t)).endpoint),

@@ -1,11 +1,11 @@
 // Needs its own process: the table has a top-level await.
 
 import { testEngine } from '../../support/engines.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { combinedCases } from './cases.js';
 import { comparisonOn, rowsFor } from './run.js';
 
-const { serial: test } = judge('etcd', 'openssl');
+const { serial: test } = requires('etcd', 'openssl');
 
 /** All cases together could exceed a test's time limit on a busy machine. */
 const parts = 5;

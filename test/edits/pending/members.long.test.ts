@@ -1,11 +1,11 @@
 // The cases that take too long for CI. single.long.test.ts runs them on etcd.
 
 import { testEngine } from '../../support/engines.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { combinedCases, singleCases } from './cases.js';
 import { comparisonOn, rowsFor } from './run.js';
 
-const { serial: test } = judge('etcd', 'openssl');
+const { serial: test } = requires('etcd', 'openssl');
 
 const onThreeMembers = comparisonOn(testEngine(), 'three members');
 const onPlainCluster = comparisonOn(testEngine(), 'plain');

@@ -1,8 +1,8 @@
 import { bothEngines } from '../../support/engines.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { checkMissingMembers } from './missing-member.js';
 
-const { serial: test } = judge('etcd', 'etcdctl');
+const { serial: test } = requires('etcd', 'etcdctl');
 
 for (const engine of bothEngines)
   test(`${engine}: a revocation reaches or names a member that the plan lacks`, (t) =>

@@ -1,9 +1,9 @@
 import { testEngine } from '../../support/engines.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { singleCases, titleOf } from './cases.js';
 import { beginnings, comparisonOn, rowsFor } from './run.js';
 
-const { serial: test } = judge('etcd', 'openssl');
+const { serial: test } = requires('etcd', 'openssl');
 
 // The other files of this folder run on the included store.
 for (const beginning of beginnings) {

@@ -1,9 +1,9 @@
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { search } from '../trials.js';
 import { adoptedClusters } from './run.js';
 
 // The random search on adopted clusters. ../README.md lists its variables.
 
-judge('etcd', 'etcdctl', 'curl', 'openssl').test('the invariants hold after every step on adopted clusters', (t) =>
+requires('etcd', 'etcdctl', 'curl', 'openssl').test('the invariants hold after every step on adopted clusters', (t) =>
   search(t, adoptedClusters),
 );

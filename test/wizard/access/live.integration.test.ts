@@ -3,7 +3,7 @@ import type { ExecutionContext } from 'ava';
 import { bothEngines, testEngine } from '../../support/engines.js';
 import { asUser, etcdctlFor } from '../../support/etcdctl.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 const engine = testEngine();
 
@@ -36,7 +36,7 @@ const declared = `access:
 `;
 
 for (const engine of bothEngines) {
-  judge('etcd', 'etcdctl').test(
+  requires('etcd', 'etcdctl').test(
     `access apply reconciles a running cluster with an access file: ${engine}`,
     async (t) => {
       const { cluster, etcdctl } = await live(t, engine);
@@ -74,7 +74,7 @@ for (const engine of bothEngines) {
     },
   );
 
-  judge('etcd', 'etcdctl').test(
+  requires('etcd', 'etcdctl').test(
     `access plan detects drift, and ignores equivalent permissions: ${engine}`,
     async (t) => {
       const { cluster, etcdctl } = await live(t, engine);
@@ -189,7 +189,7 @@ async function takesPasswords(t: ExecutionContext, cluster: TestCluster): Promis
   t.regex(readFileSync(cluster.at('access.html'), 'utf8'), /<th scope="col"><code>prefix \/app\/<\/code><\/th>/);
 }
 
-judge(...(engine === 'etcd' ? ['etcd'] : [])).test(
+requires(...(engine === 'etcd' ? ['etcd'] : [])).test(
   `access commands export and explain permissions, set passwords, and do not lock out the operator: ${engine}`,
   async (t) => {
     const cluster = await appliedCluster(t, { engine });

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../support/folders.js';
 import { handMadeEtcd } from '../../support/hand-made-etcd.js';
 import { execute } from '../../support/programs.js';
 import { runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 /** Issues `file`.crt and `file`.key with the CA in `folder`. */
 async function issue(folder: string, commonName: string, file: string): Promise<void> {
@@ -17,7 +17,7 @@ async function issue(folder: string, commonName: string, file: string): Promise<
   });
 }
 
-judge('etcd', 'etcdctl', 'openssl').test(
+requires('etcd', 'etcdctl', 'openssl').test(
   'auth is enabled on an adopted cluster only after its clients were listed and that was confirmed',
   async (t) => {
     const { folder, endpoints, asRoot, etcdctl, stop } = await handMadeEtcd(t, { asks: true });

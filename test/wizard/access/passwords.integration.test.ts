@@ -2,7 +2,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { appliedCluster, rootClient } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine });
@@ -48,4 +48,4 @@ const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => 
 };
 
 test('a changed password in a kit replaces the previous one in the store: the included store', follows('included'));
-judge('etcd').test('a changed password in a kit replaces the previous one in the store: etcd', follows('etcd'));
+requires('etcd').test('a changed password in a kit replaces the previous one in the store: etcd', follows('etcd'));

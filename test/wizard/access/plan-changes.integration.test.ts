@@ -3,15 +3,15 @@ import { testEngine } from '../../support/engines.js';
 import { etcdctlAs, isAllowed, kitFlags } from '../../support/etcdctl.js';
 import { discardData, succeed } from '../../support/filled-clusters.js';
 import { appliedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { writeState } from '../../support/state.js';
 
 const engine = testEngine();
 
-const judges = judge('etcd', 'etcdctl');
+const withTools = requires('etcd', 'etcdctl');
 const denied = /permission denied/;
 
-judges.test(`up, init and bootstrap revoke what the plan has narrowed, and nothing else: ${engine}`, async (t) => {
+withTools.test(`up, init and bootstrap revoke what the plan has narrowed, and nothing else: ${engine}`, async (t) => {
   const cluster = await appliedCluster(t, { engine });
   const run = (...words: string[]) => succeed(t, cluster.run(words));
   const edit = (from: string, to: string) => cluster.writePlan((plan) => plan.replace(from, to));
@@ -48,7 +48,7 @@ judges.test(`up, init and bootstrap revoke what the plan has narrowed, and nothi
   t.notRegex(await run('status'), /warning: (role|user) /);
 });
 
-judges.test(`after a restore, access is that of the present plan: ${engine}`, async (t) => {
+withTools.test(`after a restore, access is that of the present plan: ${engine}`, async (t) => {
   const cluster = await appliedCluster(t, { engine });
   const run = (...words: string[]) => succeed(t, cluster.run(words));
   const [root, app] = [etcdctlAs(cluster, 'root'), etcdctlAs(cluster, 'app')];

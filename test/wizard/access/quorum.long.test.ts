@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { appliedCluster, rootClient } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { eventually } from '../../support/wait.js';
 
 /** Enough that a busy machine has steps left after both interruptions. */
@@ -65,8 +65,8 @@ const isBrokenOff = (engine: 'included' | 'etcd') => async (t: ExecutionContext)
   }
 };
 
-judge('etcd').test(
+requires('etcd').test(
   'access apply resumes after being killed and after a loss of quorum: the included store',
   isBrokenOff('included'),
 );
-judge('etcd').test('access apply resumes after being killed and after a loss of quorum: etcd', isBrokenOff('etcd'));
+requires('etcd').test('access apply resumes after being killed and after a loss of quorum: etcd', isBrokenOff('etcd'));

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { etcdctlAs } from '../../support/etcdctl.js';
 import { plannedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 /** The example in the documentation. */
 const example = /### Users for backups and monitoring\n\n```yaml\n(.*?)```/s.exec(
@@ -27,11 +27,11 @@ const mayDo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   t.regex(await etcdctlAs(cluster, 'monitor')('get', '/app/x'), refused);
 };
 
-judge('etcdctl').test(
+requires('etcdctl').test(
   'the documented backup, audit and monitoring users have the intended permissions: the included store',
   mayDo('included'),
 );
-judge('etcd').test(
+requires('etcd').test(
   'the documented backup, audit and monitoring users have the intended permissions: etcd',
   mayDo('etcd'),
 );

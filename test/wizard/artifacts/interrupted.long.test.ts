@@ -8,7 +8,7 @@ import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
 import { filesBelow, keysBelow, serialsIn, temporaryFolder } from '../../support/folders.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { samplePlan } from '../../support/plans.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 const script = fileURLToPath(new URL('apply-once.js', import.meta.url));
 
@@ -30,7 +30,7 @@ async function runUntil(dir: string, step = 0): Promise<Run> {
   return { code, said };
 }
 
-judge('openssl').test('apply resumes after each of many kills, completes DIR, and replaces no key', async (t) => {
+requires('openssl').test('apply resumes after each of many kills, completes DIR, and replaces no key', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   let keys = new Map<string, string>();
   let run: Run = { code: null, said: '' };

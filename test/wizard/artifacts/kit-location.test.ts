@@ -8,7 +8,7 @@ import { addRelocation } from '../../../wizard/artifacts/kit-relocation.js';
 import { packedKitFolderName } from '../../../wizard/operations/portal/kit-name.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 const settings = kitEnvironment({
   user: 'ann',
@@ -20,7 +20,7 @@ const settings = kitEnvironment({
 });
 
 for (const shell of ['bash', 'zsh', 'dash', 'fish'])
-  judge(shell).test(`${shell} finds a browser kit's certificate, or says where to source its settings`, (t) => {
+  requires(shell).test(`${shell} finds a browser kit's certificate, or says where to source its settings`, (t) => {
     const home = realpathSync(temporaryFolder(t));
     const folder = join(home, "kit's $copy");
     mkdirSync(folder);
@@ -53,7 +53,7 @@ ${kitCheck}`;
 });
 
 for (const shell of ['bash', 'zsh', 'dash', 'fish'])
-  judge(shell).test(`${shell} finds the files of a kit in DIR, and of a copy`, async (t) => {
+  requires(shell).test(`${shell} finds the files of a kit in DIR, and of a copy`, async (t) => {
     const original = (await appliedCluster(t, { count: 1 })).at('users/app');
     const home = temporaryFolder(t);
     const copy = join(home, "kit's $copy");

@@ -5,10 +5,10 @@ import { CompanyPki } from '../../support/company-pki.js';
 import { canWrite, certificateAt, copyKit, exits } from '../../support/kit-copies.js';
 import { appliedCluster, type ClusterOptions, plannedCluster } from '../../support/local-cluster.js';
 import { main, runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { openPane } from '../../support/tmux.js';
 
-const { serial: test } = judge('openssl', 'etcd', 'etcdctl', 'tmux');
+const { serial: test } = requires('openssl', 'etcd', 'etcdctl', 'tmux');
 
 async function setUp(t: ExecutionContext, options: ClusterOptions = {}) {
   const cluster = await plannedCluster(t, options);

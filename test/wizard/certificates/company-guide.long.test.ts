@@ -2,13 +2,13 @@ import { CompanyPki } from '../../support/company-pki.js';
 import { engineOfRow, testEngine } from '../../support/engines.js';
 import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
 import { appliedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { rotateBetweenChains } from './company-chain.js';
 import { followCompanyGuide } from './company-guide.js';
 
 const engine = testEngine();
 
-const { serial } = judge('etcd', 'etcdctl', 'openssl', 'curl');
+const { serial } = requires('etcd', 'etcdctl', 'openssl', 'curl');
 
 serial(`the guide to a company's CA works on three members without a failed request: ${engine}`, (t) =>
   followCompanyGuide(t, { engine, count: 3 }),

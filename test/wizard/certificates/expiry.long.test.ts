@@ -10,7 +10,7 @@ import { plannedCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
 import { prepared } from '../../support/prepared-cluster.js';
 import { runHere, runHint } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { localCertificate } from '../portal/company-ca.js';
 import { joined, renews } from '../portal/kits.js';
 import { recordsOf, runningPortal } from '../portal/portal.js';
@@ -25,7 +25,7 @@ import {
   siteAt,
 } from './expiry-cases.js';
 
-judge('openssl').serial('every report names a certificate that is due, and its hint renews it', async (t) => {
+requires('openssl').serial('every report names a certificate that is due, and its hint renews it', async (t) => {
   const { dir, writePlan } = await plannedCluster(t);
   writePlan((text) => text + shortCa);
   await applyLongAgo(dir);
@@ -34,7 +34,7 @@ judge('openssl').serial('every report names a certificate that is due, and its h
   for (const each of [...dirCases, fileCase('m1/server'), caCase]) await checkExpiryCase(t, site, each);
 });
 
-judge('openssl').serial(
+requires('openssl').serial(
   'the certificates of the portal and the API server are reported and renewed likewise',
   async (t) => {
     const { dir, at, writePlan } = await plannedCluster(t);
@@ -69,7 +69,7 @@ judge('openssl').serial(
   },
 );
 
-judge('openssl').serial(
+requires('openssl').serial(
   'without a plan, certificates outside DIR are checked until they are issued again',
   async (t) => {
     const folder = temporaryFolder(t);
@@ -120,7 +120,7 @@ test.serial('a server that does not respond is unknown, which changes no exit co
   t.regex(readFileSync(cluster.at('../metrics'), 'utf8'), /^quorate_certificate_unknown\{.*portal\/server.*\} 1$/m);
 });
 
-judge('openssl', 'curl').serial(
+requires('openssl', 'curl').serial(
   "a device that has stopped renewing is reported, although its user's other one renews",
   async (t) => {
     const portal = await runningPortal(t);

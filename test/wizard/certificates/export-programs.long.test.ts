@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 // Each export is opened by the program that it is for.
 
@@ -38,7 +38,7 @@ function outputOf(t: ExecutionContext, program: string, ...args: readonly string
   return stdout + stderr;
 }
 
-judge('haproxy').test('HAProxy loads the combined file', async (t) => {
+requires('haproxy').test('HAProxy loads the combined file', async (t) => {
   const page = readFileSync(new URL('../../../../docs/reference/commands.md', import.meta.url), 'utf8');
   const [, format = ''] = /--format (\S+) --out \/etc\/haproxy/.exec(page) ?? [];
   const file = await exported(t, 'm1/server', format);
@@ -47,7 +47,7 @@ judge('haproxy').test('HAProxy loads the combined file', async (t) => {
   outputOf(t, 'haproxy', '-c', '-f', `${file}.cfg`);
 });
 
-judge('nginx').test('nginx loads the PEM files', async (t) => {
+requires('nginx').test('nginx loads the PEM files', async (t) => {
   const folder = await exported(t, 'm1/server', 'pem');
   const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
     .map((kind) => `${kind}_temp_path ${kind};`)
@@ -58,7 +58,7 @@ judge('nginx').test('nginx loads the PEM files', async (t) => {
   t.regex(outputOf(t, 'nginx', '-t', '-e', 'stderr', '-p', folder, '-c', 'nginx.conf'), /test is successful/);
 });
 
-judge('keytool').test('Java trusts the CA of a truststore', async (t) => {
+requires('keytool').test('Java trusts the CA of a truststore', async (t) => {
   const file = await exported(t, 'root', 'truststore', '--password-env', 'P12');
   const listed = outputOf(t, 'keytool', '-list', '-keystore', file, '-storepass', password);
   t.regex(listed, /contains 1 entry[\s\S]*demo ca [0-9a-f]{8}, .*trustedCertEntry/);
@@ -67,7 +67,7 @@ judge('keytool').test('Java trusts the CA of a truststore', async (t) => {
 for (const more of [[], ['--legacy']]) {
   const form = ['pkcs12', ...more].join(' ');
 
-  judge('pk12util', 'certutil').test(`NSS, which keeps the keys of Firefox, imports ${form}`, async (t) => {
+  requires('pk12util', 'certutil').test(`NSS, which keeps the keys of Firefox, imports ${form}`, async (t) => {
     const file = await exported(t, 'root', 'pkcs12', '--password-env', 'P12', ...more);
     const database = ['-d', dirname(file)];
     outputOf(t, 'certutil', '-N', '--empty-password', ...database);
@@ -76,7 +76,7 @@ for (const more of [[], ['--legacy']]) {
     t.regex(outputOf(t, 'certutil', '-L', ...database), /^root +u,u,u$/m);
   });
 
-  judge('pwsh').test(`.NET loads ${form} within its default limits`, async (t) => {
+  requires('pwsh').test(`.NET loads ${form} within its default limits`, async (t) => {
     const file = await exported(t, 'root', 'pkcs12', '--password-env', 'P12', ...more);
     const load = `[Security.Cryptography.X509Certificates.X509CertificateLoader]::LoadPkcs12FromFile('${file}', '${password}')`;
     t.is(

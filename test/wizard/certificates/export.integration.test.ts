@@ -19,11 +19,11 @@ import { readSecret, type SecretInput } from '../../../wizard/cli/secret-input.j
 import { Terminal } from '../../../wizard/cli/terminal.js';
 import { filesBelow, temporaryFolder } from '../../support/folders.js';
 import { type Ended, main, quorate, runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { openPane } from '../../support/tmux.js';
 
-const openssl = judge('openssl');
-const tmux = judge('tmux', 'openssl');
+const openssl = requires('openssl');
+const tmux = requires('tmux', 'openssl');
 
 const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }
@@ -330,7 +330,7 @@ test('invalid exports are rejected with a reason and a hint', async (t) => {
 });
 
 const pyYaml = spawnSync('python3', ['-c', 'import yaml']).status === 0;
-judge(pyYaml ? 'python3' : 'python3-yaml').test('another parser reads the same Secret', async (t) => {
+requires(pyYaml ? 'python3' : 'python3-yaml').test('another parser reads the same Secret', async (t) => {
   const { run } = setting(t);
   const { stdout } = await run('export', 'ops', '--format', 'k8s-secret', '--secret-name', 'yes', '--out', '-');
   const script = 'import json, sys, yaml; json.dump(yaml.safe_load(sys.stdin), sys.stdout)';

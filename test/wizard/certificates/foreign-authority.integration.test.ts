@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { asUser, type EtcdctlOptions, isAllowed } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { plannedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { eventually } from '../../support/wait.js';
 
 /** What makes these CAs -> the extensions that they have. */
@@ -17,7 +17,7 @@ for (const [engine, maker] of [
   ['included', 'kubeadm'],
   ['etcd', 'kubeadm'],
 ] as const)
-  judge('openssl', 'etcd', 'etcdctl').test(
+  requires('openssl', 'etcd', 'etcdctl').test(
     `a cluster of ${engine} runs with a CA as ${maker} makes it, and refuses revoked users`,
     async (t) => {
       const folder = temporaryFolder(t);

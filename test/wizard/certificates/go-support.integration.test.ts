@@ -1,9 +1,9 @@
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { createRsaCompany, pss } from './rsa-company.js';
 
-judge('openssl').serial("a CA that Go can't verify is refused with the reason", async (t) => {
+requires('openssl').serial("a CA that Go can't verify is refused with the reason", async (t) => {
   const company = createRsaCompany(t);
   const importCa = (options: readonly string[]) =>
     runHere(['cert', 'ca-import', ...options, '--dir', temporaryFolder(t)]);

@@ -3,10 +3,10 @@ import { succeed } from '../../support/filled-clusters.js';
 import { plannedCluster } from '../../support/local-cluster.js';
 import { quorate } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { createRsaCompany, pss } from './rsa-company.js';
 
-judge('openssl', 'etcdctl').serial(
+requires('openssl', 'etcdctl').serial(
   "a cluster whose CA Go can't verify still starts, and doctor reports it until it is repaired",
   async (t) => {
     const [cluster, main] = await Promise.all([plannedCluster(t), releasedMain('0.7.0')]);

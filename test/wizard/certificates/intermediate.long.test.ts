@@ -2,13 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { testEngine } from '../../support/engines.js';
 import { plannedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 const engine = testEngine();
 
 const words = { QUORATE_CA_PASSPHRASE: 'correct horse' };
 
-judge('etcd', 'etcdctl').serial(
+requires('etcd', 'etcdctl').serial(
   `members of the engine ${engine} run with an intermediate under a root whose key is elsewhere`,
   async (t) => {
     const cluster = await plannedCluster(t, { engine, count: 3 });

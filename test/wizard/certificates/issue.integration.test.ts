@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { filesBelow, serialsIn, temporaryFolder } from '../../support/folders.js';
 import { type Ended, runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 
 const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }

@@ -3,9 +3,9 @@ import type { ExecutionContext } from 'ava';
 import { CompanyPki } from '../../support/company-pki.js';
 import { copyKit, exits } from '../../support/kit-copies.js';
 import { plannedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
-const { serial: test } = judge('openssl');
+const { serial: test } = requires('openssl');
 
 /** A company whose issuing CA, below its root, signs the cluster's requests. */
 async function setUp(t: ExecutionContext) {

@@ -9,9 +9,9 @@ import { keyTypesIn } from '../../support/keys.js';
 import { exits } from '../../support/kit-copies.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
-import { judge, unavailable } from '../../support/required-tools.js';
+import { requires, unavailable } from '../../support/required-tools.js';
 
-const withMlDsa = supportsMlDsa() ? judge() : unavailable('this Node.js lacks ML-DSA', true);
+const withMlDsa = supportsMlDsa() ? requires() : unavailable('this Node.js lacks ML-DSA', true);
 
 test('a new cluster gets only P-384 keys', async (t) => {
   const dir = temporaryFolder(t);

@@ -9,10 +9,10 @@ import { inspectEndpoint, type TlsProbeTarget } from '../../../wizard/certificat
 import { type Bench, bench, later } from '../../pki/setting.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { quorate } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 for (const engine of ['included', 'etcd'] as const) {
-  judge(...(engine === 'etcd' ? ['etcd', 'etcdctl'] : [])).test(
+  requires(...(engine === 'etcd' ? ['etcd', 'etcdctl'] : [])).test(
     `cert verify accepts a running member of ${engine}, and reports a rejected client certificate`,
     async (t) => {
       const cluster = await appliedCluster(t, { count: 1, engine });

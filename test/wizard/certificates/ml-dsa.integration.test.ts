@@ -7,11 +7,11 @@ import { keyTypesIn } from '../../support/keys.js';
 import { exits } from '../../support/kit-copies.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
-import { judge, unavailable } from '../../support/required-tools.js';
+import { requires, unavailable } from '../../support/required-tools.js';
 
 // ml-dsa.long.test.ts has the running cluster, OpenSSL and Go.
 
-const withMlDsa = supportsMlDsa() ? judge() : unavailable('this Node.js lacks ML-DSA', true);
+const withMlDsa = supportsMlDsa() ? requires() : unavailable('this Node.js lacks ML-DSA', true);
 
 for (const keyType of mlDsaKeyTypes)
   withMlDsa.test(`an ${keyType} CA issues, signs requests of any type, revokes and verifies`, async (t) => {

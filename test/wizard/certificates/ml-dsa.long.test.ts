@@ -5,14 +5,14 @@ import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
 import { copyOut } from '../../support/kit-copies.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
-import { judge, unavailable } from '../../support/required-tools.js';
+import { requires, unavailable } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { beginMove } from '../portal/key-move.js';
 import { done, fails } from '../portal/kits.js';
 
 // `.ci/install --long` installs OpenSSL 3.5 or later as openssl-pq, and Go 1.27 as go-1.27.
 
-const tools = supportsMlDsa() ? judge('openssl-pq', 'go-1.27') : unavailable('this Node.js lacks ML-DSA', true);
+const tools = supportsMlDsa() ? requires('openssl-pq', 'go-1.27') : unavailable('this Node.js lacks ML-DSA', true);
 
 /** Whether a copy of a kit can write through every member. */
 async function writes({ members }: TestCluster, kit: string, user: string): Promise<boolean[]> {

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { type Piece, workshop } from '../../pki/workshop.js';
 import { runEtcdctl } from '../../support/etcdctl.js';
 import { plannedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 for (const engine of ['included', 'etcd'] as const) {
-  judge('etcd', 'etcdctl', 'openssl').serial(
+  requires('etcd', 'etcdctl', 'openssl').serial(
     `members of ${engine} run under a name-constrained CA, and reject certificates for other names`,
     async (t) => {
       const cluster = await plannedCluster(t, { engine, count: 2 });

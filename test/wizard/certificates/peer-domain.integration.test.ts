@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { prepared } from '../../support/prepared-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
-judge('etcd').test(
+requires('etcd').test(
   'pki.peerDomain can be added while members run, and changed only while they are stopped',
   async (t) => {
     const { cluster, run, done } = await prepared(t, { engine: 'etcd' });

@@ -6,7 +6,7 @@ import { dayMs } from '#pki';
 import { pkiSchema } from '../../../wizard/plan/schema.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { execute } from '../../support/programs.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { createPlan, run, writeDir } from '../decisions/fixtures.js';
 
 const ca = 'pki/ca.crt';
@@ -62,7 +62,7 @@ test('every field of pki has a case', (t) => {
 });
 
 for (const [field, { pki, engine = 'included', command, expected }] of Object.entries(cases))
-  judge('openssl').test(`pki.${field} shows in the certificates`, async (t) => {
+  requires('openssl').test(`pki.${field} shows in the certificates`, async (t) => {
     const dir = temporaryFolder(t);
     await writeDir(dir, createPlan({ cluster: { name: 'demo', engine }, pki }));
     if (command !== undefined) await run(t, dir, command);

@@ -5,7 +5,7 @@ import { connect, type TLSSocket } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
 import { daysAgo } from '../../support/dates.js';
 import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { eventually } from '../../support/wait.js';
 
 const dayMs = 86_400_000;
@@ -137,7 +137,7 @@ test(
   'the included member presents a renewed certificate without a restart, and keeps its connections',
   pickedUp('included'),
 );
-judge('etcd').test(
+requires('etcd').test(
   'etcd presents a renewed certificate without a restart, and keeps its connections',
   pickedUp('etcd'),
 );

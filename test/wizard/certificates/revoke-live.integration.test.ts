@@ -5,7 +5,7 @@ import { connect } from 'node:tls';
 import type { ExecutionContext } from 'ava';
 import { asUser, etcdctlFor, kitFlags, runEtcdctl } from '../../support/etcdctl.js';
 import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { eventually } from '../../support/wait.js';
 
 /** A connection with a user's certificate that says nothing, and when it was closed. */
@@ -48,7 +48,7 @@ async function revokeMember(t: ExecutionContext, cluster: TestCluster): Promise<
 }
 
 for (const engine of ['included', 'etcd'] as const) {
-  judge('etcd', 'etcdctl').test(
+  requires('etcd', 'etcdctl').test(
     `a user who is revoked is refused by running members of ${engine}, without a restart, and others are not`,
     async (t) => {
       const cluster = await appliedCluster(t, { engine, count: 3 });

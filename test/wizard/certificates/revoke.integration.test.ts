@@ -17,9 +17,9 @@ import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { type Ended, quorate, runHere, start } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 
 const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }

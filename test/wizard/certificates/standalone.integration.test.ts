@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { execute } from '../../support/programs.js';
 import { runHere, runHint } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 
 const openssl = (...args: string[]): Buffer => execFileSync('openssl', args, { stdio: 'pipe' });
@@ -25,7 +25,7 @@ function emptyDir(t: ExecutionContext) {
   return { dir, run, done, json: async (...args: string[]) => JSON.parse((await done(...args, '--json')).stdout) };
 }
 
-judge('etcd', 'etcdctl', 'curl').test(
+requires('etcd', 'etcdctl', 'curl').test(
   'one command leads from an empty folder to a certificate that curl and etcdctl accept',
   async (t) => {
     const { dir, json } = emptyDir(t);
@@ -108,7 +108,7 @@ test('a DIR that has lost its plan or its CA gets no new CA', async (t) => {
   }
 });
 
-judge('openssl').test('further names of a request are only granted by the line in the hint', async (t) => {
+requires('openssl').test('further names of a request are only granted by the line in the hint', async (t) => {
   const { dir, run } = emptyDir(t);
   const csr = join(dir, '../db.csr');
   const names = 'subjectAltName=DNS:db1.example.org,DNS:db.example.org,IP:10.0.0.1';
@@ -137,7 +137,7 @@ judge('openssl').test('further names of a request are only granted by the line i
   ]);
 });
 
-judge('openssl').test(
+requires('openssl').test(
   'show, verify and lint pair files by content, whatever their names and folders are',
   async (t) => {
     const { make } = await workshop(t);
@@ -193,7 +193,7 @@ judge('openssl').test(
   },
 );
 
-judge('openssl').test('a mail address in the request of a user is left out, with a note', async (t) => {
+requires('openssl').test('a mail address in the request of a user is left out, with a note', async (t) => {
   const { dir, done } = emptyDir(t);
   const csr = join(dir, '../ann.csr');
   openssl(

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { temporaryFolder } from '../../support/folders.js';
 import { type Ended, main, quorate, runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }
@@ -151,7 +151,7 @@ test('missing and unparsable certificate files are reported as findings', async 
   );
 });
 
-judge('openssl').test(
+requires('openssl').test(
   'a certificate that was signed with the CA key outside Quorate is reported as missing from the ledger',
   async (t) => {
     const { at, verify } = setting(t);
@@ -203,47 +203,50 @@ test('certificates of an intermediate CA are valid, and apply repairs an incompl
   t.is((await runHere(['cert', 'verify', '--dir', dir])).code, 0);
 });
 
-judge('openssl').test('the hints fix a revoked certificate, a weak key, missing usages and a stale CRL', async (t) => {
-  const { at, verify } = setting(t);
-  const list = at('members/m1/etc/quorate-crl/ca.crl.der');
-  const old = readFileSync(list);
-  const revoked = await runHere(['cert', 'revoke', 'ops', '--yes', '--dir', at()]);
-  t.is(revoked.code, 0, revoked.stderr);
-  writeFileSync(list, old);
-  // Signed by the authority all the same, as somebody with openssl does it.
-  const etc = (name: string): string => at('members/m1/etc/quorate', name);
-  const options = { stdio: 'ignore' } as const;
-  const made = [
-    '-new',
-    '-newkey',
-    'rsa:1024',
-    '-nodes',
-    '-subj',
-    '/CN=m1',
-    '-keyout',
-    etc('server.key'),
-    '-out',
-    at('x.csr'),
-  ];
-  const names = 'subjectAltName=DNS:localhost,IP:127.0.0.1,IP:::1,DNS:m1,IP:10.0.0.1';
-  execFileSync('openssl', ['req', ...made, '-addext', names], options);
-  const signer = ['-CA', at('pki/ca.crt'), '-CAkey', at('pki/ca.key'), '-copy_extensions', 'copy', '-days', '300'];
-  execFileSync('openssl', ['x509', '-req', '-in', at('x.csr'), ...signer, '-out', etc('server.crt')], options);
-  const all = found(await verify('--json'));
-  t.deepEqual(
-    all.map(({ code, path }) => `${path.split('/').at(-1)} ${code}`),
-    [
-      'ca.crl.der list-stale',
-      'server.crt not-in-ledger',
-      'server.crt no-usages',
-      'server.crt weak-key',
-      'ops.crt revoked',
-    ],
-  );
-  for (const next of nextsOf(all)) follow(next);
-  const after = await verify();
-  t.is(after.code, 0, after.stdout);
-});
+requires('openssl').test(
+  'the hints fix a revoked certificate, a weak key, missing usages and a stale CRL',
+  async (t) => {
+    const { at, verify } = setting(t);
+    const list = at('members/m1/etc/quorate-crl/ca.crl.der');
+    const old = readFileSync(list);
+    const revoked = await runHere(['cert', 'revoke', 'ops', '--yes', '--dir', at()]);
+    t.is(revoked.code, 0, revoked.stderr);
+    writeFileSync(list, old);
+    // Signed by the authority all the same, as somebody with openssl does it.
+    const etc = (name: string): string => at('members/m1/etc/quorate', name);
+    const options = { stdio: 'ignore' } as const;
+    const made = [
+      '-new',
+      '-newkey',
+      'rsa:1024',
+      '-nodes',
+      '-subj',
+      '/CN=m1',
+      '-keyout',
+      etc('server.key'),
+      '-out',
+      at('x.csr'),
+    ];
+    const names = 'subjectAltName=DNS:localhost,IP:127.0.0.1,IP:::1,DNS:m1,IP:10.0.0.1';
+    execFileSync('openssl', ['req', ...made, '-addext', names], options);
+    const signer = ['-CA', at('pki/ca.crt'), '-CAkey', at('pki/ca.key'), '-copy_extensions', 'copy', '-days', '300'];
+    execFileSync('openssl', ['x509', '-req', '-in', at('x.csr'), ...signer, '-out', etc('server.crt')], options);
+    const all = found(await verify('--json'));
+    t.deepEqual(
+      all.map(({ code, path }) => `${path.split('/').at(-1)} ${code}`),
+      [
+        'ca.crl.der list-stale',
+        'server.crt not-in-ledger',
+        'server.crt no-usages',
+        'server.crt weak-key',
+        'ops.crt revoked',
+      ],
+    );
+    for (const next of nextsOf(all)) follow(next);
+    const after = await verify();
+    t.is(after.code, 0, after.stdout);
+  },
+);
 
 test('a mismatched CA key and a group-readable root key are reported', async (t) => {
   const { at, verify } = setting(t);

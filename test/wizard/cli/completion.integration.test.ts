@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { completeCommandLine } from '../../../wizard/cli/completion/complete.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { main, quorate } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 const names = { users: ['root', 'app'], members: ['m1', 'm2'] };
 
@@ -52,7 +52,7 @@ function workplace(t: ExecutionContext): { cwd: string; env: NodeJS.ProcessEnv }
   return { cwd, env: { ...process.env, QUORATE_DIR: '', PATH: path } };
 }
 
-judge('bash').test('bash completes commands, names of DIR, and files whose names have spaces', (t) => {
+requires('bash').test('bash completes commands, names of DIR, and files whose names have spaces', (t) => {
   const place = workplace(t);
   const press = (...words: string[]): string => {
     const script = `source <(quorate completion bash)
@@ -65,7 +65,7 @@ judge('bash').test('bash completes commands, names of DIR, and files whose names
   t.is(press('user', 'approve', 'req'), 'request one.csr\n');
 });
 
-judge('zsh').test('zsh accepts the script, and completes commands with it', (t) => {
+requires('zsh').test('zsh accepts the script, and completes commands with it', (t) => {
   const place = workplace(t);
   const script = `autoload -Uz compinit && compinit -u -D
     source <(quorate completion zsh)
@@ -75,7 +75,7 @@ judge('zsh').test('zsh accepts the script, and completes commands with it', (t) 
   t.regex(said, /^down:stop the members/);
 });
 
-judge('fish').test('fish accepts the script, and completes commands with it', (t) => {
+requires('fish').test('fish accepts the script, and completes commands with it', (t) => {
   const place = workplace(t);
   const script = 'quorate completion fish | source; complete -C "quorate dow"';
   t.regex(execFileSync('fish', ['-c', script], { ...place, encoding: 'utf8' }), /^down\tstop the members/);

@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path';
 import { exits } from '../../support/kit-copies.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
-const git = judge('git');
+const git = requires('git');
 const environment = { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' };
 const gitIn = (cwd: string, ...args: readonly string[]): string =>
   execFileSync('git', args, { cwd, env: environment, encoding: 'utf8', stdio: 'pipe' });

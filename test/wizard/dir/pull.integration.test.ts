@@ -20,7 +20,7 @@ import { authorityFiles } from '#pki';
 import { ciphertextOf, ensureSigningKey, readDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { quorate, runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 /** Its members never run, so nothing is reached. */
 async function shared(t: ExecutionContext, key?: string) {
@@ -131,7 +131,7 @@ function revokedIn(dir: string): readonly string[] {
   );
 }
 
-judge('openssl').test('copies with the same number are told apart, and both keep their revocations', async (t) => {
+requires('openssl').test('copies with the same number are told apart, and both keep their revocations', async (t) => {
   const { ann, bob, done, pull } = await twoAdmins(t);
   await done('cert revoke one --yes', ann);
   await done('cert revoke two --yes', bob);
@@ -144,7 +144,7 @@ judge('openssl').test('copies with the same number are told apart, and both keep
   t.regex(await pull(ann, bob), /already has copy 5/);
 });
 
-judge('openssl').test('the copy with more changes continues, with the revocations of the other', async (t) => {
+requires('openssl').test('the copy with more changes continues, with the revocations of the other', async (t) => {
   const { ann, bob, done, pull } = await twoAdmins(t);
   await done('cert revoke one --yes', ann);
   for (const name of ['three', 'four']) await done(`cert issue client ${name}`, bob);
@@ -165,7 +165,7 @@ judge('openssl').test('the copy with more changes continues, with the revocation
   }
 });
 
-judge('openssl').test('a diverged copy with the header of 0.2.0 is recognised by its contents', async (t) => {
+requires('openssl').test('a diverged copy with the header of 0.2.0 is recognised by its contents', async (t) => {
   const { ann, bob, done, pull } = await twoAdmins(t);
   await done('cert revoke one --yes', ann);
   await done('cert issue client three', bob);
@@ -191,7 +191,7 @@ test('a pull names a removed user whom the diverged plan still has', async (t) =
   t.regex(await pull(ann, bob), /quorate user remove eve[\s\S]*kept 1 revocation/);
 });
 
-judge('openssl').test('a pull that lacks the passphrase to keep a revocation changes nothing', async (t) => {
+requires('openssl').test('a pull that lacks the passphrase to keep a revocation changes nothing', async (t) => {
   const { ann, bob, keyFile, done } = await twoAdmins(t);
   await done('cert revoke one --yes', ann);
   await quorate(['cert', 'passphrase', '--new-passphrase-fd', '0', '--dir', bob], 'correct horse\n');

@@ -6,7 +6,7 @@ import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
 import { appliedCluster, plannedCluster, type TestCluster } from '../../support/local-cluster.js';
 import { mountNamespace, withMountNamespace } from '../../support/mounts.js';
 import { main } from '../../support/quorate.js';
-import { asRoot, judge } from '../../support/required-tools.js';
+import { asRoot, requires } from '../../support/required-tools.js';
 
 // What is wrong with a folder and the machine that it is on, through the command.
 
@@ -45,7 +45,7 @@ asRoot().test('doctor reports a plan file that another user owns', async (t) => 
   t.true((await look(cluster)).includes(`writable ${cluster.at('quorate.yaml')}`));
 });
 
-judge('etcd').test('doctor reports an etcd that started before its CA file changed', async (t) => {
+requires('etcd').test('doctor reports an etcd that started before its CA file changed', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd' });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.deepEqual(await look(cluster), []);

@@ -11,7 +11,7 @@ import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
 import { execute as run } from '../../support/programs.js';
 import { runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 
 const engine = testEngine();
@@ -98,7 +98,7 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
   );
 }
 
-judge('etcd', 'etcdctl').test(`doctor accepts a healthy cluster, and detects each injected fault: ${engine}`, (t) =>
+requires('etcd', 'etcdctl').test(`doctor accepts a healthy cluster, and detects each injected fault: ${engine}`, (t) =>
   checkOf(t, engine),
 );
 
@@ -126,7 +126,7 @@ test('doctor rejects combinations of options in which one would be ignored', asy
   }
 });
 
-judge('etcd', 'openssl').test(
+requires('etcd', 'openssl').test(
   'doctor reports the problems of an etcd that was set up as in common tutorials',
   async (t) => {
     const folder = temporaryFolder(t);
@@ -163,7 +163,7 @@ judge('etcd', 'openssl').test(
   },
 );
 
-judge('etcd', 'etcdctl').test('doctor explains separate clusters, a leftover alarm and a lost quorum', async (t) => {
+requires('etcd', 'etcdctl').test('doctor explains separate clusters, a leftover alarm and a lost quorum', async (t) => {
   const [one, other] = await Promise.all([startEtcd(t), startEtcd(t)]);
   const report = async (...endpoints: string[]): Promise<string> =>
     (await runHere(['doctor', '--endpoints', ...endpoints])).stdout;

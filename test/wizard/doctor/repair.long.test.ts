@@ -5,12 +5,12 @@ import type { ExecutionContext } from 'ava';
 import { serverCertificateRepairSteps } from '../../../wizard/certificates/verify/repair.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { runHere, runHint } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { examine, problemsOf } from './settings/examine.js';
 import { forClient, forServer, type Tutorial, tutorial } from './tutorial.js';
 
-const { serial: test } = judge('etcd', 'etcdctl', 'openssl');
+const { serial: test } = requires('etcd', 'etcdctl', 'openssl');
 
 interface Found {
   readonly code: string;

@@ -9,7 +9,7 @@ import { toDoctorReport } from '../../../wizard/doctor/skipped.js';
 import type { SkippedCheck } from '../../../wizard/errors/skipped.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
 import { main, runHere } from '../../support/quorate.js';
-import { asRoot, judge } from '../../support/required-tools.js';
+import { asRoot, requires } from '../../support/required-tools.js';
 import { examine, type Files } from './settings/examine.js';
 import { forClient, forServer, tutorial } from './tutorial.js';
 
@@ -130,7 +130,7 @@ privileged.serial('cert verify accounts for every file in a folder', async (t) =
   t.regex((await runHere(['cert', 'verify', site.folder])).stdout, /ca\.key: CA: other users can read the key/);
 });
 
-judge('etcd', 'openssl').serial('doctor names what the given options do not let it check', async (t) => {
+requires('etcd', 'openssl').serial('doctor names what the given options do not let it check', async (t) => {
   const site = await tutorial(t, `${validLeaves}; ca other; leaf server other db ${forServer}`);
   await site.start();
   const skipped = async (...words: readonly string[]) => skippedIn(await runHere(['doctor', '--json', ...words]));

@@ -14,7 +14,7 @@ import { etcdctlFor, runEtcdctl } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { samplePlan } from '../../support/plans.js';
 import { freePort } from '../../support/ports.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 import { verified } from '../../templates/systemd.js';
 
@@ -80,7 +80,7 @@ test('a member of the included engine reads the users and roles that apply write
 });
 
 for (const engine of engineNames) {
-  judge('systemd-analyze').test(`systemd accepts the units of engine ${engine} without warnings`, (t) => {
+  requires('systemd-analyze').test(`systemd accepts the units of engine ${engine} without warnings`, (t) => {
     const artifacts = desiredArtifacts(samplePlan(engine, 'systemd', 1), '/srv/quorate');
     const units = artifacts.flatMap((artifact) =>
       artifact.kind === 'file' && artifact.path.includes('/systemd/')
@@ -100,7 +100,7 @@ async function localPlan(): Promise<Plan> {
   return { ...plan, members };
 }
 
-judge('etcd', 'etcdctl').test(
+requires('etcd', 'etcdctl').test(
   "etcd and etcdctl work with the generated settings, and the peer port rejects a user's certificate",
   async (t) => {
     const plan = await localPlan();

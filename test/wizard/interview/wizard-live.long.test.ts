@@ -3,11 +3,11 @@ import { dirname, join } from 'node:path';
 import { plannedCluster } from '../../support/local-cluster.js';
 import { freePorts } from '../../support/ports.js';
 import { main, quorate } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { film, withoutChances } from '../../support/screens.js';
 import { answer, choose, openPane, type Pane, select } from '../../support/tmux.js';
 
-const terminal = judge('tmux');
+const terminal = requires('tmux');
 
 const menu = /^\? What do you want to do\?[\s\S]*⏎ select\s*$/m;
 const ended = /\? Back to the menu\? \(Y\/n\)\s*$/;

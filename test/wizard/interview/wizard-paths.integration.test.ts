@@ -5,17 +5,17 @@ import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { temporaryFolder } from '../../support/folders.js';
 import { main, quorate, runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { film } from '../../support/screens.js';
 import { answer, choose, openPane, select } from '../../support/tmux.js';
 
-const terminal = judge('tmux');
+const terminal = requires('tmux');
 
 const command = (dir: string): string => `env NO_COLOR=1 '${process.execPath}' '${main}' --dir '${dir}'`;
 
 /** Nothing listens on this port, so every login fails at once. */
 const unreachable = 'me@127.0.0.1:9';
-const withSsh = judge('tmux', 'ssh');
+const withSsh = requires('tmux', 'ssh');
 
 withSsh.test('servers can be pasted in lines, corrected after a failed login, and left for later', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
@@ -51,7 +51,7 @@ withSsh.test('servers can be pasted in lines, corrected after a failed login, an
   t.is((await quorate(['plan', '--dir', dir, '--offline'])).code, 0);
 });
 
-judge('tmux', 'openssl').test('the wizard issues only a certificate, and asks again after an error', async (t) => {
+requires('tmux', 'openssl').test('the wizard issues only a certificate, and asks again after an error', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   const pane = openPane(t, command(dir));
   await choose(pane, 'Where will', 'something else');
@@ -68,7 +68,7 @@ judge('tmux', 'openssl').test('the wizard issues only a certificate, and asks ag
   t.regex(execFileSync('openssl', verify, { cwd: dir, encoding: 'utf8' }), /OK/);
 });
 
-judge('tmux', 'openssl').test("the wizard writes only files, under the company's CA", async (t) => {
+requires('tmux', 'openssl').test("the wizard writes only files, under the company's CA", async (t) => {
   const folder = temporaryFolder(t);
   const dir = join(folder, 'quorate');
   const openssl = (line: string): string =>
@@ -106,7 +106,7 @@ judge('tmux', 'openssl').test("the wizard writes only files, under the company's
   t.true(existsSync(join(dir, 'members/m1/etc/kubernetes/manifests/m1.yaml')));
 });
 
-judge('ssh', 'etcd').test('init with bad hosts or answers writes nothing', async (t) => {
+requires('ssh', 'etcd').test('init with bad hosts or answers writes nothing', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   for (const [line, code, message] of [
     [`init ${unreachable} --yes`, 1, /Connection refused.*add --files-only/s],

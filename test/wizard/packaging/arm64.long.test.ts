@@ -8,12 +8,12 @@ import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { executeOnline } from '../../support/programs.js';
 import { main } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 
 // Downloads Node.js (from NODEJS_ORG_MIRROR, if it is set) and npm packages. Needs Debian's libstdc++6-arm64-cross and libatomic1-arm64-cross.
 
-judge('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built here serves a put', async (t) => {
+requires('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built here serves a put', async (t) => {
   const folder = temporaryFolder(t);
   const archive = join(folder, 'quorate.tar.gz');
   await executeOnline([process.execPath, main, 'program', archive, '--arch', 'arm64'], folder, {

@@ -17,7 +17,7 @@ import { withMounts } from '../../support/mounts.js';
 import { freePorts } from '../../support/ports.js';
 import { execute } from '../../support/programs.js';
 import { main } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { writeEtcdMirror } from './etcd-mirror.js';
 
 test.serial('a downloaded Node.js is verified, and then kept for runs without a network', async (t) => {
@@ -38,7 +38,7 @@ test.serial('a downloaded Node.js is verified, and then kept for runs without a 
   await t.throwsAsync(download('24.2.0'), { message: /^can't download http:/ });
 });
 
-judge('openssl').serial("the hint for a mirror with a company's CA says how to trust it", async (t) => {
+requires('openssl').serial("the hint for a mirror with a company's CA says how to trust it", async (t) => {
   const pki = new CompanyPki(temporaryFolder(t));
   pki.issue('mirror');
   const server = createHttpsServer({
@@ -67,60 +67,63 @@ test("a proxy's redirect is not taken for the server's", async (t) => {
   t.deepEqual(tunnels, ['mirror.invalid:443']);
 });
 
-judge('etcd').test('etcd is downloaded through a proxy and a redirect, and runs members on this machine', async (t) => {
-  const folder = temporaryFolder(t);
-  writeEtcdMirror(folder, defaultEtcdVersion);
-  const tunnels: (string | undefined)[] = [];
-  const server = createServer(({ url = '' }, response) => {
-    if (url.startsWith('/moved/')) response.writeHead(302, { location: url.replace('/moved', '') }).end();
-    else if (existsSync(join(folder, url))) createReadStream(join(folder, url)).pipe(response);
-    else response.writeHead(404).end();
-  }).on('connect', ({ url }, socket) => {
-    tunnels.push(url);
-    socket.write('HTTP/1.1 200 OK\r\n\r\n');
-    server.emit('connection', socket);
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.teardown(() => server.close().closeAllConnections());
-  const environment = {
-    PATH: folder,
-    XDG_CACHE_HOME: join(folder, 'cache'),
-    XDG_DATA_HOME: join(folder, 'data'),
-    QUORATE_DIR: join(folder, 'quorate'),
-    QUORATE_ETCD_MIRROR: 'http://me:secret@mirror.invalid/moved',
-    HTTP_PROXY: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-  };
-  const run = (...args: readonly string[]) => execute(process.execPath, [main, ...args], { env: environment });
-  await t.throwsAsync(run('init', '--etcd', '3.5.0', '--yes'), {
-    message: /can't download http:\/\/mirror\.invalid\S+: HTTP status 404\nhint: check that version 3\.5\.0 exists/,
-  });
-  t.false(existsSync(environment.QUORATE_DIR));
-  const { stdout } = await run('init', '--engine', 'etcd', '--for', 'coredns', '--dry-run');
-  t.regex(stdout, /engine: etcd.*prefix: \/skydns\//s);
-  t.deepEqual([...new Set(tunnels)], ['mirror.invalid:80']);
+requires('etcd').test(
+  'etcd is downloaded through a proxy and a redirect, and runs members on this machine',
+  async (t) => {
+    const folder = temporaryFolder(t);
+    writeEtcdMirror(folder, defaultEtcdVersion);
+    const tunnels: (string | undefined)[] = [];
+    const server = createServer(({ url = '' }, response) => {
+      if (url.startsWith('/moved/')) response.writeHead(302, { location: url.replace('/moved', '') }).end();
+      else if (existsSync(join(folder, url))) createReadStream(join(folder, url)).pipe(response);
+      else response.writeHead(404).end();
+    }).on('connect', ({ url }, socket) => {
+      tunnels.push(url);
+      socket.write('HTTP/1.1 200 OK\r\n\r\n');
+      server.emit('connection', socket);
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.teardown(() => server.close().closeAllConnections());
+    const environment = {
+      PATH: folder,
+      XDG_CACHE_HOME: join(folder, 'cache'),
+      XDG_DATA_HOME: join(folder, 'data'),
+      QUORATE_DIR: join(folder, 'quorate'),
+      QUORATE_ETCD_MIRROR: 'http://me:secret@mirror.invalid/moved',
+      HTTP_PROXY: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    };
+    const run = (...args: readonly string[]) => execute(process.execPath, [main, ...args], { env: environment });
+    await t.throwsAsync(run('init', '--etcd', '3.5.0', '--yes'), {
+      message: /can't download http:\/\/mirror\.invalid\S+: HTTP status 404\nhint: check that version 3\.5\.0 exists/,
+    });
+    t.false(existsSync(environment.QUORATE_DIR));
+    const { stdout } = await run('init', '--engine', 'etcd', '--for', 'coredns', '--dry-run');
+    t.regex(stdout, /engine: etcd.*prefix: \/skydns\//s);
+    t.deepEqual([...new Set(tunnels)], ['mirror.invalid:80']);
 
-  server.close();
-  const [clientPort, peerPort] = await freePorts(2);
-  const answers = join(folder, 'answers.json');
-  await writeFile(
-    answers,
-    JSON.stringify({
-      version: 1,
-      cluster: { name: 'demo', engine: 'etcd' },
-      members: [{ name: 'm1', host: '127.0.0.1', clientPort, peerPort }],
-    }),
-  );
-  Object.assign(process.env, {
-    XDG_CACHE_HOME: environment.XDG_CACHE_HOME,
-    XDG_DATA_HOME: environment.XDG_DATA_HOME,
-    QUORATE_ETCD_MIRROR: environment.HTTP_PROXY,
-  });
-  await installEtcdTools(defaultEtcdVersion, { signal: AbortSignal.timeout(60_000), progress: () => {} });
-  t.teardown(() => run('down'));
-  t.regex((await run('init', '--answers', answers)).stderr, /demo is healthy/);
-});
+    server.close();
+    const [clientPort, peerPort] = await freePorts(2);
+    const answers = join(folder, 'answers.json');
+    await writeFile(
+      answers,
+      JSON.stringify({
+        version: 1,
+        cluster: { name: 'demo', engine: 'etcd' },
+        members: [{ name: 'm1', host: '127.0.0.1', clientPort, peerPort }],
+      }),
+    );
+    Object.assign(process.env, {
+      XDG_CACHE_HOME: environment.XDG_CACHE_HOME,
+      XDG_DATA_HOME: environment.XDG_DATA_HOME,
+      QUORATE_ETCD_MIRROR: environment.HTTP_PROXY,
+    });
+    await installEtcdTools(defaultEtcdVersion, { signal: AbortSignal.timeout(60_000), progress: () => {} });
+    t.teardown(() => run('down'));
+    t.regex((await run('init', '--answers', answers)).stderr, /demo is healthy/);
+  },
+);
 
-(judge('etcd').present ? withMounts() : judge('etcd')).test(
+(requires('etcd').present ? withMounts() : requires('etcd')).test(
   'an etcd binary is accepted although the temporary folder is noexec',
   async (t) => {
     const folder = temporaryFolder(t);

@@ -4,9 +4,9 @@ import { parse } from 'yaml';
 import { etcdctlFor } from '../../support/etcdctl.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
-judge('etcdctl').test(
+requires('etcdctl').test(
   'quorate kubeadm makes the API server a user of a running cluster, and gathers its files and nothing else',
   async (t) => {
     const cluster = await appliedCluster(t);

@@ -7,7 +7,7 @@ import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { statusPage } from '../../../wizard/pages/status-page.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { execute } from '../../support/programs.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 const now = new Date('2030-06-15T12:00:00Z');
 const dayMs = 86_400_000;
@@ -82,7 +82,7 @@ test('a certificate that was found is shown with its file, and times have no sec
   t.regex(page, /as of 2030-06-15 12:00 UTC/);
 });
 
-judge('chromium').test("in a browser, the page fits a phone's width, and runs no script from a name", async (t) => {
+requires('chromium').test("in a browser, the page fits a phone's width, and runs no script from a name", async (t) => {
   const file = join(temporaryFolder(t), 'status.html');
   const measure = '<script>document.body.dataset.widths = [document.documentElement.scrollWidth, innerWidth]</script>';
   writeFileSync(file, text.replace('</body>', `${measure}</body>`));

@@ -6,7 +6,7 @@ import type { WizardError } from '../../../wizard/errors/errors.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import { cipherSuites } from '../../../wizard/plan/values.js';
 import { plannedCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 
 const ecdsa = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
 const rsa = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';
@@ -41,7 +41,7 @@ test('a list of cipher suites is rejected if it is empty, has an unknown suite, 
 });
 
 for (const engine of ['included', 'etcd'] as const) {
-  judge('etcd', 'openssl').test(
+  requires('etcd', 'openssl').test(
     `members of ${engine} speak TLS 1.2 with the suites of the plan, and with no others`,
     async (t) => {
       const cluster = await plannedCluster(t, { engine });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { temporaryFolder } from '../../support/folders.js';
 import { main } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shared } from '../../support/shared-fixture.js';
 import { shell } from '../../support/shell.js';
 import { answer, openPane } from '../../support/tmux.js';
@@ -45,7 +45,7 @@ async function expectOneWorkingHint(t: ExecutionContext, screen: string, path: s
   t.false(failed, stderr);
 }
 
-const { serial } = judge('etcdctl', 'tmux', 'curl', 'openssl');
+const { serial } = requires('etcdctl', 'tmux', 'curl', 'openssl');
 
 serial('without etcdctl and cron, the pasted line saves a kit, and claims no test and no renewal', async (t) => {
   const { terminal, code } = await (await sharedPortal(t)).invite('ann');

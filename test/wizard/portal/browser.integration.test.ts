@@ -10,7 +10,7 @@ import { browserWindow } from '../../support/chromium.js';
 import { testEngine } from '../../support/engines.js';
 import { keyTypesIn } from '../../support/keys.js';
 import { main } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shared } from '../../support/shared-fixture.js';
 import { shell } from '../../support/shell.js';
 import { answer, openPane } from '../../support/tmux.js';
@@ -41,7 +41,7 @@ async function download(page: Page, portal: TestPortal): Promise<string> {
   return (await page.locator('[data-lines=sh]').textContent()) ?? '';
 }
 
-judge('chromium', 'unzip', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
+requires('chromium', 'unzip', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
   `${engine}: from the link to the first put in a browser, by keyboard alone, with the lines of the page`,
   async (t) => {
     const portal = await runningPortal(t, { engine, keyType: defaultKeyType });
@@ -106,7 +106,7 @@ const ways: Readonly<Record<string, Install>> = {
 };
 
 for (const [way, install] of Object.entries(ways))
-  judge('chromium', 'unzip', 'etcdctl', 'tmux', 'curl', 'openssl', 'script').serial(
+  requires('chromium', 'unzip', 'etcdctl', 'tmux', 'curl', 'openssl', 'script').serial(
     `${way}: one person joins two clusters and replaces one kit, and each kit reaches its own cluster`,
     async (t) => {
       const portals = await twoPortals(t);
@@ -136,7 +136,7 @@ for (const [way, install] of Object.entries(ways))
     },
   );
 
-judge('chromium', 'pwsh', 'etcdctl').serial(
+requires('chromium', 'pwsh', 'etcdctl').serial(
   'the lines for PowerShell install a kit that works from any folder',
   async (t) => {
     const { second: portal } = await twoPortals(t);
@@ -149,7 +149,7 @@ judge('chromium', 'pwsh', 'etcdctl').serial(
   },
 );
 
-judge('chromium').test("an invitation's page leads with what works on the device", async (t) => {
+requires('chromium').test("an invitation's page leads with what works on the device", async (t) => {
   const { link, terminal } = await (await sharedPortal(t)).invite('lee');
   for (const [system, first] of [
     ['X11; Linux x86_64', terminal],
@@ -165,7 +165,7 @@ judge('chromium').test("an invitation's page leads with what works on the device
   }
 });
 
-judge('chromium', 'etcdctl').test('the page reports a wrong code, and rejects a used invitation', async (t) => {
+requires('chromium', 'etcdctl').test('the page reports a wrong code, and rejects a used invitation', async (t) => {
   const portal = await sharedPortal(t);
   const invitation = await portal.invite('ann');
   const window = await browserWindow(t);
@@ -189,7 +189,7 @@ judge('chromium', 'etcdctl').test('the page reports a wrong code, and rejects a 
   t.false(await second.isVisible('#offer'));
 });
 
-judge('chromium').test('an administrator approves a key on the page of people; others do not see it', async (t) => {
+requires('chromium').test('an administrator approves a key on the page of people; others do not see it', async (t) => {
   const portal = await runningPortal(t);
   const { cluster } = portal;
   const { link, ...invitation } = await portal.invite('ann', '--approve');
@@ -219,7 +219,7 @@ judge('chromium').test('an administrator approves a key on the page of people; o
   t.regex((await people.textContent('tbody')) ?? '', /annwriterplanChrome on Linux valid/);
 });
 
-judge('chromium').test('a page of another site can do nothing with the certificate of a browser', async (t) => {
+requires('chromium').test('a page of another site can do nothing with the certificate of a browser', async (t) => {
   const portal = await sharedPortal(t);
   const kit = portal.cluster.at('users/root/root');
   const answer = execFileSync(

@@ -7,7 +7,7 @@ import { isAllowed } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { startProgram } from '../../support/programs.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { until } from '../../support/wait.js';
 import { runningPortal } from './portal.js';
@@ -26,7 +26,7 @@ const shortLived = `{
     }
   }`;
 
-judge('caddy', 'curl', 'openssl', 'etcdctl').test(
+requires('caddy', 'curl', 'openssl', 'etcdctl').test(
   "with the manual's Caddyfile, a user joins without a pin, and the kit outlasts the proxy's certificate",
   async (t) => {
     const site = `localhost:${await freePort()}`;

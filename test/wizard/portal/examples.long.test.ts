@@ -1,6 +1,6 @@
 import { rootClient } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { inKit } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { done, fileOf, jsonOf, type Kit } from './kits.js';
@@ -17,7 +17,7 @@ const roles = {
   dashed: [{ access: 'read', prefix: "-it's/" }],
 };
 
-judge('etcdctl').test('the commands that up, join and kits suggest succeed, and overwrite no key', async (t) => {
+requires('etcdctl').test('the commands that up, join and kits suggest succeed, and overwrite no key', async (t) => {
   const { cluster, home } = await portalHere(t);
   const names = Object.keys(roles);
   const access = {

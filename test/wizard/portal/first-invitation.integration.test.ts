@@ -6,12 +6,12 @@ import { parse } from 'yaml';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { freePorts } from '../../support/ports.js';
 import { main } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { answer, choose, openPane } from '../../support/tmux.js';
 import { eventually } from '../../support/wait.js';
 import { done } from './kits.js';
 
-judge('tmux', 'etcdctl', 'curl', 'prometheus').test(
+requires('tmux', 'etcdctl', 'curl', 'prometheus').test(
   'an invitation starts the portal, which is monitored, and stops with the members',
   async (t) => {
     const cluster = await appliedCluster(t, { count: 1 });

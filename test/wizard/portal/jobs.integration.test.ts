@@ -7,7 +7,7 @@ import { curlOptions } from '../../../wizard/operations/portal/script.js';
 import { matchesPattern } from '../../../wizard/portal/enrolment/token.js';
 import { testEngine } from '../../support/engines.js';
 import { quorate, runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { done, fails, fileOf, isRejected, writes } from './kits.js';
@@ -15,7 +15,7 @@ import { tokenIssuer } from './token-issuer.js';
 
 const engine = testEngine();
 
-judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
+requires('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
   `${engine}: a job gets a certificate for minutes, with a token that is meant for it`,
   async (t) => {
     const { issuer, caFile, claims, sign } = await tokenIssuer(t);

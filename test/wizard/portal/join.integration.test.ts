@@ -5,7 +5,7 @@ import { bothEngines } from '../../support/engines.js';
 import { isAllowed } from '../../support/etcdctl.js';
 import { execute } from '../../support/programs.js';
 import { quorate } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
@@ -14,7 +14,7 @@ const joining = ({ home }: TestPortal, { link, code, name }: Invitation, folder 
   quorate(['join', link, '--code-env', 'CODE', '--out', join(home, folder)], '', { CODE: code });
 
 for (const engine of bothEngines) {
-  judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
+  requires('etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
     `${engine}: an invited user joins and renews, and can neither connect nor renew after removal`,
     async (t) => {
       const portal = await runningPortal(t, { engine });
@@ -58,7 +58,7 @@ for (const engine of bothEngines) {
   );
 }
 
-judge('etcdctl').test('approving an invited user requires the matching key fingerprint', async (t) => {
+requires('etcdctl').test('approving an invited user requires the matching key fingerprint', async (t) => {
   const portal = await runningPortal(t);
   const invitation = await portal.invite('ann', '--approve');
   const joined = joining(portal, invitation);
@@ -75,7 +75,7 @@ judge('etcdctl').test('approving an invited user requires the matching key finge
   t.is((await inKit(join(portal.home, 'ann'), 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
 });
 
-judge('etcdctl', 'curl', 'openssl', 'script').test('a user can join with only openssl and curl', async (t) => {
+requires('etcdctl', 'curl', 'openssl', 'script').test('a user can join with only openssl and curl', async (t) => {
   const portal = await runningPortal(t);
   const { terminal, code } = await portal.invite('ann');
   // Gives it a terminal, from which the code is read.
@@ -98,7 +98,7 @@ judge('etcdctl', 'curl', 'openssl', 'script').test('a user can join with only op
   ]);
 });
 
-judge('etcdctl').test('join rejects a wrong code, a used invitation and a portal with another key', async (t) => {
+requires('etcdctl').test('join rejects a wrong code, a used invitation and a portal with another key', async (t) => {
   const portal = await runningPortal(t);
   const invitation = await portal.invite('ann');
   t.notRegex((await portal.cluster.run(['doctor'])).stdout, /user ann/, 'no certificate yet is no mistake');

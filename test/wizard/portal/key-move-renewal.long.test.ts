@@ -1,13 +1,13 @@
 import { rmSync } from 'node:fs';
 import { keyTypesIn } from '../../support/keys.js';
 import { runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts, withOldScript } from './key-move.js';
 import { done, isRejected, joined, jsonOf, renews, writes } from './kits.js';
 
-judge('etcdctl', 'curl', 'openssl', 'git').test(
+requires('etcdctl', 'curl', 'openssl', 'git').test(
   'kits move to P-384 when they renew, and users with an old script are named before the old CA ends',
   async (t) => {
     const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });

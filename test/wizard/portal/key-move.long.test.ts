@@ -8,7 +8,7 @@ import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
 import { exits } from '../../support/kit-copies.js';
 import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts } from './key-move.js';
@@ -18,7 +18,7 @@ import { runningProvider } from './provider.js';
 
 const engine = testEngine();
 
-const tools = judge('etcd', 'etcdctl', 'curl', 'openssl', 'pwsh');
+const tools = requires('etcd', 'etcdctl', 'curl', 'openssl', 'pwsh');
 
 const clients = {
   sh: ({ folder }: Kit) => shell(`sh ${folder}/renew.sh`),

@@ -4,7 +4,7 @@ import { chmodSync, chownSync, existsSync, readdirSync, rmSync, statSync, writeF
 import { join } from 'node:path';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere, start } from '../../support/quorate.js';
-import { asRoot, judge } from '../../support/required-tools.js';
+import { asRoot, requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { until } from '../../support/wait.js';
 import { portalHere } from './here.js';
@@ -45,7 +45,7 @@ for (const [client, renew] of Object.entries(clients))
     t.true(await writes(kit));
   });
 
-judge(...tools).serial('user renew --watch retries a failed reload command, and keeps running', async (t) => {
+requires(...tools).serial('user renew --watch retries a failed reload command, and keeps running', async (t) => {
   const kit = await joined(t, await portalHere(t), 'ann');
   const has = (file: string): boolean => existsSync(join(kit.folder, file));
   const watch = (reload: string) => {

@@ -1,12 +1,12 @@
 import { temporaryFolder } from '../../support/folders.js';
 import { keyTypesIn } from '../../support/keys.js';
 import { exits } from '../../support/kit-copies.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { portalHere } from './here.js';
 import { beginMove } from './key-move.js';
 import { joined, renews } from './kits.js';
 
-judge('etcdctl', 'curl', 'openssl').serial(
+requires('etcdctl', 'curl', 'openssl').serial(
   'what has missed a move to P-384 is named until it is replaced',
   async (t) => {
     const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });

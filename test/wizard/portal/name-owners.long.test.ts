@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
 import { done, fails, joined, joinWith, jsonOf, renews, signedIn, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
 
-judge('etcdctl', 'curl', 'openssl').test(
+requires('etcdctl', 'curl', 'openssl').test(
   'a name that SSO or a request owns is not given to a second user',
   async (t) => {
     const { directory, signIn } = await runningProvider(t, false);

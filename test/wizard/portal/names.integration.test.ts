@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { workshop } from '../../pki/workshop.js';
 import { quorate, runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { runningPortal } from './portal.js';
 
 // A user has the same name for the portal and for commands as for the store: the last common name, as it is written.
 
-judge('openssl', 'curl').test(
+requires('openssl', 'curl').test(
   'the portal and commands derive the same user from a certificate as the store does',
   async (t) => {
     const { cluster, home, url, invite } = await runningPortal(t);

@@ -1,12 +1,12 @@
 import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { curlOptions } from '../../../wizard/operations/portal/script.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { type PortalHere, portalHere } from './here.js';
 import { done, fails } from './kits.js';
 
-const { test } = judge('curl', 'openssl');
+const { test } = requires('curl', 'openssl');
 
 /** Creates a key and a certificate. @returns a function that moves one of them into the portal's folder */
 async function newKeyPair(t: ExecutionContext, { cluster, home }: PortalHere) {

@@ -1,12 +1,12 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { withoutUser } from '../../../wizard/plan/edit-text.js';
 import { main } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { choose, openPane } from '../../support/tmux.js';
 import { done, fails, isRejected, joined, joinWith, renews, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
-judge('etcdctl', 'curl', 'openssl', 'tmux').test(
+requires('etcdctl', 'curl', 'openssl', 'tmux').test(
   'users whom an older plan lacks keep their access until apply is confirmed',
   async (t) => {
     const portal = await runningPortal(t);
@@ -65,7 +65,7 @@ judge('etcdctl', 'curl', 'openssl', 'tmux').test(
   },
 );
 
-judge('etcdctl').test(
+requires('etcdctl').test(
   'certificates that only the portal has recorded are revoked although the plan lacks the portal',
   async (t) => {
     const portal = await runningPortal(t);

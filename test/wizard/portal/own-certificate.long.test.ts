@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { quorate } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { runningPortal } from './portal.js';
 
-judge('openssl', 'curl').test(
+requires('openssl', 'curl').test(
   'a portal with a certificate from a trusted CA needs no pinned fingerprint',
   async (t) => {
     // The company's CA, which Node.js and curl are told to know.

@@ -5,7 +5,7 @@ import { ClusterError } from '#cluster';
 import { hashCode } from '../../../wizard/portal/codes.js';
 import { Portal } from '../../../wizard/portal/server/portal.js';
 import { appliedCluster, rootClient } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { recordsOf } from './portal.js';
 
 const code = 'ABCD-EFGH';
@@ -121,7 +121,7 @@ test('write access to the store is not enough to forge an invitation', async (t)
 });
 
 for (const engine of ['included', 'etcd'] as const) {
-  judge(...(engine === 'etcd' ? ['etcd'] : [])).test(
+  requires(...(engine === 'etcd' ? ['etcd'] : [])).test(
     `${engine}: revoking the portal's CA invalidates the certificates that it issued`,
     async (t) => {
       const { portal, cluster, invite } = await portalHere(t, engine);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { keysWithPrefix } from '#cluster';
 import { testEngine } from '../../support/engines.js';
 import { rootClient, type TestCluster } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { writeState } from '../../support/state.js';
 import { done, isRejected, joined, renews, snapshotOf, statusOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
@@ -17,7 +17,7 @@ const deleteLine = (cluster: TestCluster, name: string): void =>
     return next;
   });
 
-const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
+const { serial } = requires('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
 
 serial(`${engine}: a restore brings no removed user back, and loses no user who joined later`, async (t) => {
   const portal = await runningPortal(t, { engine });
@@ -74,32 +74,35 @@ serial(`${engine}: a user whose line is deleted is revoked, by apply and by prun
   t.deepEqual(await Promise.all([rob, sue, tom].map(renews)), [false, false, false]);
 });
 
-judge('curl').serial('the portal refuses a removed user after the store and DIR were both rolled back', async (t) => {
-  const portal = await runningPortal(t);
-  const { cluster, home } = portal;
-  const dan = await joined(t, portal, 'dan', 'root');
-  t.is(await statusOf(dan, `${portal.url}/people`), '200');
-  const client = rootClient(t, cluster);
-  const records = keysWithPrefix('/quorate/portal/');
-  const { kvs } = await client.range(records);
-  const rolledBack = ['quorate.yaml', 'pki', 'members', 'state.json'];
-  for (const path of rolledBack) cpSync(cluster.at(path), join(home, 'copy', path), { recursive: true });
-  await done(t, cluster, 'user', 'remove', 'dan', '--yes');
+requires('curl').serial(
+  'the portal refuses a removed user after the store and DIR were both rolled back',
+  async (t) => {
+    const portal = await runningPortal(t);
+    const { cluster, home } = portal;
+    const dan = await joined(t, portal, 'dan', 'root');
+    t.is(await statusOf(dan, `${portal.url}/people`), '200');
+    const client = rootClient(t, cluster);
+    const records = keysWithPrefix('/quorate/portal/');
+    const { kvs } = await client.range(records);
+    const rolledBack = ['quorate.yaml', 'pki', 'members', 'state.json'];
+    for (const path of rolledBack) cpSync(cluster.at(path), join(home, 'copy', path), { recursive: true });
+    await done(t, cluster, 'user', 'remove', 'dan', '--yes');
 
-  for (const path of rolledBack) cpSync(join(home, 'copy', path), cluster.at(path), { recursive: true });
-  for (const { key } of (await client.range(records)).kvs) await client.delete(Buffer.from(key).toString());
-  for (const { key, value } of kvs) await client.put(Buffer.from(key).toString(), value);
-  await client.auth.userAdd('dan', undefined);
-  await client.auth.userGrantRole('dan', 'root');
-  await portal.restart();
-  t.is(await statusOf(dan, `${portal.url}/renew`, 'POST'), '403');
-  t.is(await statusOf(dan, `${portal.url}/people`), '403');
-  t.is(await statusOf(dan, `${portal.url}/records`, 'POST'), '403');
+    for (const path of rolledBack) cpSync(join(home, 'copy', path), cluster.at(path), { recursive: true });
+    for (const { key } of (await client.range(records)).kvs) await client.delete(Buffer.from(key).toString());
+    for (const { key, value } of kvs) await client.put(Buffer.from(key).toString(), value);
+    await client.auth.userAdd('dan', undefined);
+    await client.auth.userGrantRole('dan', 'root');
+    await portal.restart();
+    t.is(await statusOf(dan, `${portal.url}/renew`, 'POST'), '403');
+    t.is(await statusOf(dan, `${portal.url}/people`), '403');
+    t.is(await statusOf(dan, `${portal.url}/records`, 'POST'), '403');
 
-  writeState(cluster.dir, 'users', '{');
-  const damaged = await cluster.run(['apply']);
-  t.is(damaged.code, 1);
-  t.regex(damaged.stderr, /state\.json is damaged in "users"\nhint: .*delete "users"/);
-  writeState(cluster.dir, 'users', undefined);
-  await done(t, cluster, 'apply');
-});
+    writeState(cluster.dir, 'users', '{');
+    const damaged = await cluster.run(['apply']);
+    t.is(damaged.code, 1);
+    t.regex(damaged.stderr, /state\.json is damaged in "users"\nhint: .*delete "users"/);
+    writeState(cluster.dir, 'users', undefined);
+    await done(t, cluster, 'apply');
+  },
+);

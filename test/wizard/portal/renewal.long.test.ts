@@ -8,7 +8,7 @@ import { rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
 import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { writeState } from '../../support/state.js';
 import { eventually } from '../../support/wait.js';
@@ -31,7 +31,7 @@ function useOldScript({ folder, name }: Kit, url: string): void {
   );
 }
 
-const { serial } = judge('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
+const { serial } = requires('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
 
 serial(`${engine}: one renewal takes an invited user through a CA rotation`, async (t) => {
   const portal = await runningPortal(t, { engine });
@@ -67,7 +67,7 @@ serial(`${engine}: one renewal takes an invited user through a CA rotation`, asy
   t.true(await writes(late));
 });
 
-judge('etcdctl', 'curl').serial('the running portal and renewed kits follow the members', async (t) => {
+requires('etcdctl', 'curl').serial('the running portal and renewed kits follow the members', async (t) => {
   const portal = await runningPortal(t);
   const [ann, bob] = [await joined(t, portal, 'ann'), await joined(t, portal, 'bob')];
   useOldScript(bob, portal.url);
@@ -83,7 +83,7 @@ judge('etcdctl', 'curl').serial('the running portal and renewed kits follow the 
   }
 });
 
-judge('curl', 'ss').serial('the portal listens where the plan says, and reports its health', async (t) => {
+requires('curl', 'ss').serial('the portal listens where the plan says, and reports its health', async (t) => {
   const portal = await runningPortal(t);
   const { cluster, url } = portal;
   const { port } = new URL(url);
@@ -103,24 +103,27 @@ judge('curl', 'ss').serial('the portal listens where the plan says, and reports 
   t.is(await status(`https://127.0.0.2:${port}/healthz`), '503');
 });
 
-judge('etcdctl', 'curl').serial('portals, records and kits of the previous release work with this one', async (t) => {
-  const released = await releasedMain('0.1.0');
-  const portal = await runningPortal(t);
-  const { cluster } = portal;
-  await portal.restart(released);
-  const [ann, dan] = [await joined(t, portal, 'ann'), await joined(t, portal, 'dan')];
-  t.is((await runHere(['user', 'renew', dan.folder])).code, 0);
-  const restore = await snapshotOf(t, cluster);
-  t.is((await quorate(['user', 'remove', 'dan', '--yes', '--dir', cluster.dir], '', {}, released)).code, 0);
-  // That release has no such record.
-  writeState(cluster.dir, 'users', undefined);
+requires('etcdctl', 'curl').serial(
+  'portals, records and kits of the previous release work with this one',
+  async (t) => {
+    const released = await releasedMain('0.1.0');
+    const portal = await runningPortal(t);
+    const { cluster } = portal;
+    await portal.restart(released);
+    const [ann, dan] = [await joined(t, portal, 'ann'), await joined(t, portal, 'dan')];
+    t.is((await runHere(['user', 'renew', dan.folder])).code, 0);
+    const restore = await snapshotOf(t, cluster);
+    t.is((await quorate(['user', 'remove', 'dan', '--yes', '--dir', cluster.dir], '', {}, released)).code, 0);
+    // That release has no such record.
+    writeState(cluster.dir, 'users', undefined);
 
-  await restore();
-  await portal.restart();
-  t.false((await rootClient(t, cluster).auth.userList()).includes('dan'));
-  t.false(await renews(dan));
-  t.notRegex(fileOf(ann, 'renew.sh'), /renew\/kit/);
-  t.true(await renews(ann));
-  t.is((await quorate(['user', 'renew', ann.folder], '', {}, released)).code, 0);
-  t.true(await writes(ann));
-});
+    await restore();
+    await portal.restart();
+    t.false((await rootClient(t, cluster).auth.userList()).includes('dan'));
+    t.false(await renews(dan));
+    t.notRegex(fileOf(ann, 'renew.sh'), /renew\/kit/);
+    t.true(await renews(ann));
+    t.is((await quorate(['user', 'renew', ann.folder], '', {}, released)).code, 0);
+    t.true(await writes(ann));
+  },
+);

@@ -1,7 +1,7 @@
 import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { done, isRejected, renews, writes } from './kits.js';
 import { type Invitation, runningPortal } from './portal.js';
@@ -17,7 +17,7 @@ const ways: Readonly<Record<string, (home: string, invitation: Invitation) => Pr
 };
 
 for (const [way, accept] of Object.entries(ways))
-  judge('etcdctl', 'curl', 'openssl', 'script').test(
+  requires('etcdctl', 'curl', 'openssl', 'script').test(
     `${way} prints the command that ends a replaced kit`,
     async (t) => {
       const { cluster, home, invite } = await runningPortal(t);

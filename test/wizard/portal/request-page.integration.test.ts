@@ -1,10 +1,10 @@
 import { etcdctlAs } from '../../support/etcdctl.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { done } from './kits.js';
 
-judge('etcd', 'etcdctl', 'curl').test('views of the request page share one read of the roles', async (t) => {
+requires('etcd', 'etcdctl', 'curl').test('views of the request page share one read of the roles', async (t) => {
   const { cluster, url, clock } = await portalHere(t, { requests: { roles: ['writer'] } }, { engine: 'etcd' });
   const raftIndex = async (): Promise<number> =>
     JSON.parse(await etcdctlAs(cluster, 'root')('endpoint', 'status', '-w', 'json'))[0].Status.raftIndex;

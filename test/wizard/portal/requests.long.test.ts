@@ -7,7 +7,7 @@ import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import { browserWindow } from '../../support/chromium.js';
 import { testEngine } from '../../support/engines.js';
 import { rootClient } from '../../support/local-cluster.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import {
@@ -49,7 +49,7 @@ async function sendRequest(page: Page, url: string, name: string, reason: string
   await page.getByRole('heading', { name: 'Waiting for an administrator' }).waitFor();
 }
 
-judge('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine === 'etcd' ? ['etcd'] : [])).serial(
+requires('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine === 'etcd' ? ['etcd'] : [])).serial(
   `${engine}: from a request to the first put in a browser, behind nginx under a path`,
   async (t) => {
     const here = await portalHere(t, {}, { engine });

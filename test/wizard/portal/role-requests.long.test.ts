@@ -3,7 +3,7 @@ import { browserWindow } from '../../support/chromium.js';
 import { testEngine } from '../../support/engines.js';
 import { etcdctlFor, isAllowed } from '../../support/etcdctl.js';
 import { runHere } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
 import { portalHere } from './here.js';
@@ -15,7 +15,7 @@ const requests = { roles: ['writer', 'root'] };
 
 const isRoot = (kit: Kit): Promise<boolean> => isAllowed({ kit }, 'put', '/other', '1');
 
-judge('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
+requires('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
   'in a browser, a user of single sign-on requests a role, gets it, and loses it at the end date',
   async (t) => {
     const { directory, signIn } = await runningProvider(t, false);
@@ -66,7 +66,7 @@ judge('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
   },
 );
 
-judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role with their kit', async (t) => {
+requires('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role with their kit', async (t) => {
   const here = await portalHere(t, { requests });
   const { cluster } = here;
   const ann = await joined(t, here, 'ann');
@@ -118,7 +118,7 @@ judge('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role w
   t.regex((await request(bob, 'writer')).stderr, /was revoked/);
 });
 
-judge('chromium', 'etcdctl', 'curl', 'openssl').serial(
+requires('chromium', 'etcdctl', 'curl', 'openssl').serial(
   "approvers see a contractor's last day, and the contractor sees each decision",
   async (t) => {
     const here = await portalHere(t, { requests });

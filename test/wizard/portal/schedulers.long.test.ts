@@ -3,7 +3,7 @@
 
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { joined } from './kits.js';
@@ -25,7 +25,7 @@ function imitateMac(home: string): Record<string, string> {
   return { HOME: home, PATH: `${home}/bin:${process.env.PATH}` };
 }
 
-judge('python3', 'curl', 'openssl').serial('a launchd agent is reported only after it has renewed', async (t) => {
+requires('python3', 'curl', 'openssl').serial('a launchd agent is reported only after it has renewed', async (t) => {
   const here = await portalHere(t);
   const { home } = here;
   const { folder } = await joined(t, here, 'ann');
@@ -41,7 +41,7 @@ judge('python3', 'curl', 'openssl').serial('a launchd agent is reported only aft
   t.deepEqual(readdirSync(join(home, 'Library/LaunchAgents')), []);
 });
 
-judge('python3', 'curl', 'openssl').serial('a moved kit replaces its job, and a copy leaves it alone', async (t) => {
+requires('python3', 'curl', 'openssl').serial('a moved kit replaces its job, and a copy leaves it alone', async (t) => {
   const here = await portalHere(t);
   const { home } = here;
   const { folder } = await joined(t, here, 'ann');
@@ -80,7 +80,7 @@ function Start-Sleep {}
 & ./renew-kit.ps1 -Daily
 `;
 
-judge('pwsh', 'curl').serial('a scheduled task is reported only after it has renewed', async (t) => {
+requires('pwsh', 'curl').serial('a scheduled task is reported only after it has renewed', async (t) => {
   const { folder } = await joined(t, await portalHere(t), 'ann');
   writeFileSync(join(folder, 'imitation.ps1'), taskCommands);
   const install = (DENIED: string) => shell(`cd ${folder} && pwsh -NoProfile -File imitation.ps1`, { DENIED });

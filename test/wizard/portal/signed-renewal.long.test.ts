@@ -14,7 +14,7 @@ import { testEngine } from '../../support/engines.js';
 import { rootClient } from '../../support/local-cluster.js';
 import { quorate, runHere } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
@@ -44,7 +44,7 @@ function copyOf(kit: Kit, name: string): Kit {
   return { ...kit, folder: `${kit.folder}-${name}` };
 }
 
-judge(...tools).test('a renewal works once, only with the key, and for a while after expiry', async (t) => {
+requires(...tools).test('a renewal works once, only with the key, and for a while after expiry', async (t) => {
   const here = await portalHere(t);
   const { cluster, clock, events, url } = here;
   const [ann, bob] = [await joined(t, here, 'ann'), await joined(t, here, 'bob')];
@@ -103,7 +103,7 @@ judge(...tools).test('a renewal works once, only with the key, and for a while a
   t.true(existsSync(join(bob.folder, 'reloaded')));
 });
 
-judge(...tools, 'pwsh').test(
+requires(...tools, 'pwsh').test(
   'every client renews, and none accepts a response that its portal has not signed',
   async (t) => {
     const here = await portalHere(t, {}, { keyType: defaultKeyType });
@@ -166,7 +166,7 @@ judge(...tools, 'pwsh').test(
   },
 );
 
-judge(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
+requires(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
   `${engine}: devices, links and grants end one by one, also after a restore`,
   async (t) => {
     const here = await portalHere(t, { graceDays: 30 }, { engine });
@@ -233,7 +233,7 @@ judge(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
   },
 );
 
-judge(...tools).test(
+requires(...tools).test(
   'kits outlast a new certificate of the portal; those of the previous release after one line',
   async (t) => {
     const portal = await runningPortal(t);

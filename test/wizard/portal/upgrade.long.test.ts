@@ -8,7 +8,7 @@ import { etcdctlAs } from '../../support/etcdctl.js';
 import { execute } from '../../support/programs.js';
 import { main } from '../../support/quorate.js';
 import { releasedMain } from '../../support/released.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
 import { done, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf, untilRenewed, writes } from './kits.js';
@@ -17,7 +17,7 @@ import { runningProvider } from './provider.js';
 
 for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries()) {
   const engine = engineOfRow(row);
-  judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
+  requires('etcd', 'etcdctl', 'curl', 'openssl').serial(
     `${engine}: users of ${release} keep their access and their history`,
     async (t) => {
       const released = await releasedMain(release);
@@ -118,7 +118,7 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries()) {
   );
 }
 
-judge('etcdctl', 'curl', 'openssl', 'script').serial(
+requires('etcdctl', 'curl', 'openssl', 'script').serial(
   'kits and portals of 0.3.0 and of this build work together',
   async (t) => {
     const released = await releasedMain('0.3.0');

@@ -8,7 +8,7 @@ import { plannedCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
 import { startProgram } from '../../support/programs.js';
 import { main, quorate } from '../../support/quorate.js';
-import { judge } from '../../support/required-tools.js';
+import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
@@ -16,7 +16,7 @@ import { writes } from './kits.js';
 
 const days = 370;
 
-judge('faketime', 'curl', 'openssl', 'etcdctl').test(
+requires('faketime', 'curl', 'openssl', 'etcdctl').test(
   'a user who joined once still connects after a year of changes',
   async (t) => {
     const cluster = await plannedCluster(t, { count: 3 });

@@ -1,5 +1,5 @@
 import { startEtcd } from '../../../support/etcd.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { post, startFront } from './front.js';
 
 // The same requests to ours and to a real etcd's gateway, in order: later ones build on what earlier ones left behind.
@@ -89,7 +89,7 @@ const comparable = (answer: unknown, path: string): unknown =>
       .replace('"status":412', '"status":400'),
   );
 
-judge('etcd').test('JSON requests get the same responses as from a real etcd', async (t) => {
+requires('etcd').test('JSON requests get the same responses as from a real etcd', async (t) => {
   const [ours, theirs] = [await startFront(t), await startEtcd(t)];
   const differing: Record<string, unknown> = {};
   for (const [path, body] of same) {
@@ -120,7 +120,7 @@ const wrong: readonly (readonly [path: string, body: unknown])[] = [
   ['kv/txn', { success: [5] }],
 ];
 
-judge('etcd').test('invalid requests are refused with the status and fields of a real etcd', async (t) => {
+requires('etcd').test('invalid requests are refused with the status and fields of a real etcd', async (t) => {
   const [ours, theirs] = [await startFront(t), await startEtcd(t)];
   const shape = ({ status, type, body }: Awaited<ReturnType<typeof post>>) => ({
     status,

@@ -3,7 +3,7 @@ import { type ClientHttp2Stream, connect } from 'node:http2';
 import test from 'ava';
 import { etcdserverpb, v3lockpb } from '../../../../cluster/wire/generated/messages.js';
 import { startEtcd } from '../../../support/etcd.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { framed } from '../raw-calls.js';
 import { readExposition } from './exposition.js';
 import { startFront } from './front.js';
@@ -50,7 +50,7 @@ async function counted(url: string, method: string): Promise<Readonly<Record<str
 }
 
 for (const how of ['cancel', 'disconnect'] as const) {
-  judge('etcd').test(
+  requires('etcd').test(
     `a watch that its client ends with a ${how} counts as Canceled, like in a real etcd`,
     async (t) => {
       for (const url of [(await startFront(t)).url, (await startEtcd(t)).endpoint]) {

@@ -5,7 +5,7 @@ import test from 'ava';
 import { memberId, noMember, revision } from '../../../../cluster/numbers.js';
 import { leaseMethods, watchMethods } from '../../../../cluster/wire/services.js';
 import { startEtcd } from '../../../support/etcd.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { until } from '../../../support/wait.js';
 import { ask, framed, openSession } from '../raw-calls.js';
 import { type Family, readExposition } from './exposition.js';
@@ -47,7 +47,7 @@ test('the metrics are compressed if the client accepts it, as Prometheus does', 
   }
 });
 
-judge('etcd').test(
+requires('etcd').test(
   'the metrics are returned for any HTTP method, and compressed, like those of a real etcd',
   async (t) => {
     const [ours, theirs] = [await startFront(t), await startEtcd(t)];
@@ -290,7 +290,7 @@ async function useAll(url: string): Promise<void> {
 const labelsOf = ({ samples }: Family): readonly string[] =>
   [...new Set(samples.flatMap(({ labels }) => Object.keys(labels)))].sort();
 
-judge('etcd').test('all metrics of a real etcd exist here, except those about its internals', async (t) => {
+requires('etcd').test('all metrics of a real etcd exist here, except those about its internals', async (t) => {
   const extensive = ['--metrics', 'extensive'];
   const [ours, theirs] = [
     await startFront(t, { extensive: true }),

@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava';
 import { noMember } from '../../../../cluster/numbers.js';
 import type { AlarmKind } from '../../../../cluster/operations/action.js';
 import { startEtcd } from '../../../support/etcd.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { startFront } from './front.js';
 
 const ask = async (url: string, method = 'GET'): Promise<readonly [status: number, body: string]> => {
@@ -110,7 +110,7 @@ async function whole(url: string, method: string) {
   return { status, body: await response.text(), headers: names.map((name) => [name, headers.get(name)]) };
 }
 
-judge('etcd').test('unknown paths and methods are answered like by a real etcd', async (t) => {
+requires('etcd').test('unknown paths and methods are answered like by a real etcd', async (t) => {
   const [ours, theirs] = [await startFront(t), await startEtcd(t)];
   await sameTexts(t, ours.url, theirs.endpoint);
 });
@@ -149,7 +149,7 @@ const goOnly =
 
 const isNested = (name: string): boolean => name === 'memstats' || name === 'raft.status';
 
-judge('etcd').test('/debug/vars has the fields of a real etcd', async (t) => {
+requires('etcd').test('/debug/vars has the fields of a real etcd', async (t) => {
   const [ours, theirs] = [await startFront(t), await startEtcd(t)];
   const fields = async (url: string): Promise<readonly string[]> => {
     const vars = Object.entries<object>(JSON.parse((await ask(`${url}/debug/vars`))[1]));
@@ -166,7 +166,7 @@ judge('etcd').test('/debug/vars has the fields of a real etcd', async (t) => {
   t.deepEqual(await fields(ours.url), await fields(theirs.endpoint));
 });
 
-judge('etcd').test('/health and /version have the fields of a real etcd', async (t) => {
+requires('etcd').test('/health and /version have the fields of a real etcd', async (t) => {
   const [ours, theirs] = [await startFront(t), await startEtcd(t)];
   for (const path of ['/health', '/version']) {
     const [mine = '{}', real = '{}'] = [(await ask(ours.url + path))[1], (await ask(theirs.endpoint + path))[1]];

@@ -7,7 +7,7 @@ import type { etcdserverpb } from '../../../../cluster/wire/generated/messages.j
 import { authMethods, kvMethods, leaseMethods } from '../../../../cluster/wire/services.js';
 import { bytes } from '../../../support/bytes.js';
 import { startEtcd } from '../../../support/etcd.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { until } from '../../../support/wait.js';
 import * as op from '../../auth/operations.js';
 import { ended, GrpcJs, verdict } from '../grpc-js.js';
@@ -93,7 +93,7 @@ async function answersOf(calls: GrpcJs, asked: readonly Situation[]): Promise<Re
   return answers;
 }
 
-judge('etcd').test('leases are granted, listed and revoked with the responses of a real etcd', async (t) => {
+requires('etcd').test('leases are granted, listed and revoked with the responses of a real etcd', async (t) => {
   const [theirs, ours] = await Promise.all([startEtcd(t), startMember(t)]);
   const expected = await answersOf(new GrpcJs(t, theirs.endpoint), situations);
   t.deepEqual(await answersOf(new GrpcJs(t, ours.endpoint), situations), expected);

@@ -6,7 +6,7 @@ import type { v3electionpb } from '../../../../cluster/wire/generated/messages.j
 import { electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../../cluster/wire/services.js';
 import { bytes } from '../../../support/bytes.js';
 import { startEtcd } from '../../../support/etcd.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { until } from '../../../support/wait.js';
 import { ended, GrpcJs, verdict } from '../grpc-js.js';
 import { startMember } from '../member.js';
@@ -133,7 +133,7 @@ async function answersOf(calls: GrpcJs): Promise<Readonly<Record<string, string>
   return answers;
 }
 
-judge('etcd').test('locks and elections work like in a real etcd, response by response', async (t) => {
+requires('etcd').test('locks and elections work like in a real etcd, response by response', async (t) => {
   const [theirs, ours] = await Promise.all([startEtcd(t), startMember(t)]);
   const expected = await answersOf(new GrpcJs(t, theirs.endpoint));
   t.deepEqual(await answersOf(new GrpcJs(t, ours.endpoint)), expected);
@@ -166,7 +166,7 @@ async function observed(calls: GrpcJs): Promise<readonly string[]> {
   return [...seen, await end];
 }
 
-judge('etcd').test('an observer gets the leader and its values, like from a real etcd', async (t) => {
+requires('etcd').test('an observer gets the leader and its values, like from a real etcd', async (t) => {
   const [theirs, ours] = await Promise.all([startEtcd(t), startMember(t)]);
   const expected = await observed(new GrpcJs(t, theirs.endpoint));
   t.is(expected.length, 5);

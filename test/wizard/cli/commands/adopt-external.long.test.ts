@@ -13,12 +13,12 @@ import { opensslFiles } from '../../../support/hand-made-etcd.js';
 import { freePorts } from '../../../support/ports.js';
 import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { until } from '../../../support/wait.js';
 import { ageWithOpenssl, checkExpiryCase, siteAt } from '../../certificates/expiry-cases.js';
 import { kubeadmManifest } from '../../operations/restore/kubeadm-manifest.js';
 
-const judges = judge('etcd', 'etcdctl', 'openssl');
+const withTools = requires('etcd', 'etcdctl', 'openssl');
 const ownNames = 'DNS:node1,DNS:localhost,IP:127.0.0.1';
 
 const freeUrls = async (): Promise<string[]> => (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
@@ -93,7 +93,7 @@ async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames
   };
 }
 
-judges.serial('status, backups and access work without the CA key, and no CA is created', async (t) => {
+withTools.serial('status, backups and access work without the CA key, and no CA is created', async (t) => {
   const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, true);
   const adopted = await run(`${adopt} --external`);
   t.regex(adopted.stderr, /another tool keeps running the members/);
@@ -125,7 +125,7 @@ judges.serial('status, backups and access work without the CA key, and no CA is 
   t.regex(late.stderr, /the certificate of node1\/server \(127\.0\.0\.1:\d+\) expires/);
 });
 
-judges.serial("kubeadm's certificates are renewed in its folder, with their keys and names", async (t) => {
+withTools.serial("kubeadm's certificates are renewed in its folder, with their keys and names", async (t) => {
   const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, false);
   t.regex((await run(adopt)).stderr, /kubeadm keeps running the members/);
   await done(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
@@ -165,7 +165,7 @@ judges.serial("kubeadm's certificates are renewed in its folder, with their keys
   t.false(serials().some((serial) => second.includes(serial)));
 });
 
-judges.serial("each of kubeadm's certificates is reported and renewed when it alone is due", async (t) => {
+withTools.serial("each of kubeadm's certificates is reported and renewed when it alone is due", async (t) => {
   const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, false);
   await run(adopt);
   const age = async (file: string) => ageWithOpenssl(join(pki, `${file}.crt`), join(pki, 'ca'));
@@ -186,7 +186,7 @@ judges.serial("each of kubeadm's certificates is reported and renewed when it al
   t.regex(await done('cert renew --check'), /^node1\/healthcheck-client +unknown/m);
 });
 
-judges.serial('a restore is refused while the cluster has members that joined after the adoption', async (t) => {
+withTools.serial('a restore is refused while the cluster has members that joined after the adoption', async (t) => {
   const [{ dir, run, done, adopt, joinSecondMember }, other] = await Promise.all([
     startMember(t, false),
     startMember(t, false),
@@ -220,7 +220,7 @@ judges.serial('a restore is refused while the cluster has members that joined af
   );
 });
 
-judges.serial('DIR is compared with the CA and the cluster ID of the members', async (t) => {
+withTools.serial('DIR is compared with the CA and the cluster ID of the members', async (t) => {
   const { pki, dir, run, done, adopt, startEtcd } = await startMember(t, false);
   await done('cert issue client job');
   t.regex((await run(adopt)).stderr, /--cacert is a different CA than /);
@@ -250,7 +250,7 @@ judges.serial('DIR is compared with the CA and the cluster ID of the members', a
   t.deepEqual(readdirSync(data), ['member']);
 });
 
-judges.serial('adopt says how to renew expired certificates', async (t) => {
+withTools.serial('adopt says how to renew expired certificates', async (t) => {
   const { pki, dir, run, adopt } = await startMember(t, false);
   await run(adopt);
   const expire = 'x509 -req -in node1.csr -CA ca.crt -CAkey ca.key -days -1 -extfile node1.ext -out server.crt';
@@ -266,7 +266,7 @@ for (const [tool, names, caOptions, runtime] of [
   ['kubeadm', `${ownNames},IP:::1`, '-addext subjectAltName=DNS:etcd-ca', 'external'],
   ['an older kubeadm', `${ownNames},IP:::1`, '-set_serial 0', 'external'],
 ] as const)
-  judges.serial(`away from its host, a member with a CA named etcd-ca is recognised: ${tool}`, async (t) => {
+  withTools.serial(`away from its host, a member with a CA named etcd-ca is recognised: ${tool}`, async (t) => {
     const { pki, dir, run, adopt } = await startMember(t, false, names);
     await rename(join(pki, '../../manifests'), join(pki, '../../elsewhere'));
     await execute('openssl', `req -x509 -key ca.key -subj /CN=etcd-ca ${caOptions} -out ca.crt`.split(' '), {

@@ -9,9 +9,9 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { OpensslCa } from '../../../support/openssl-ca.js';
 import { freePorts } from '../../../support/ports.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-const { test } = judge('etcd', 'etcdctl', 'openssl');
+const { test } = requires('etcd', 'etcdctl', 'openssl');
 
 /** Adopts one member at 127.0.0.2 without the CA's key. Its client patroni has three days left. */
 async function adoptMember(t: ExecutionContext, advertised: string) {

@@ -9,11 +9,11 @@ import { OpensslCa } from '../../../support/openssl-ca.js';
 import { freePorts } from '../../../support/ports.js';
 import { execute } from '../../../support/programs.js';
 import { main, runHere, runHint } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { inKit, shell } from '../../../support/shell.js';
 import { answer, choose, openPane } from '../../../support/tmux.js';
 
-const { serial: test } = judge('etcd', 'etcdctl', 'openssl', 'tmux', 'curl');
+const { serial: test } = requires('etcd', 'etcdctl', 'openssl', 'tmux', 'curl');
 
 /** One member that advertises 0.0.0.0 and the default peer URL. Its client patroni has three days left. */
 async function startTutorialEtcd(t: ExecutionContext) {

@@ -7,11 +7,11 @@ import { handMadeEtcd } from '../../../support/hand-made-etcd.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
 import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-const judges = judge('etcd', 'etcdctl', 'openssl');
+const withTools = requires('etcd', 'etcdctl', 'openssl');
 
-judges.test(
+withTools.test(
   'adopt writes a plan for a manually installed etcd without changing it, and new users get certificates from its CA',
   async (t) => {
     const { folder, endpoints, asRoot, etcdctl, stop } = await handMadeEtcd(t, { asks: true });
@@ -74,7 +74,7 @@ judges.test(
   },
 );
 
-judges.test('adopt reports the security problems of an etcd', async (t) => {
+withTools.test('adopt reports the security problems of an etcd', async (t) => {
   const { folder, endpoints, asRoot } = await handMadeEtcd(t, { asks: false });
   await chmod(join(folder, 'root.key'), 0o644);
   const { code, stdout } = await runHere([
@@ -92,7 +92,7 @@ judges.test('adopt reports the security problems of an etcd', async (t) => {
   t.regex(stdout, /root\.key: .*read/);
 });
 
-judges.test('an etcd without TLS is not adopted, and an existing plan is kept', async (t) => {
+withTools.test('an etcd without TLS is not adopted, and an existing plan is kept', async (t) => {
   const { endpoint } = await startEtcd(t);
   const dir = join(temporaryFolder(t), 'dir');
   const refused = await runHere(['adopt', '--endpoints', endpoint, '--dir', dir]);
@@ -105,7 +105,7 @@ judges.test('an etcd without TLS is not adopted, and an existing plan is kept', 
   t.regex((await cluster.run(['adopt', '--endpoints', endpoint])).stderr, /quorate\.yaml already exists/);
 });
 
-judges.test('a member of the included store is adopted as well', async (t) => {
+withTools.test('a member of the included store is adopted as well', async (t) => {
   const cluster = await appliedCluster(t);
   const up = await cluster.run(['up', '--detach']);
   t.is(up.code, 0, up.stderr);

@@ -7,13 +7,13 @@ import { copyOut } from '../../../support/kit-copies.js';
 import { freePort } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { main } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { inKit, shell } from '../../../support/shell.js';
 import { choose, openPane } from '../../../support/tmux.js';
 
 const quorate = `'${process.execPath}' '${main}'`;
 
-judge('etcdctl', 'tmux').serial('apply --set changes the plan only together with the cluster', async (t) => {
+requires('etcdctl', 'tmux').serial('apply --set changes the plan only together with the cluster', async (t) => {
   const { cluster, run, done } = await prepared(t, {});
   await done('up -d');
   const readPlan = (): string => readFileSync(cluster.at('quorate.yaml'), 'utf8');
@@ -48,7 +48,7 @@ judge('etcdctl', 'tmux').serial('apply --set changes the plan only together with
   t.true((await inKit(kit, 'app', 'etcdctl put /new/a 2')).failed);
 });
 
-const { serial } = judge('etcd', 'etcdctl', 'curl', 'openssl');
+const { serial } = requires('etcd', 'etcdctl', 'curl', 'openssl');
 
 serial('kits and unused invitations keep working after apply --listen', async (t) => {
   const { cluster, run, done } = await prepared(t, { engine: 'etcd' });

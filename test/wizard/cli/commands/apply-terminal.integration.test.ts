@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { main, runHint } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { choose, openPane } from '../../../support/tmux.js';
 
-judge('tmux', 'etcdctl').test(
+requires('tmux', 'etcdctl').test(
   'at a terminal, apply lists the changes, and makes all, only the files, or none',
   async (t) => {
     const cluster = await plannedCluster(t);

@@ -12,7 +12,7 @@ import { plannedCluster } from '../../../support/local-cluster.js';
 import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
 import { execute } from '../../../support/programs.js';
 import { main, quorate, runHere, start } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 
 const systemdPlan = `version: 1
@@ -232,7 +232,7 @@ test('of 10,000 unknown roles, 50 are listed and the rest are counted', async (t
   t.regex(stderr, /\nand 9950 more\nerror: 10000 mistakes in /);
 });
 
-judge('script').test('a command finishes on a terminal that reports no size', async (t) => {
+requires('script').test('a command finishes on a terminal that reports no size', async (t) => {
   const { dir } = await plannedCluster(t);
   const line = `stty size; ${process.execPath} ${main} apply --yes --dir ${dir}`;
   const { failed, stdout } = await shell(`timeout -s KILL 60 script -qec '${line}' /dev/null`, {

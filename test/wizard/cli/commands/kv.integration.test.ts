@@ -7,10 +7,10 @@ import { engineNames } from '../../../../wizard/plan/values.js';
 import { etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
-const judges = judge('etcd', 'etcdctl');
+const withTools = requires('etcd', 'etcdctl');
 
 /** A user's settings, as a shell has them after `. NAME.env`. */
 function settingsOf({ at }: TestCluster, user: string): NodeJS.ProcessEnv {
@@ -44,7 +44,7 @@ async function watched(command: string, args: readonly string[], env: NodeJS.Pro
 }
 
 for (const engine of engineNames) {
-  judges.test(`quorate kv and etcdctl read, write and print the same keys of the engine ${engine}`, async (t) => {
+  withTools.test(`quorate kv and etcdctl read, write and print the same keys of the engine ${engine}`, async (t) => {
     const cluster = await runningCluster(t, engine);
     const env = { ...process.env, ...settingsOf(cluster, 'app') };
     const etcdctl = etcdctlFor({ kit: { folder: cluster.at('users/app'), name: 'app' } });

@@ -3,9 +3,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { authority, ec, workshop } from '../../../pki/workshop.js';
 import { quorate, runHere, start } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 const plan = `version: 1
 cluster: { name: demo, run: systemd }
 members: [{ name: m1, host: 10.0.0.1 }]

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { temporaryFolder } from '../../../support/folders.js';
 import { main, quorate, runHere, start } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
-const terminal = judge('tmux');
-const shell = judge('bash');
+const terminal = requires('tmux');
+const shell = requires('bash');
 
 const variable = (passphrase: string) => ({ QUORATE_CA_PASSPHRASE: passphrase });
 const answers = 'version: 1\ncluster: { name: demo, run: systemd }\nmembers: [{ name: m1, host: 10.0.0.1 }]\n';

@@ -7,11 +7,11 @@ import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { defaultPlan, localPorts, type Plan } from '../../../../wizard/plan/plan.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { main, quorate } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { film, withoutChances } from '../../../support/screens.js';
 import { answer, choose, openPane } from '../../../support/tmux.js';
 
-const terminal = judge('tmux');
+const terminal = requires('tmux');
 
 const command = (dir: string): string => `env -u NO_COLOR '${process.execPath}' '${main}' --dir '${dir}'`;
 
@@ -28,7 +28,7 @@ function clusterFolder(t: ExecutionContext): string {
   return dir;
 }
 
-judge('tmux', 'etcdctl').test(
+requires('tmux', 'etcdctl').test(
   'pressing Enter three times starts a local three-member cluster that accepts a put',
   async (t) => {
     const dir = clusterFolder(t);

@@ -6,13 +6,13 @@ import type { ImplementationFn } from 'ava';
 import { canSpeak, makeToken, softhsm } from '../../../pki/softhsm.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { main, quorate } from '../../../support/quorate.js';
-import { judge, unavailable } from '../../../support/required-tools.js';
+import { requires, unavailable } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
-const terminal = judge('tmux', 'softhsm2-util');
+const terminal = requires('tmux', 'softhsm2-util');
 
-function judged(title: string, work: ImplementationFn<[]>, judges = softhsm): void {
-  if (canSpeak) judges.test(title, work);
+function judged(title: string, work: ImplementationFn<[]>, withTools = softhsm): void {
+  if (canSpeak) withTools.test(title, work);
   else unavailable('the package pkcs11js is not built').test(title, work);
 }
 

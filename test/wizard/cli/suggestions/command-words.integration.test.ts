@@ -7,7 +7,7 @@ import { nouns } from '../../../../wizard/cli/suggestions/synonyms.js';
 import { translate } from '../../../../wizard/cli/suggestions/translate.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { main, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
 const translated = (typed: string) => translate(splitLine(typed.split(' ')));
@@ -81,7 +81,7 @@ test("after a command's own name, a script gets a warning, and common names get 
   t.true(existsSync(join(dir, 'users/backup/backup.crt')), common.stderr);
 });
 
-judge('tmux').test('at a terminal, a subcommand is used as an argument only after a confirmation', async (t) => {
+requires('tmux').test('at a terminal, a subcommand is used as an argument only after a confirmation', async (t) => {
   const folder = temporaryFolder(t);
   await runHere(['init', '127.0.0.1', '--files-only', '--yes', '--dir', join(folder, 'quorate')]);
   for (const [key, code] of [

@@ -6,7 +6,7 @@ import { nouns, options, phrases, verbs } from '../../../../wizard/cli/suggestio
 import { translate, translateWords } from '../../../../wizard/cli/suggestions/translate.js';
 import { etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { parseOnly } from './parse.js';
 
 function translated(typed: string): string {
@@ -101,7 +101,7 @@ test('the translation of any three words ends', (t) => {
   });
 });
 
-judge('etcdctl').test('synonyms change a running cluster', async (t) => {
+requires('etcdctl').test('synonyms change a running cluster', async (t) => {
   const cluster = await appliedCluster(t, { count: 1 });
   const etcdctl = etcdctlFor({ kit: { folder: cluster.at('users/root'), name: 'root' } });
   const run = async (line: string): Promise<void> => {

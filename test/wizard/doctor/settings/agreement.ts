@@ -7,14 +7,14 @@ import { examineConfigFiles } from '../../../../wizard/doctor/settings/findings.
 import { installedEtcdVersion } from '../../../../wizard/engine/etcd.js';
 import { authority, workshop } from '../../../pki/workshop.js';
 import { execute } from '../../../support/programs.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { writeFiles } from './examine.js';
 import { generate } from './generate.js';
 import type { Observed } from './probe.js';
 
 const probe = fileURLToPath(new URL('probe.js', import.meta.url));
 
-export const withEtcd = judge('etcd', 'openssl', 'unshare', 'ip');
+export const withEtcd = requires('etcd', 'openssl', 'unshare', 'ip');
 
 /** Compares the verdicts of `doctor` with what the etcd in PATH does. */
 export async function compareWithEtcd(t: ExecutionContext, count: number, seed: number): Promise<void> {

@@ -6,7 +6,7 @@ import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
 import { explainFinding } from '../../../../wizard/doctor/finding.js';
 import type { EtcdVersion } from '../../../../wizard/engine/etcd-flags.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { examine } from './examine.js';
 
 // What people do wrong with etcd and its certificates, each made with openssl and a line of settings, and found on a machine that has
@@ -222,7 +222,7 @@ const rows: Readonly<Record<string, Row>> = {
 const look = async (t: ExecutionContext, text: string, { now = 0, here }: Partial<Row> = {}) =>
   (await examine(t, text, { installed: here, now: new Date(Date.now() + now) })).found;
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 
 openssl.test('an empty key file is reported as empty', async (t) => {
   const shop = workshop(t);

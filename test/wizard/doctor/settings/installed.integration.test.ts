@@ -9,10 +9,11 @@ import { etcdctlFor, etcdutl } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { execute } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
-import { judge, unavailable } from '../../../support/required-tools.js';
+import { requires, unavailable } from '../../../support/required-tools.js';
 import { writeFiles } from './examine.js';
 
-const asRoot = process.geteuid?.() === 0 ? judge('unshare', 'ip', 'getent') : unavailable('changing owners needs root');
+const asRoot =
+  process.geteuid?.() === 0 ? requires('unshare', 'ip', 'getent') : unavailable('changing owners needs root');
 
 interface Case {
   /** A shell command that is run in the member's folder. */
@@ -80,7 +81,7 @@ for (const [title, given, expected] of [
   });
 
 const withEtcd =
-  process.geteuid?.() === 0 ? judge('unshare', 'ip', 'etcd', 'etcdctl') : unavailable('mounts need root');
+  process.geteuid?.() === 0 ? requires('unshare', 'ip', 'etcd', 'etcdctl') : unavailable('mounts need root');
 
 withEtcd.test("doctor compares a unit with the member's data", async (t) => {
   const cwd = temporaryFolder(t);

@@ -2,10 +2,10 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { judge, unavailable } from '../../../support/required-tools.js';
+import { requires, unavailable } from '../../../support/required-tools.js';
 import { examine, problemsOf, writeFiles } from './examine.js';
 
-const asRoot = process.geteuid?.() === 0 ? judge('setpriv', 'getent') : unavailable('changing owners needs root');
+const asRoot = process.geteuid?.() === 0 ? requires('setpriv', 'getent') : unavailable('changing owners needs root');
 
 /** A private configuration file, changed by a shell command. */
 function prepare(t: ExecutionContext, change: string) {

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { findingJson } from '../../../../wizard/doctor/finding.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 import { examine } from './examine.js';
 import { compareWithPrograms } from './tutorials.js';
@@ -14,7 +14,7 @@ for (const variation of [
   },
   { title: 'a client without a certificate', change: [/--cert client.*/, ''], cause: 'client-rejected' },
 ] as const)
-  judge('etcd', 'etcdctl', 'openssl').serial(`doctor agrees with etcd and etcdctl: ${variation.title}`, (t) =>
+  requires('etcd', 'etcdctl', 'openssl').serial(`doctor agrees with etcd and etcdctl: ${variation.title}`, (t) =>
     compareWithPrograms(t, variation),
   );
 
@@ -39,7 +39,7 @@ test('a copy of a manifest that the kubelet also reads is reported', async (t) =
   t.deepEqual(copies, ['etcd.yaml.bak']);
 });
 
-judge('etcd').test('doctor and etcd agree on which unquoted YAML values are strings', async (t) => {
+requires('etcd').test('doctor and etcd agree on which unquoted YAML values are strings', async (t) => {
   for (const name of ['e1', 'E10', '-e5', '.', '1:20', '2024-01-01', '1e3', '1.5', '.5', '12', 'on']) {
     // With a heartbeat of this length etcd exits once it has read the file.
     const report = await examine(t, `name: ${name}\nheartbeat-interval: 900\n`);

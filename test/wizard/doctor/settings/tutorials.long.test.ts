@@ -1,5 +1,5 @@
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import type { Variation } from './tutorials.js';
 import { compareWithPrograms } from './tutorials.js';
 
@@ -96,6 +96,6 @@ for (const [tool, variations] of [
   ['cfssl', ofCfssl],
 ] as const)
   for (const variation of variations)
-    judge('etcd', 'etcdctl', tool).serial(`${tool}: ${variation.title}`, (t) =>
+    requires('etcd', 'etcdctl', tool).serial(`${tool}: ${variation.title}`, (t) =>
       compareWithPrograms(t, { ...variation, tool }),
     );

@@ -6,9 +6,9 @@ import type { Setup } from '../../../lifecycle/adopted/setup.js';
 import { isAllowed } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-export const { serial: test } = judge('etcd', 'etcdctl', 'openssl', 'curl');
+export const { serial: test } = requires('etcd', 'etcdctl', 'openssl', 'curl');
 
 /** A hand-made etcd and a DIR for it. `run` returns stdout and stderr, and fails the test for another exit code. */
 export async function handMade(t: ExecutionContext, setup: Partial<Setup>) {

@@ -7,9 +7,9 @@ import { connectAsRoot } from '../../../../wizard/client/client.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-judge('etcd').test('up applies users and roles to etcd, and bootstrap recreates deleted ones', async (t) => {
+requires('etcd').test('up applies users and roles to etcd, and bootstrap recreates deleted ones', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd' });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
@@ -74,7 +74,7 @@ function killedAfter(client: EtcdClient, changes: number): EtcdClient {
 
 class Killed extends Error {}
 
-judge('etcd').test('bootstrap resumes after an interruption at any step, and enables auth last', async (t) => {
+requires('etcd').test('bootstrap resumes after an interruption at any step, and enables auth last', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd' });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
@@ -106,7 +106,7 @@ judge('etcd').test('bootstrap resumes after an interruption at any step, and ena
 });
 
 for (const engine of ['included', 'etcd'] as const)
-  judge('etcd').test(
+  requires('etcd').test(
     `a role keeps separate read and write permissions on one range, and those granted outside the plan: ${engine}`,
     async (t) => {
       const cluster = await plannedCluster(t, { engine });

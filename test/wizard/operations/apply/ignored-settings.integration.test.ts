@@ -1,19 +1,25 @@
 import { readFileSync } from 'node:fs';
 import { appliedCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-judge('etcd').test('apply refuses a setting that the installed etcd lacks, and up starts with a warning', async (t) => {
-  const { at, run, writePlan } = await appliedCluster(t, { engine: 'etcd' });
-  const readSettings = (): string => readFileSync(at('members/m1/etc/quorate/member.env'), 'utf8');
-  const before = readSettings();
-  // No version has both.
-  writePlan((text) => text.replace('engine: etcd', '$&, settings: { debug: false, corrupt-check-time: 1h }'));
-  const refused = await run(['apply', '--yes']);
-  t.is(refused.code, 1);
-  t.regex(refused.stderr, /etcd 3\.\d ignores the setting .*\nhint: use (log-level|experimental-corrupt-check-time) /);
-  t.is(readSettings(), before);
+requires('etcd').test(
+  'apply refuses a setting that the installed etcd lacks, and up starts with a warning',
+  async (t) => {
+    const { at, run, writePlan } = await appliedCluster(t, { engine: 'etcd' });
+    const readSettings = (): string => readFileSync(at('members/m1/etc/quorate/member.env'), 'utf8');
+    const before = readSettings();
+    // No version has both.
+    writePlan((text) => text.replace('engine: etcd', '$&, settings: { debug: false, corrupt-check-time: 1h }'));
+    const refused = await run(['apply', '--yes']);
+    t.is(refused.code, 1);
+    t.regex(
+      refused.stderr,
+      /etcd 3\.\d ignores the setting .*\nhint: use (log-level|experimental-corrupt-check-time) /,
+    );
+    t.is(readSettings(), before);
 
-  const started = await run(['up', '--detach']);
-  t.is(started.code, 0, started.stderr);
-  t.regex(started.stderr, /warning: etcd 3\.\d ignores the setting/);
-});
+    const started = await run(['up', '--detach']);
+    t.is(started.code, 0, started.stderr);
+    t.regex(started.stderr, /warning: etcd 3\.\d ignores the setting/);
+  },
+);

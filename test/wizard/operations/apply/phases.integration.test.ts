@@ -8,10 +8,10 @@ import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operati
 import { reopenWorkspace } from '../../../../wizard/workspace.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
-const withEtcdctl = judge('etcdctl');
+const withEtcdctl = requires('etcdctl');
 
 const asRoot = (cluster: TestCluster, ...words: string[]): Promise<string> =>
   etcdctlFor(asUser(cluster, 'root'))(...words);

@@ -4,14 +4,14 @@ import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { main } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 import { portalHere } from '../../portal/here.js';
 import { done } from '../../portal/kits.js';
 import { TestClients } from './clients.js';
 import { checkCell, startTimeErrorMs } from './table.js';
 
-judge('etcdctl').test('a password, its watches and a waiting request end with their kit', async (t) => {
+requires('etcdctl').test('a password, its watches and a waiting request end with their kit', async (t) => {
   const here = await portalHere(t, { requests: { roles: ['root'] } });
   const setting = { ...here, t, clients: new TestClients(t, here.cluster) };
   await checkCell(setting, 'included', 'a compromised key', 'kit');
@@ -19,7 +19,7 @@ judge('etcdctl').test('a password, its watches and a waiting request end with th
   await checkCell(setting, 'included', 'device revoke', 'invited');
 });
 
-judge('etcd', 'etcdctl', 'tmux').test(
+requires('etcd', 'etcdctl', 'tmux').test(
   "a terminal offers to close etcd's connections, and scripts are warned",
   async (t) => {
     const here = await portalHere(t, {}, { engine: 'etcd' });
@@ -41,7 +41,7 @@ judge('etcd', 'etcdctl', 'tmux').test(
   },
 );
 
-judge('etcdctl').test('a leaked password is replaced once, also if the cluster is down at first', async (t) => {
+requires('etcdctl').test('a leaked password is replaced once, also if the cluster is down at first', async (t) => {
   const cluster = await appliedCluster(t);
   const clients = new TestClients(t, cluster);
   const presentPassword = () =>
@@ -63,7 +63,7 @@ judge('etcdctl').test('a leaked password is replaced once, also if the cluster i
   t.true(await replacement());
 });
 
-judge('etcdctl').test('a leaked password is replaced although it is not in DIR any more', async (t) => {
+requires('etcdctl').test('a leaked password is replaced although it is not in DIR any more', async (t) => {
   const cluster = await appliedCluster(t);
   const clients = new TestClients(t, cluster);
   await done(t, cluster, 'up', '-d');

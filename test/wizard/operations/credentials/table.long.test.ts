@@ -1,5 +1,5 @@
 import { engineOfRow } from '../../../support/engines.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { portalHere } from '../../portal/here.js';
 import { done } from '../../portal/kits.js';
 import { runningProvider } from '../../portal/provider.js';
@@ -10,7 +10,7 @@ import { checkCell, type HolderKind, rows } from './table.js';
 
 for (const [row, title] of (Object.keys(rows) as (keyof typeof rows)[]).entries()) {
   const engine = engineOfRow(row);
-  judge('etcd', 'etcdctl', 'curl', 'openssl').serial(
+  requires('etcd', 'etcdctl', 'curl', 'openssl').serial(
     `${engine}: after ${title}, only what it names works`,
     async (t) => {
       const { directory, signIn } = await runningProvider(t, false);

@@ -5,7 +5,7 @@ import { ownArchitecture } from '../../../../wizard/packaging/platform.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 test('without SSH, commands say what they leave out', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
@@ -22,15 +22,19 @@ test('without SSH, commands say what they leave out', async (t) => {
   t.regex(await run('snapshot', 'list'), /^not all hosts could be asked; quorate status/);
 });
 
-judge('etcd', 'ldd').test('writing installers names their architecture, which --arch has to agree with', async (t) => {
-  const dir = join(temporaryFolder(t), 'quorate');
-  const run = async (...words: string[]): Promise<string> => (await runHere(['--dir', dir, ...words])).stderr;
-  await run('init', '127.0.0.91', '--files-only', '--engine', 'etcd');
-  const write = (...options: string[]): Promise<string> => run('deploy', '--script', join(dir, 'members'), ...options);
-  const etcd = (await execute('sh', ['-c', 'command -v etcd'])).stdout.trim();
-  t.regex(await write('--etcd', etcd), new RegExp(`are for Linux on ${ownArchitecture()}`));
-  t.regex(await write('--etcd', etcd, '--arch', process.arch === 'x64' ? 'arm64' : 'x64'), /is for \w+, not for/);
-  t.regex(await write('--arch', 'arm64'), /--arch has no effect/);
-  t.regex(await write('--arch', 'mips'), /unknown processor/);
-  t.regex(await run('deploy', '--arch', 'arm64'), /--arch needs --script/);
-});
+requires('etcd', 'ldd').test(
+  'writing installers names their architecture, which --arch has to agree with',
+  async (t) => {
+    const dir = join(temporaryFolder(t), 'quorate');
+    const run = async (...words: string[]): Promise<string> => (await runHere(['--dir', dir, ...words])).stderr;
+    await run('init', '127.0.0.91', '--files-only', '--engine', 'etcd');
+    const write = (...options: string[]): Promise<string> =>
+      run('deploy', '--script', join(dir, 'members'), ...options);
+    const etcd = (await execute('sh', ['-c', 'command -v etcd'])).stdout.trim();
+    t.regex(await write('--etcd', etcd), new RegExp(`are for Linux on ${ownArchitecture()}`));
+    t.regex(await write('--etcd', etcd, '--arch', process.arch === 'x64' ? 'arm64' : 'x64'), /is for \w+, not for/);
+    t.regex(await write('--arch', 'arm64'), /--arch has no effect/);
+    t.regex(await write('--arch', 'mips'), /unknown processor/);
+    t.regex(await run('deploy', '--arch', 'arm64'), /--arch needs --script/);
+  },
+);

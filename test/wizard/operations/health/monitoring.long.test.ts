@@ -10,10 +10,10 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
 import { execute as run } from '../../../support/programs.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
-judge('promtool').test('for members on hosts, Prometheus gets their addresses and a certificate', async (t) => {
+requires('promtool').test('for members on hosts, Prometheus gets their addresses and a certificate', async (t) => {
   const cluster = await plannedCluster(t);
   cluster.writePlan(
     () => `version: 1
@@ -142,7 +142,7 @@ const promtoolCase = ([changes, alerts]: (typeof cases)[number]): object => ({
   ],
 });
 
-judge('promtool').test('each alert fires when it should, and none for a healthy cluster', async (t) => {
+requires('promtool').test('each alert fires when it should, and none for a healthy cluster', async (t) => {
   const folder = temporaryFolder(t);
   const judged = async (accessEnds: number, tests: readonly object[], onHosts = true): Promise<void> => {
     const rules = alertRules({
@@ -228,7 +228,7 @@ interface Dashboard {
 
 for (const engine of ['included', 'etcd'] as const) {
   const programs = ['prometheus', 'prometheus-node-exporter', ...(engine === 'etcd' ? ['etcd'] : [])];
-  judge(...programs).serial(
+  requires(...programs).serial(
     `Prometheus answers each query of the dashboard, and sees a member stop: ${engine}`,
     async (t) => {
       const cluster = await appliedCluster(t, { count: 2, engine });

@@ -5,12 +5,12 @@ import type { StatusReport } from '../../../../wizard/operations/health/report.j
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { start } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 import { checkProblemCases } from './problem-cases.js';
 import { checkReports, planOf } from './reports.js';
 
-judge('etcdctl').test('every report shows each problem until it is fixed: the included store', (t) =>
+requires('etcdctl').test('every report shows each problem until it is fixed: the included store', (t) =>
   checkProblemCases(t, 'included'),
 );
 

@@ -1,6 +1,6 @@
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { checkProblemCases } from './problem-cases.js';
 
-judge('etcd', 'etcdctl').test('every report shows each problem until it is fixed: etcd', (t) =>
+requires('etcd', 'etcdctl').test('every report shows each problem until it is fixed: etcd', (t) =>
   checkProblemCases(t, 'etcd'),
 );

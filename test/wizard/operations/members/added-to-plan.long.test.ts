@@ -3,7 +3,7 @@ import type { ExecutionContext } from 'ava';
 import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine });
@@ -27,7 +27,7 @@ const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => asyn
   }
 };
 
-const withEtcd = judge('etcd', 'etcdctl');
+const withEtcd = requires('etcd', 'etcdctl');
 withEtcd.test('up joins two members that were added to the plan of a running etcd', grows('etcd', ['apply', 'up -d']));
 withEtcd.test('up joins two members that were added while etcd was stopped', grows('etcd', ['down', 'apply', 'up -d']));
 withEtcd.test(

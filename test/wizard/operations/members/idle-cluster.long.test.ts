@@ -9,10 +9,10 @@ import { testEngine } from '../../../support/engines.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { succeed } from '../../../support/filled-clusters.js';
 import { freePort } from '../../../support/ports.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 const engine = testEngine('etcd');
-const { serial } = judge('etcd', 'etcdctl');
+const { serial } = requires('etcd', 'etcdctl');
 const rounds = [1, 2, 3, 4, 5];
 
 async function startIdleCluster(t: ExecutionContext, count: number) {

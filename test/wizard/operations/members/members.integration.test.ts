@@ -8,7 +8,7 @@ import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
 const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
@@ -99,11 +99,11 @@ test('member add rejects a port in use before it changes the membership', async 
   t.is((JSON.parse(listed.stdout) as { members: unknown[] }).members.length, 1);
 });
 
-judge('etcdctl').test(
+requires('etcdctl').test(
   'members are added, removed and replaced while the cluster serves: the included store',
   comeAndGo('included'),
 );
-judge('etcd', 'etcdctl').test(
+requires('etcd', 'etcdctl').test(
   'members are added, removed and replaced while the cluster serves: etcd',
   comeAndGo('etcd'),
 );

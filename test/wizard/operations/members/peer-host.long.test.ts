@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 const shell = async (line: string): Promise<string> => (await execute('sh', ['-c', line])).stdout;
 
@@ -65,7 +65,7 @@ test('new certificates wait for the move only if they lack an address that is in
   t.deepEqual(uncertifiedAddresses({ ...member, host: '10.2.0.1', addresses: ['10.0.0.1'] }, member), []);
 });
 
-judge('etcd', 'etcdctl', 'openssl', 'ss').test(
+requires('etcd', 'etcdctl', 'openssl', 'ss').test(
   'members with peerHost run, are adopted, and leave that network',
   async (t) => {
     const cluster = await plannedCluster(t, { engine: 'etcd', count: 3 });

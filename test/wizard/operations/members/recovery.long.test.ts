@@ -5,7 +5,7 @@ import test from 'ava';
 import which from 'which';
 import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 async function votersOf(cluster: TestCluster): Promise<string[]> {
   const { stdout } = await cluster.run(['member', 'list', '--json']);
@@ -44,10 +44,13 @@ test(
   'a stopped cluster replaces a member, and goes on after a majority is lost: the included store',
   recovers('included'),
 );
-judge('etcd').test('a stopped cluster replaces a member, and goes on after a majority is lost: etcd', recovers('etcd'));
+requires('etcd').test(
+  'a stopped cluster replaces a member, and goes on after a majority is lost: etcd',
+  recovers('etcd'),
+);
 
 // The database of etcd 3.5.16 keeps a promoted member as a learner.
-judge('etcd-3.5').test('members that joined in one recovery count as voters in the next', async (t) => {
+requires('etcd-3.5').test('members that joined in one recovery count as voters in the next', async (t) => {
   const [cluster, bin] = [await appliedCluster(t, { engine: 'etcd', count: 2 }), temporaryFolder(t)];
   symlinkSync(await which('etcd-3.5'), join(bin, 'etcd'));
   const run = (...args: string[]) => cluster.run(args, { PATH: `${bin}:${process.env.PATH}` });

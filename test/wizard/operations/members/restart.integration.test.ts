@@ -3,10 +3,10 @@ import type { ExecutionContext } from 'ava';
 import { bothEngines } from '../../../support/engines.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { until } from '../../../support/wait.js';
 
-const { serial: test } = judge('etcd', 'etcdctl');
+const { serial: test } = requires('etcd', 'etcdctl');
 
 const pidsOf = ({ members, pid }: TestCluster) => members.map(({ name }) => pid(name));
 

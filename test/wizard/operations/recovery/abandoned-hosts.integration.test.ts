@@ -11,7 +11,7 @@ import { openWorkspace } from '../../../../wizard/workspace.js';
 import { startEtcd } from '../../../support/etcd.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 /** Replaces the keys of m2 as a recovery does. `before` has the member on its old host, and `after` on another. */
 async function abandonHost(t: ExecutionContext) {
@@ -53,7 +53,7 @@ test('a repeated recovery spares the peer certificate of an abandoned host, unti
   t.deepEqual(await revokeMemberKeys(before, ['m2'], []), []);
 });
 
-judge('etcd').test('status fails if the members have different leaders', async (t) => {
+requires('etcd').test('status fails if the members have different leaders', async (t) => {
   const [one, other] = await Promise.all([startEtcd(t), startEtcd(t)]);
   const { code, stdout } = await runHere(['status', '--endpoints', `${one.endpoint},${other.endpoint}`]);
   t.is(code, 1);

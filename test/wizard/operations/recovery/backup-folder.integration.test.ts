@@ -10,13 +10,13 @@ import { backUpOnHost } from '../../../../wizard/operations/upkeep/on-host/backu
 import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 const start = Date.now() - 30 * dayMs;
 const day = (number: number): Date => new Date(start + number * dayMs);
 const nameOn = (number: number): string => snapshotName('demo', day(number));
 
-judge('etcd').test('recover chooses a backup by its contents, and says which ones it passed over', async (t) => {
+requires('etcd').test('recover chooses a backup by its contents, and says which ones it passed over', async (t) => {
   const [folder, unstamped] = [temporaryFolder(t), temporaryFolder(t)];
   const backUp = async (cluster: TestCluster, number: number): Promise<void> => {
     const client = rootClient(t, cluster);

@@ -5,31 +5,34 @@ import { backUpOnHost, goodBackup } from '../../../../wizard/operations/upkeep/o
 import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
 for (const engine of ['included', 'etcd'] as const)
-  judge('etcd').test(`a member without a leader saves its data once, and recover can use it: ${engine}`, async (t) => {
-    const { cluster, done } = await prepared(t, { engine, count: 3 });
-    await done('up -d');
-    const [folder, dir] = [temporaryFolder(t), temporaryFolder(t)];
-    const client = rootClient(t, cluster, cluster.members.slice(0, 1));
-    const authority = authorityKeyId(readFileSync(cluster.at('pki/ca.crt')));
-    const status = () => client.status(String(client.endpoints[0]));
-    const backUp = async (daysAgo: number): Promise<void> => {
-      const backups = { folder, createsFolder: false, keep: 14, everyHours: 24, recipients: [] };
-      const now = () => new Date(Date.now() - daysAgo * dayMs);
-      const site = { dir, cluster: 'demo', authority, backups, signal: AbortSignal.timeout(60_000), now, did: t.log };
-      await backUpOnHost(site, client, await status(), 0);
-    };
-    await backUp(5);
-    const good = await goodBackup.read(dir);
-    await client.put('/app/a', 'last');
-    for (const name of ['m2', 'm3']) process.kill(Number(cluster.pid(name)), 'SIGKILL');
-    await eventually('m1 has no leader', async () => (await status()).leader === 0n || undefined);
-    for (const daysAgo of [4, 3, 2]) await backUp(daysAgo);
-    t.is(readdirSync(folder).filter((name) => name.endsWith('.db')).length, 2);
-    t.is(await goodBackup.read(dir), good);
-    t.notRegex(await done(`recover --yes --backup ${folder}`), /passed over/);
-    t.is(await done('kv get /app/a'), '/app/a\nlast\n');
-  });
+  requires('etcd').test(
+    `a member without a leader saves its data once, and recover can use it: ${engine}`,
+    async (t) => {
+      const { cluster, done } = await prepared(t, { engine, count: 3 });
+      await done('up -d');
+      const [folder, dir] = [temporaryFolder(t), temporaryFolder(t)];
+      const client = rootClient(t, cluster, cluster.members.slice(0, 1));
+      const authority = authorityKeyId(readFileSync(cluster.at('pki/ca.crt')));
+      const status = () => client.status(String(client.endpoints[0]));
+      const backUp = async (daysAgo: number): Promise<void> => {
+        const backups = { folder, createsFolder: false, keep: 14, everyHours: 24, recipients: [] };
+        const now = () => new Date(Date.now() - daysAgo * dayMs);
+        const site = { dir, cluster: 'demo', authority, backups, signal: AbortSignal.timeout(60_000), now, did: t.log };
+        await backUpOnHost(site, client, await status(), 0);
+      };
+      await backUp(5);
+      const good = await goodBackup.read(dir);
+      await client.put('/app/a', 'last');
+      for (const name of ['m2', 'm3']) process.kill(Number(cluster.pid(name)), 'SIGKILL');
+      await eventually('m1 has no leader', async () => (await status()).leader === 0n || undefined);
+      for (const daysAgo of [4, 3, 2]) await backUp(daysAgo);
+      t.is(readdirSync(folder).filter((name) => name.endsWith('.db')).length, 2);
+      t.is(await goodBackup.read(dir), good);
+      t.notRegex(await done(`recover --yes --backup ${folder}`), /passed over/);
+      t.is(await done('kv get /app/a'), '/app/a\nlast\n');
+    },
+  );

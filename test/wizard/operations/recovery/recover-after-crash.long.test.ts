@@ -3,23 +3,26 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { engineNames } from '../../../../wizard/plan/values.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
 
 /** etcd commits its database every 100 ms, but writes the commit index to its log only with the next entry. */
 const storeCommitMs = 500;
 
 for (const engine of engineNames)
-  judge('etcd', 'etcdctl').test(`all members get the last write before the survivor crashed: ${engine}`, async (t) => {
-    const { cluster, done } = await prepared(t, { engine, count: 2 });
-    await done('up -d');
-    await rootClient(t, cluster).put('/app/last', 'acknowledged');
-    await delay(storeCommitMs);
-    for (const { name } of cluster.members) process.kill(cluster.pid(name) ?? Number.NaN, 'SIGKILL');
-    rmSync(cluster.at('data/m2'), { recursive: true, maxRetries: 3 });
-    await done('recover --yes');
-    for (const { name, clientPort } of cluster.members) {
-      const get = `ETCDCTL_ENDPOINTS=https://127.0.0.1:${clientPort} etcdctl get --print-value-only /app/last`;
-      t.is((await inKit(cluster.at('users/root'), 'root', get)).stdout, 'acknowledged\n', name);
-    }
-  });
+  requires('etcd', 'etcdctl').test(
+    `all members get the last write before the survivor crashed: ${engine}`,
+    async (t) => {
+      const { cluster, done } = await prepared(t, { engine, count: 2 });
+      await done('up -d');
+      await rootClient(t, cluster).put('/app/last', 'acknowledged');
+      await delay(storeCommitMs);
+      for (const { name } of cluster.members) process.kill(cluster.pid(name) ?? Number.NaN, 'SIGKILL');
+      rmSync(cluster.at('data/m2'), { recursive: true, maxRetries: 3 });
+      await done('recover --yes');
+      for (const { name, clientPort } of cluster.members) {
+        const get = `ETCDCTL_ENDPOINTS=https://127.0.0.1:${clientPort} etcdctl get --print-value-only /app/last`;
+        t.is((await inKit(cluster.at('users/root'), 'root', get)).stdout, 'acknowledged\n', name);
+      }
+    },
+  );

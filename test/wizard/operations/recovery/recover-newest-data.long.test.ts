@@ -9,7 +9,7 @@ import { testEngine } from '../../../support/engines.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
 
 const engine = testEngine();
@@ -38,7 +38,7 @@ const recordOf = ({ members }: TestCluster, stage: 'start' | 'add') => ({
   stage,
 });
 
-const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
+const { test } = requires('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
 test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {
   const { cluster, run, done } = await prepared(t, { engine, count: 3 });
@@ -65,7 +65,7 @@ test(`an abandoned recovery is not resumed on a cluster that has accepted writes
   }
 });
 
-judge('etcdctl').test('members that a recovery of 0.2.0 took out of the plan return after a restore', async (t) => {
+requires('etcdctl').test('members that a recovery of 0.2.0 took out of the plan return after a restore', async (t) => {
   const { cluster, run, done } = await prepared(t, { count: 2 });
   await done('up -d');
   await done(`snapshot save ${cluster.at('start.db')}`);
@@ -82,7 +82,7 @@ judge('etcdctl').test('members that a recovery of 0.2.0 took out of the plan ret
   t.notRegex(await done('status'), /interrupted/);
 });
 
-judge('etcdctl').test('of two survivors, the one with the newer log is kept', async (t) => {
+requires('etcdctl').test('of two survivors, the one with the newer log is kept', async (t) => {
   const { cluster, done } = await prepared(t, { count: 4 });
   await done('up -d');
   await stopMember(cluster.dir, 'm1');
@@ -93,7 +93,7 @@ judge('etcdctl').test('of two survivors, the one with the newer log is kept', as
   t.is(await storedValue(cluster, '/app/a'), 'late');
 });
 
-judge('etcdctl').test(
+requires('etcdctl').test(
   'a member that has more writes than the majority is not replaced without a decision',
   async (t) => {
     const { cluster, run, done } = await prepared(t, { count: 3 });
@@ -126,7 +126,7 @@ judge('etcdctl').test(
   },
 );
 
-judge('etcdctl').test('a port in use stops nothing, and an unfinished recovery takes new options', async (t) => {
+requires('etcdctl').test('a port in use stops nothing, and an unfinished recovery takes new options', async (t) => {
   const { cluster, run, done } = await prepared(t, { count: 3 });
   await done('up -d');
   await rootClient(t, cluster, cluster.members.slice(0, 1)).put('/app/a', 'kept');

@@ -8,11 +8,11 @@ import { dayMs } from '#pki';
 import { bothEngines } from '../../../support/engines.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
 
 for (const engine of bothEngines) {
-  const check = (engine === 'etcd' ? judge('etcd') : judge()).test;
+  const check = (engine === 'etcd' ? requires('etcd') : requires()).test;
 
   check(`a full store is reported, and recover makes it accept writes again: ${engine}`, async (t) => {
     const { cluster, run, done } = await prepared(t, { engine });
@@ -94,45 +94,48 @@ for (const engine of bothEngines) {
   });
 }
 
-judge('etcdctl').test('recover refuses a bad backup without touching the data, and restores a good one', async (t) => {
-  const { cluster, run, done } = await prepared(t, {});
-  await done('up -d');
-  await done('kv put /app/a old');
-  await done('upkeep');
-  await done('kv put /app/a new');
-  const [name = ''] = readdirSync(cluster.at('backups'));
-  const good = readFileSync(cluster.at(`backups/${name}`));
-  const tampered = Buffer.from(good);
-  tampered.write('bad', good.indexOf('old'));
-  for (const [file, content, expected] of [
-    ['cut.db', good.subarray(0, good.length / 2), /cut\.db/],
-    ['no-checksum.db', good.subarray(0, -32), /truncated.*\nhint: .*snapshot restore \S+ --skip-hash-check/],
-    ['packed.db.gz', gzipSync(good), /is compressed\nhint: unpack it first: gzip -dc/],
-    ['tampered.db', tampered, /SHA-256|checksum/],
-    [name.replace('demo', 'other'), good, /a cluster other than demo/],
-    [`${name}.age`, good, /add --identity/],
-  ] as const) {
-    writeFileSync(cluster.at(file), content);
-    const { code, stderr } = await run(`recover --yes --backup ${cluster.at(file)}`);
-    t.not(code, 0, file);
-    t.regex(stderr, expected);
-  }
-  for (const line of ['--replace m9', '--drop m1', '--replace m1 m1', `--backup ${cluster.at('none')}`])
-    t.not((await run(`recover --yes ${line}`)).code, 0, line);
-  t.is(await done('kv get /app/a'), '/app/a\nnew\n');
+requires('etcdctl').test(
+  'recover refuses a bad backup without touching the data, and restores a good one',
+  async (t) => {
+    const { cluster, run, done } = await prepared(t, {});
+    await done('up -d');
+    await done('kv put /app/a old');
+    await done('upkeep');
+    await done('kv put /app/a new');
+    const [name = ''] = readdirSync(cluster.at('backups'));
+    const good = readFileSync(cluster.at(`backups/${name}`));
+    const tampered = Buffer.from(good);
+    tampered.write('bad', good.indexOf('old'));
+    for (const [file, content, expected] of [
+      ['cut.db', good.subarray(0, good.length / 2), /cut\.db/],
+      ['no-checksum.db', good.subarray(0, -32), /truncated.*\nhint: .*snapshot restore \S+ --skip-hash-check/],
+      ['packed.db.gz', gzipSync(good), /is compressed\nhint: unpack it first: gzip -dc/],
+      ['tampered.db', tampered, /SHA-256|checksum/],
+      [name.replace('demo', 'other'), good, /a cluster other than demo/],
+      [`${name}.age`, good, /add --identity/],
+    ] as const) {
+      writeFileSync(cluster.at(file), content);
+      const { code, stderr } = await run(`recover --yes --backup ${cluster.at(file)}`);
+      t.not(code, 0, file);
+      t.regex(stderr, expected);
+    }
+    for (const line of ['--replace m9', '--drop m1', '--replace m1 m1', `--backup ${cluster.at('none')}`])
+      t.not((await run(`recover --yes ${line}`)).code, 0, line);
+    t.is(await done('kv get /app/a'), '/app/a\nnew\n');
 
-  const unconfirmed = async () => (await run(`recover --backup ${cluster.at('backups')}`)).stderr;
-  t.regex(await unconfirmed(), /the data of m1 \(revision \d+\) is newer than the backup.*--yes confirms it/s);
+    const unconfirmed = async () => (await run(`recover --backup ${cluster.at('backups')}`)).stderr;
+    t.regex(await unconfirmed(), /the data of m1 \(revision \d+\) is newer than the backup.*--yes confirms it/s);
 
-  await done('user remove app --yes');
-  await done('down');
-  t.regex(await unconfirmed(), /the data of m1 may be newer than the backup.*without --backup.*--yes confirms it/s);
-  rmSync(cluster.at('data'), { recursive: true });
-  t.notRegex(await unconfirmed(), /newer than the backup/);
-  t.regex(await done('recover --yes'), /no member has usable data[\s\S]*all writes since that backup/);
-  t.is(await done('kv get /app/a'), '/app/a\nold\n');
-  t.is((await inKit(cluster.at('users/root'), 'root', 'etcdctl user list')).stdout, 'root\n');
-});
+    await done('user remove app --yes');
+    await done('down');
+    t.regex(await unconfirmed(), /the data of m1 may be newer than the backup.*without --backup.*--yes confirms it/s);
+    rmSync(cluster.at('data'), { recursive: true });
+    t.notRegex(await unconfirmed(), /newer than the backup/);
+    t.regex(await done('recover --yes'), /no member has usable data[\s\S]*all writes since that backup/);
+    t.is(await done('kv get /app/a'), '/app/a\nold\n');
+    t.is((await inKit(cluster.at('users/root'), 'root', 'etcdctl user list')).stdout, 'root\n');
+  },
+);
 
 test('recover renews expired certificates, and starts the members', async (t) => {
   const { done } = await prepared(t, { now: new Date(Date.now() - 400 * dayMs) });

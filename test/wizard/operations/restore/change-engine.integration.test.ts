@@ -1,11 +1,11 @@
 import { readFileSync, renameSync } from 'node:fs';
 import { EtcdClient } from '#cluster';
 import { appliedCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
 
-judge('etcd', 'etcdctl').test('a snapshot migrates keys and access to the other engine and back', async (t) => {
+requires('etcd', 'etcdctl').test('a snapshot migrates keys and access to the other engine and back', async (t) => {
   const cluster = await appliedCluster(t);
   const run = async (...words: string[]): Promise<string> => {
     const { code, stderr } = await cluster.run(words);

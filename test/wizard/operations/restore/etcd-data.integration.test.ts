@@ -8,7 +8,7 @@ import { etcdEngine } from '../../../../wizard/engine/etcd.js';
 import { requireReadableData } from '../../../../wizard/engine/restored-data.js';
 import { findEtcdutl } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.js';
 
 function values(file: string, bucket: string): readonly string[] {
@@ -18,7 +18,7 @@ function values(file: string, bucket: string): readonly string[] {
   return found;
 }
 
-judge('etcd', 'etcdctl').test(
+requires('etcd', 'etcdctl').test(
   'restored data has only the new members, and works with a member that etcdctl restored',
   async (t) => {
     const file = await snapshotOfStoppedMember(t, 'etcd');

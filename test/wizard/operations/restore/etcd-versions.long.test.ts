@@ -2,12 +2,12 @@ import { readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findInPath } from '../../../../wizard/util/find-in-path.js';
 import { execute } from '../../../support/programs.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.js';
 
-const judges = judge('etcd', 'etcd-3.5', 'etcdctl');
+const withTools = requires('etcd', 'etcd-3.5', 'etcdctl');
 
-judges.serial('the write-ahead log is identical to that of etcdutl 3.5', async (t) => {
+withTools.serial('the write-ahead log is identical to that of etcdutl 3.5', async (t) => {
   const etcdutl = join(await realpath((await findInPath('etcd-3.5')) ?? ''), '../etcdutl');
   const file = await snapshotOfStoppedMember(t, 'etcd-3.5');
   const cluster = await etcdCluster(t, 5);
@@ -23,7 +23,7 @@ for (const [from, to] of [
   ['etcd-3.5', 'etcd-3.5'],
   ['etcd-3.5', 'etcd'],
 ] as const)
-  judges.serial(
+  withTools.serial(
     `data of ${from} is restored for ${to}, and survives a crash and a start with 3.5 or later`,
     async (t) => {
       const cluster = await etcdCluster(t, 3);

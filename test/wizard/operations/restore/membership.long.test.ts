@@ -11,37 +11,40 @@ import { appliedCluster, type TestCluster } from '../../../support/local-cluster
 import { freePort } from '../../../support/ports.js';
 import { type Ended, quorate } from '../../../support/quorate.js';
 import { releasedMain } from '../../../support/released.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 const address = async (): Promise<string> => `127.0.0.1:${await freePort()},${await freePort()}`;
 
 for (const engine of bothEngines)
-  judge('etcd', 'etcdctl').test(`restored members restart after the membership has changed: ${engine}`, async (t) => {
-    const cluster = await appliedCluster(t, { engine });
-    const run = (...words: string[]) => succeed(t, cluster.run(words));
-    const app = etcdctlAs(cluster, 'app');
-    const snapshot = cluster.at('../saved.db');
-    const restart = async (): Promise<void> => {
-      await run('down');
-      t.regex(await run('up', '-d'), /is healthy/);
-      t.is(await app('get', '/app/a'), '/app/a\n1\n');
-    };
-    const restore = async (): Promise<void> => {
-      await discardData(t, cluster);
-      await run('snapshot', 'restore', snapshot);
+  requires('etcd', 'etcdctl').test(
+    `restored members restart after the membership has changed: ${engine}`,
+    async (t) => {
+      const cluster = await appliedCluster(t, { engine });
+      const run = (...words: string[]) => succeed(t, cluster.run(words));
+      const app = etcdctlAs(cluster, 'app');
+      const snapshot = cluster.at('../saved.db');
+      const restart = async (): Promise<void> => {
+        await run('down');
+        t.regex(await run('up', '-d'), /is healthy/);
+        t.is(await app('get', '/app/a'), '/app/a\n1\n');
+      };
+      const restore = async (): Promise<void> => {
+        await discardData(t, cluster);
+        await run('snapshot', 'restore', snapshot);
+        await run('up', '-d');
+      };
       await run('up', '-d');
-    };
-    await run('up', '-d');
-    await app('put', '/app/a', '1');
-    await run('snapshot', 'save', snapshot);
-    await restore();
-    await run('member', 'add', 'm2', await address(), '--yes');
-    await restart();
-    // The second time, the plan has a member that joined later.
-    await restore();
-    await run('member', 'remove', 'm2', '--yes');
-    await restart();
-  });
+      await app('put', '/app/a', '1');
+      await run('snapshot', 'save', snapshot);
+      await restore();
+      await run('member', 'add', 'm2', await address(), '--yes');
+      await restart();
+      // The second time, the plan has a member that joined later.
+      await restore();
+      await run('member', 'remove', 'm2', '--yes');
+      await restart();
+    },
+  );
 
 test('a restored member that has lost its data exits and names the remedy', async (t) => {
   const cluster = await appliedCluster(t, { count: 2 });
@@ -70,7 +73,7 @@ async function serveFirst(cluster: TestCluster, environment: NodeJS.ProcessEnv =
 const serveForeign = async (cluster: TestCluster): Promise<string> =>
   (await serveFirst(cluster, { ETCD_INITIAL_CLUSTER_TOKEN: 'other' })).stderr;
 
-judge('etcdctl').test(
+requires('etcdctl').test(
   'data that 0.1.0 restored starts after a member was added, but not in another cluster',
   async (t) => {
     const [cluster, main] = await Promise.all([appliedCluster(t), releasedMain('0.1.0')]);

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { fetchPage } from '../../../../wizard/client/pages.js';
 import { prepared } from '../../../support/prepared-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-judge('etcd').serial('after each restore, etcd rejects earlier tokens, and has a higher term', async (t) => {
+requires('etcd').serial('after each restore, etcd rejects earlier tokens, and has a higher term', async (t) => {
   const { cluster, done } = await prepared(t, { engine: 'etcd' });
   await done('up -d');
   await done('user add pg --for patroni');

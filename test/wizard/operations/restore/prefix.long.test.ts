@@ -7,9 +7,9 @@ import { bothEngines } from '../../../support/engines.js';
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import { succeed } from '../../../support/filled-clusters.js';
 import { appliedCluster, rootClient } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-judge('etcd', 'etcdctl').test(
+requires('etcd', 'etcdctl').test(
   "deleted keys are put back from either engine's snapshot, and nothing else changes",
   async (t) => {
     const binary = Buffer.from('/app/\xff\x00', 'latin1');

@@ -3,10 +3,10 @@ import { CompanyPki } from '../../../support/company-pki.js';
 import { canWrite, certificateAt, copyKit, exits } from '../../../support/kit-copies.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { main } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
-const { serial: test } = judge('etcdctl', 'openssl', 'tmux');
+const { serial: test } = requires('etcdctl', 'openssl', 'tmux');
 const rotateCa = ['cert', 'rotate-ca'];
 const cancel = [...rotateCa, '--cancel', '--yes'];
 

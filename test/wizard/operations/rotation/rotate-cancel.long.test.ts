@@ -4,12 +4,12 @@ import { testEngine } from '../../../support/engines.js';
 import { canWrite, copyKit, exits, kitIn } from '../../../support/kit-copies.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { quorate, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { runningPortal } from '../../portal/portal.js';
 
 const engine = testEngine();
 
-const { serial: test } = judge('etcd', 'etcdctl', 'openssl');
+const { serial: test } = requires('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];
 const cancel = [...rotateCa, '--cancel', '--yes'];
 

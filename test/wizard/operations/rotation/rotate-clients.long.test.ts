@@ -16,13 +16,13 @@ import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../..
 import { freePorts } from '../../../support/ports.js';
 import { main, quorate } from '../../../support/quorate.js';
 import { releasedMain } from '../../../support/released.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 import { eventually } from '../../../support/wait.js';
 
 const engine = testEngine();
 
-const tools = judge('etcd', 'etcdctl', 'openssl');
+const tools = requires('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];
 const finish = [...rotateCa, '--finish'];
 
@@ -215,7 +215,7 @@ test('--finish names certificates without a successor, and goes ahead without a 
   t.regex(finished.stderr, /^ +app: client certificate [0-9a-f]+ of the old CA/m);
 });
 
-judge('tmux').test('--finish asks at a terminal, unless --yes is given', async (t) => {
+requires('tmux').test('--finish asks at a terminal, unless --yes is given', async (t) => {
   const cluster = await appliedCluster(t);
   await exits(t, cluster, 2, ...rotateCa);
   const command = `${process.execPath} ${main} cert rotate-ca --finish --dir ${cluster.dir}`;

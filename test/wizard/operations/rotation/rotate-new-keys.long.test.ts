@@ -6,10 +6,10 @@ import { createAuthority } from '#pki';
 import { canWrite, copyKit, copyOut, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
 import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
-const tools = judge('etcd', 'etcdctl', 'openssl');
+const tools = requires('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];
 
 /** The contents of all keys and passwords in use, by path. */

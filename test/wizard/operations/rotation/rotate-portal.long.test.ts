@@ -3,12 +3,12 @@ import type { ExecutionContext } from 'ava';
 import { testEngine } from '../../../support/engines.js';
 import { canWrite, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
 import { quorate, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { runningPortal, type TestPortal } from '../../portal/portal.js';
 
 const engine = testEngine();
 
-const tools = judge('etcd', 'etcdctl');
+const tools = requires('etcd', 'etcdctl');
 const rotateCa = ['cert', 'rotate-ca'];
 
 async function enrol(t: ExecutionContext, portal: TestPortal, name: string, folder = name): Promise<KitCopy> {

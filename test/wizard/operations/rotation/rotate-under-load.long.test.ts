@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import test, { type ExecutionContext } from 'ava';
 import { appliedCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { load, RetryingClient } from '../../../support/retrying-client.js';
 
 const underLoad = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
@@ -34,4 +34,4 @@ const underLoad = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =
 };
 
 test('the CA is rotated while three included members serve, without a failed request', underLoad('included'));
-judge('etcd').test('the CA is rotated while three etcd members serve, without a failed request', underLoad('etcd'));
+requires('etcd').test('the CA is rotated while three etcd members serve, without a failed request', underLoad('etcd'));

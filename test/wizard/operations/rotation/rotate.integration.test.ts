@@ -6,7 +6,7 @@ import test from 'ava';
 import { createAuthority } from '#pki';
 import { nextCaName } from '../../../../wizard/certificates/ca.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
 const read = (cluster: TestCluster, path: string): string => readFileSync(cluster.at(path), 'utf8');
@@ -88,7 +88,7 @@ test('a revoked certificate stays rejected during and after a rotation', async (
 });
 
 for (const engine of ['included', 'etcd'] as const)
-  judge('etcd').test(`a user who is removed during a rotation loses access immediately: ${engine}`, async (t) => {
+  requires('etcd').test(`a user who is removed during a rotation loses access immediately: ${engine}`, async (t) => {
     const cluster = await appliedCluster(t, { engine });
     t.is((await cluster.run(['up', '-d'])).code, 0);
     const old = kitOf(cluster, 'app');
@@ -127,34 +127,37 @@ for (const [engine, [what, days, refusal, notWhileRunning]] of [
   ['etcd', ended],
   ['included', early],
 ] as const)
-  judge('etcd').test(`a CA that ${what} is replaced in one step while the cluster is stopped: ${engine}`, async (t) => {
-    const cluster = await appliedCluster(t, { engine });
-    t.is((await cluster.run(['up', '-d'])).code, 0);
-    const root = kitOf(cluster, 'root');
-    const other = await appliedCluster(t, { engine, now: new Date(Date.now() + days * 86_400_000) });
-    for (const path of ['pki', 'users', 'members']) {
-      rmSync(cluster.at(path), { recursive: true });
-      cpSync(other.at(path), cluster.at(path), { recursive: true });
-    }
-    const added = await cluster.run(['user', 'add', 'ann', '--role', 'writer']);
-    t.is(added.code, 1);
-    t.regex(added.stderr, refusal);
-    const running = await cluster.run(['cert', 'rotate-ca']);
-    t.is(running.code, 1);
-    t.regex(running.stderr, notWhileRunning);
-    t.regex(running.stderr, /\nhint: quorate down --dir \S+, then run the same command again/);
-    t.is((await cluster.run(['down'])).code, 0);
-    const rotated = await cluster.run(['cert', 'rotate-ca']);
-    t.is(rotated.code, 0, rotated.stderr);
-    t.is(certificatesIn(read(cluster, 'users/app/ca.crt')), 1);
-    t.is((await cluster.run(['up', '-d'])).code, 0);
-    t.is((await cluster.run(['user', 'add', 'ann', '--role', 'writer'])).code, 0, 'what was refused is done');
-    t.true(await isAdmitted(cluster, kitOf(cluster, 'ann')));
-    t.false(await isAdmitted(cluster, { ...root, ca: kitOf(cluster, 'root').ca }));
-    const found = await cluster.run(['doctor']);
-    t.is(found.code, 0, found.stdout);
-    t.notRegex(found.stdout, /rotation is not finished/);
-  });
+  requires('etcd').test(
+    `a CA that ${what} is replaced in one step while the cluster is stopped: ${engine}`,
+    async (t) => {
+      const cluster = await appliedCluster(t, { engine });
+      t.is((await cluster.run(['up', '-d'])).code, 0);
+      const root = kitOf(cluster, 'root');
+      const other = await appliedCluster(t, { engine, now: new Date(Date.now() + days * 86_400_000) });
+      for (const path of ['pki', 'users', 'members']) {
+        rmSync(cluster.at(path), { recursive: true });
+        cpSync(other.at(path), cluster.at(path), { recursive: true });
+      }
+      const added = await cluster.run(['user', 'add', 'ann', '--role', 'writer']);
+      t.is(added.code, 1);
+      t.regex(added.stderr, refusal);
+      const running = await cluster.run(['cert', 'rotate-ca']);
+      t.is(running.code, 1);
+      t.regex(running.stderr, notWhileRunning);
+      t.regex(running.stderr, /\nhint: quorate down --dir \S+, then run the same command again/);
+      t.is((await cluster.run(['down'])).code, 0);
+      const rotated = await cluster.run(['cert', 'rotate-ca']);
+      t.is(rotated.code, 0, rotated.stderr);
+      t.is(certificatesIn(read(cluster, 'users/app/ca.crt')), 1);
+      t.is((await cluster.run(['up', '-d'])).code, 0);
+      t.is((await cluster.run(['user', 'add', 'ann', '--role', 'writer'])).code, 0, 'what was refused is done');
+      t.true(await isAdmitted(cluster, kitOf(cluster, 'ann')));
+      t.false(await isAdmitted(cluster, { ...root, ca: kitOf(cluster, 'root').ca }));
+      const found = await cluster.run(['doctor']);
+      t.is(found.code, 0, found.stdout);
+      t.notRegex(found.stdout, /rotation is not finished/);
+    },
+  );
 
 test('a rotation resumes after being killed at any time, and leaves one CA', async (t) => {
   const cluster = await appliedCluster(t);

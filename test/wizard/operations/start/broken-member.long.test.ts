@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 type EngineName = 'included' | 'etcd';
 
@@ -46,7 +46,10 @@ test(
   'up starts the others if a member has lost its data, and suggests the fix: the included store',
   emptied('included'),
 );
-judge('etcd').test('up starts the others if a member has lost its data, and suggests the fix: etcd', emptied('etcd'));
+requires('etcd').test(
+  'up starts the others if a member has lost its data, and suggests the fix: etcd',
+  emptied('etcd'),
+);
 
 const alone = (engine: EngineName) => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine });
@@ -70,7 +73,10 @@ test(
   'a single member that has lost its data starts empty only with --new-cluster: the included store',
   alone('included'),
 );
-judge('etcd').test('a single member that has lost its data starts empty only with --new-cluster: etcd', alone('etcd'));
+requires('etcd').test(
+  'a single member that has lost its data starts empty only with --new-cluster: etcd',
+  alone('etcd'),
+);
 
 test('a member that was restored alone from a snapshot is named, and the others run', async (t) => {
   const cluster = await appliedCluster(t, { count: 3 });

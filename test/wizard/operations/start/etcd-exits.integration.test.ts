@@ -4,12 +4,12 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostRemedy, lastExitReason, meansLostData } from '../../../../wizard/runtime/log-patterns.js';
 import { prepared } from '../../../support/prepared-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 /** The two pages that bbolt validates before it reads the others. */
 const metaBytes = 2 * 4096;
 
-judge('etcd', 'setpriv').test(
+requires('etcd', 'setpriv').test(
   'a crash on bad pages counts as damage, and an unreadable database does not',
   async (t) => {
     const { cluster, run, done } = await prepared(t, { engine: 'etcd' });

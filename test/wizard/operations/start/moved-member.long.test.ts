@@ -2,7 +2,7 @@ import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 async function urlsOf(cluster: TestCluster): Promise<Map<string, readonly string[]>> {
   const { stdout } = await cluster.run(['member', 'list', '--json']);
@@ -43,4 +43,4 @@ const moves = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
 };
 
 test('members whose ports were changed in the plan move there: the included store', moves('included'));
-judge('etcd').test('members whose ports were changed in the plan move there: etcd', moves('etcd'));
+requires('etcd').test('members whose ports were changed in the plan move there: etcd', moves('etcd'));

@@ -12,7 +12,7 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, isAlive, plannedCluster, rootClient } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { quorate, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 import { readState } from '../../../support/state.js';
 
@@ -38,25 +38,28 @@ async function runningOnMac(t: ExecutionContext) {
   return { environment, cluster, pid };
 }
 
-judge('ps').test('a Mac stops its members under a new host name, and not a process that has their pid', async (t) => {
-  const { environment, cluster, pid } = await runningOnMac(t);
-  await rootClient(t, cluster).put('greeting', 'hello');
-  const record = readFileSync(cluster.at('run/m1.pid'), 'utf8');
-  const down = await cluster.run(['down'], { ...environment, IMITATED_HOSTNAME: 'cafe', TZ: 'Asia/Tokyo' });
-  t.is(down.code, 0, down.stderr);
-  t.false(isAlive(pid));
+requires('ps').test(
+  'a Mac stops its members under a new host name, and not a process that has their pid',
+  async (t) => {
+    const { environment, cluster, pid } = await runningOnMac(t);
+    await rootClient(t, cluster).put('greeting', 'hello');
+    const record = readFileSync(cluster.at('run/m1.pid'), 'utf8');
+    const down = await cluster.run(['down'], { ...environment, IMITATED_HOSTNAME: 'cafe', TZ: 'Asia/Tokyo' });
+    t.is(down.code, 0, down.stderr);
+    t.false(isAlive(pid));
 
-  const other = spawn('sleep', ['600']);
-  t.teardown(() => other.kill());
-  const beforeReboot = record.replace(String(pid), String(other.pid)).replace(/^\d{4}-/m, '2020-');
-  writeFileSync(cluster.at('run/m1.pid'), beforeReboot);
-  const anotherMac = { ...(await mac(t, 'B2')), IMITATED_HOSTNAME: 'other' };
-  t.regex((await cluster.run(['down'], anotherMac)).stderr, /started on mac\.local/);
-  t.is((await cluster.run(['down'], { ...environment, IMITATED_HOSTNAME: 'cafe' })).code, 0);
-  t.true(isAlive(other.pid ?? t.fail()));
-});
+    const other = spawn('sleep', ['600']);
+    t.teardown(() => other.kill());
+    const beforeReboot = record.replace(String(pid), String(other.pid)).replace(/^\d{4}-/m, '2020-');
+    writeFileSync(cluster.at('run/m1.pid'), beforeReboot);
+    const anotherMac = { ...(await mac(t, 'B2')), IMITATED_HOSTNAME: 'other' };
+    t.regex((await cluster.run(['down'], anotherMac)).stderr, /started on mac\.local/);
+    t.is((await cluster.run(['down'], { ...environment, IMITATED_HOSTNAME: 'cafe' })).code, 0);
+    t.true(isAlive(other.pid ?? t.fail()));
+  },
+);
 
-judge('ps').test("a Mac's hourly cron line runs upkeep once a day", async (t) => {
+requires('ps').test("a Mac's hourly cron line runs upkeep once a day", async (t) => {
   const { environment, cluster } = await runningOnMac(t);
   const installed = await cluster.run(['upkeep', '--install'], environment);
   const job = /^17 \* \* \* \* (.* --if-due .*)/.exec(installed.stdout)?.[1] ?? t.fail(installed.stderr);
@@ -121,7 +124,7 @@ test('on a Windows drive in WSL, apply finishes, and the advice is to move DIR',
   t.notRegex(stdout + stderr, /chmod/);
 });
 
-judge('git').test('Git for Windows checks out the host scripts without CRLF', (t) => {
+requires('git').test('Git for Windows checks out the host scripts without CRLF', (t) => {
   const folder = temporaryFolder(t);
   const script =
     'git init -q; cp "$0" .; echo true >a.sh; git add .; rm a.sh; git -c core.autocrlf=true checkout -q a.sh';

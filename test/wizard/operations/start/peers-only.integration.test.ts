@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import test, { type ExecutionContext } from 'ava';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 // Whoever gets in at a peer port speaks for a member, and a member's word is that of any user.
 
@@ -21,7 +21,7 @@ const own = `pki:
 `;
 
 for (const engine of ['included', 'etcd'] as const) {
-  const judged = engine === 'etcd' ? judge('etcd').test : test;
+  const judged = engine === 'etcd' ? requires('etcd').test : test;
   judged(`the peer port of ${engine} accepts only certificates of the peer profile`, async (t: ExecutionContext) => {
     const cluster = await appliedCluster(t, { engine });
     const run = async (...words: string[]): Promise<void> => {

@@ -9,7 +9,7 @@ import { mayBeAlive, processIdentity } from '../../../../wizard/dir/process-iden
 import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
 import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually, until } from '../../../support/wait.js';
 
 const modeOf = (path: string): number => statSync(path).mode & 0o777;
@@ -32,7 +32,7 @@ test.serial(
     const up = await cluster.run(['up', '--detach']);
     t.is(up.code, 0, up.stderr);
     t.regex(up.stderr, /demo is healthy: started m1, m2, m3\n\nNext\n.*: quorate upkeep --install --dir .*\n$/);
-    const put = judge('etcdctl').present
+    const put = requires('etcdctl').present
       ? `. ${cluster.at('users/app/app.env')}\netcdctl put /app/hello world`
       : `quorate kv put /app/hello world --dir ${cluster.dir}`;
     t.is(up.stdout, `${put}\nquorate status --dir ${cluster.dir}\n`);
@@ -347,7 +347,7 @@ test('a zombie does not count as alive', async (t) => {
   t.notThrows(() => process.kill(identity.pid, 0), 'the system still has its number');
 });
 
-judge('python3').test('a process is alive until its last thread has exited', async (t) => {
+requires('python3').test('a process is alive until its last thread has exited', async (t) => {
   const script = `import ctypes, sys, threading
 threading.Thread(target=sys.stdin.read).start()
 ctypes.CDLL(None).pthread_exit(None)`;

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { everything } from '#cluster';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
 const megabyte = Buffer.alloc(1024 * 1024, 'x');
@@ -55,4 +55,4 @@ async function refusesWithout(t: ExecutionContext, cluster: TestCluster, positio
 }
 
 test('members of the included store are defragmented while all are healthy, the leader last', frees('included', 3));
-judge('etcd').test('an etcd is defragmented', frees('etcd', 1));
+requires('etcd').test('an etcd is defragmented', frees('etcd', 1));

@@ -2,10 +2,10 @@ import { previewPlanEdit } from '../../../../wizard/dir/plan-store.js';
 import { findRenewalGap } from '../../../../wizard/operations/timer/renewal.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { main } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
-judge('tmux').test('upkeep at a terminal does not count as scheduled renewal', async (t) => {
+requires('tmux').test('upkeep at a terminal does not count as scheduled renewal', async (t) => {
   const { cluster, done } = await prepared(t, {});
   const { dir } = cluster;
   const plan = await previewPlanEdit(dir, (text) => text);

@@ -12,7 +12,7 @@ import { daysAgo } from '../../../support/dates.js';
 import { etcdutl } from '../../../support/etcdctl.js';
 import { appliedCluster, isAlive, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { execute } from '../../../support/programs.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { readState, writeState } from '../../../support/state.js';
 import { eventually } from '../../../support/wait.js';
 
@@ -40,37 +40,40 @@ async function running(t: ExecutionContext, plan = '', now = new Date()): Promis
   return cluster;
 }
 
-judge('openssl', 'etcdctl').test('certificates are renewed, a backup is saved, and then nothing is due', async (t) => {
-  const cluster = await running(t, '', daysAgo(340));
-  await issued(cluster, { profile: 'client', name: 'ci' }, daysAgo(340));
-  await issued(cluster, { profile: 'server', name: 'lb', names: ['lb.example.org'] }, daysAgo(340));
-  const [before, key] = [certificateOf(cluster, 'issued/server/lb.crt'), textOf(cluster, 'issued/server/lb.key')];
-  const check = await cluster.run(['cert', 'renew', '--check']);
-  t.is(check.code, 2);
-  t.regex(check.stdout, /^issued\/client\/ci +due +24 days left$/m);
+requires('openssl', 'etcdctl').test(
+  'certificates are renewed, a backup is saved, and then nothing is due',
+  async (t) => {
+    const cluster = await running(t, '', daysAgo(340));
+    await issued(cluster, { profile: 'client', name: 'ci' }, daysAgo(340));
+    await issued(cluster, { profile: 'server', name: 'lb', names: ['lb.example.org'] }, daysAgo(340));
+    const [before, key] = [certificateOf(cluster, 'issued/server/lb.crt'), textOf(cluster, 'issued/server/lb.key')];
+    const check = await cluster.run(['cert', 'renew', '--check']);
+    t.is(check.code, 2);
+    t.regex(check.stdout, /^issued\/client\/ci +due +24 days left$/m);
 
-  const { code, stdout, stderr } = await cluster.run(['upkeep']);
-  t.is(code, 0, stderr);
-  t.regex(stdout, /^saved .*\/backups\/demo-\d{8}T\d{6}Z\.db: revision \d+, \d+ keys?; verified$/m);
-  for (const name of ['root', 'app', 'm1/server', 'm1/peer', 'issued/client/ci', 'issued/server/lb'])
-    t.regex(stdout, new RegExp(`^renewed ${name}$`, 'm'));
-  const after = certificateOf(cluster, 'issued/server/lb.crt');
-  t.true(Date.parse(after.validTo) - Date.parse(before.validTo) > 339 * 86_400_000);
-  t.deepEqual([after.subject, after.subjectAltName], [before.subject, before.subjectAltName]);
-  t.is(textOf(cluster, 'issued/server/lb.key'), key);
-  await execute('openssl', ['verify', '-CAfile', cluster.at('pki/ca.crt'), cluster.at('issued/server/lb.crt')]);
-  const [backup = ''] = readdirSync(cluster.at('backups'));
-  await etcdutl('snapshot', 'status', cluster.at(`backups/${backup}`));
+    const { code, stdout, stderr } = await cluster.run(['upkeep']);
+    t.is(code, 0, stderr);
+    t.regex(stdout, /^saved .*\/backups\/demo-\d{8}T\d{6}Z\.db: revision \d+, \d+ keys?; verified$/m);
+    for (const name of ['root', 'app', 'm1/server', 'm1/peer', 'issued/client/ci', 'issued/server/lb'])
+      t.regex(stdout, new RegExp(`^renewed ${name}$`, 'm'));
+    const after = certificateOf(cluster, 'issued/server/lb.crt');
+    t.true(Date.parse(after.validTo) - Date.parse(before.validTo) > 339 * 86_400_000);
+    t.deepEqual([after.subject, after.subjectAltName], [before.subject, before.subjectAltName]);
+    t.is(textOf(cluster, 'issued/server/lb.key'), key);
+    await execute('openssl', ['verify', '-CAfile', cluster.at('pki/ca.crt'), cluster.at('issued/server/lb.crt')]);
+    const [backup = ''] = readdirSync(cluster.at('backups'));
+    await etcdutl('snapshot', 'status', cluster.at(`backups/${backup}`));
 
-  // The clients have taken their new files.
-  const previous = stderr.match(/(?<=quorate cert revoke )\w+/g) ?? [];
-  t.is(previous.length, 4);
-  t.is((await cluster.run(['cert', 'revoke', ...previous, '--reason', 'superseded', '--yes'])).code, 0);
-  const again = await cluster.run(['upkeep']);
-  t.deepEqual([again.code, again.stdout, again.stderr], [0, 'nothing is due\n', '']);
-  t.deepEqual(readdirSync(cluster.at('backups')), [backup]);
-  t.is((await cluster.run(['cert', 'renew', '--check'])).code, 0);
-});
+    // The clients have taken their new files.
+    const previous = stderr.match(/(?<=quorate cert revoke )\w+/g) ?? [];
+    t.is(previous.length, 4);
+    t.is((await cluster.run(['cert', 'revoke', ...previous, '--reason', 'superseded', '--yes'])).code, 0);
+    const again = await cluster.run(['upkeep']);
+    t.deepEqual([again.code, again.stdout, again.stderr], [0, 'nothing is due\n', '']);
+    t.deepEqual(readdirSync(cluster.at('backups')), [backup]);
+    t.is((await cluster.run(['cert', 'renew', '--check'])).code, 0);
+  },
+);
 
 test('certificates made by cert issue are renewed after the CA was replaced', async (t) => {
   const cluster = await appliedCluster(t);
@@ -119,7 +122,7 @@ test('one failed renewal does not prevent the others', async (t) => {
   for (const name of ['root', 'm1/server', 'm1/peer']) t.regex(stdout, new RegExp(`^renewed ${name}$`, 'm'));
 });
 
-judge('openssl').test('a revocation list is renewed before it expires, for as long as before', async (t) => {
+requires('openssl').test('a revocation list is renewed before it expires, for as long as before', async (t) => {
   const cluster = await running(t);
   const { plan } = parsePlanText(textOf(cluster, 'quorate.yaml'), 'a plan');
   const list = { plan, dir: cluster.dir, now: daysAgo(9), days: 10 };
@@ -208,7 +211,7 @@ const compacts = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =>
 };
 
 test('upkeep compacts history that is older than a day: the included store', compacts('included'));
-judge('etcd').test('upkeep compacts history that is older than a day: etcd', compacts('etcd'));
+requires('etcd').test('upkeep compacts history that is older than a day: etcd', compacts('etcd'));
 
 test('status and doctor warn of tasks that fail or are not run any more', async (t) => {
   const cluster = await running(t, '', daysAgo(8));

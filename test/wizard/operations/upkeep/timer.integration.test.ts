@@ -10,10 +10,10 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
 import { execute } from '../../../support/programs.js';
 import { quorate } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { readState } from '../../../support/state.js';
 
-judge('systemd-analyze').test('systemd accepts the units, for any path and interval', async (t) => {
+requires('systemd-analyze').test('systemd accepts the units, for any path and interval', async (t) => {
   const folder = temporaryFolder(t);
   for (const everyHours of [1, 6, 24]) {
     const { service, timer } = upkeepUnits({

@@ -7,7 +7,7 @@ import { unpackKit } from '../../../../wizard/operations/users/kit-archive.js';
 import { asUser, atPort, etcdctlFor, isAllowed, kitIn } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually, until } from '../../../support/wait.js';
 
 const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
@@ -58,8 +58,8 @@ const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =>
   t.like(JSON.parse(done.stdout), { revoked: [], store: 'not-there' });
 };
 
-judge('etcdctl').test('a user is added and removed: included', inAndOut('included'));
-judge('etcd', 'etcdctl').test('a user is added and removed: etcd', inAndOut('etcd'));
+requires('etcdctl').test('a user is added and removed: included', inAndOut('included'));
+requires('etcd', 'etcdctl').test('a user is added and removed: etcd', inAndOut('etcd'));
 
 /** A watch of etcdctl's with the user's kit, which says when it sees its first change. */
 function watching(cluster: TestCluster, t: ExecutionContext) {
@@ -89,8 +89,8 @@ const endsWatches = (engine: 'included' | 'etcd') => async (t: ExecutionContext)
 };
 
 const seesNothingMore = 'a watch that is open when its user is removed sees nothing any more';
-judge('etcdctl').test(`${seesNothingMore}: included`, endsWatches('included'));
-judge('etcd', 'etcdctl').test(`${seesNothingMore}: etcd`, endsWatches('etcd'));
+requires('etcdctl').test(`${seesNothingMore}: included`, endsWatches('included'));
+requires('etcd', 'etcdctl').test(`${seesNothingMore}: etcd`, endsWatches('etcd'));
 
 test('user remove completes when repeated after being killed at any time', async (t) => {
   const cluster = await appliedCluster(t);

@@ -6,9 +6,9 @@ import { startStore, storeIn } from '../../../interop/application-stores.js';
 import { startHandMade } from '../../../lifecycle/adopted/hand-made.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-const { serial } = judge('etcd', 'etcdctl', 'openssl');
+const { serial } = requires('etcd', 'etcdctl', 'openssl');
 
 const settingsPath = (dir: string, user: string): string => join(dir, 'users', user, 'patroni-etcd.yml');
 const namespaceOf = (dir: string, user: string): unknown =>

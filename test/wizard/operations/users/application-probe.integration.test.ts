@@ -6,7 +6,7 @@ import { applicationProbe } from '../../../../wizard/operations/users/applicatio
 import { applicationUsersOf } from '../../../../wizard/plan/applications.js';
 import { probeMembers } from '../../../../wizard/probes/members.js';
 import { passedProbe, startStore } from '../../../interop/application-stores.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { readPlan } from '../../decisions/fixtures.js';
 
 const grants = {
@@ -33,7 +33,7 @@ async function expectRefuted(t: ExecutionContext, dir: string, wrong: RegExp, re
   }
 }
 
-const { serial } = judge('etcd', 'etcdctl', 'openssl');
+const { serial } = requires('etcd', 'etcdctl', 'openssl');
 
 serial("the probe fails with a wrong or missing prefix in an application's settings", async (t) => {
   const { dir, run } = await startStore(t, 'included');

@@ -1,9 +1,9 @@
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { done } from '../../portal/kits.js';
 
-judge('etcdctl').test('access denied advises a prefix only for requests that a prefix would allow', async (t) => {
+requires('etcdctl').test('access denied advises a prefix only for requests that a prefix would allow', async (t) => {
   const cluster = await appliedCluster(t);
   const run = (line: string) => done(t, cluster, ...line.split(' '));
   await run('up -d');

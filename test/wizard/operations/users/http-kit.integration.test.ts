@@ -6,13 +6,13 @@ import { bothEngines } from '../../../support/engines.js';
 import { copyOut } from '../../../support/kit-copies.js';
 import { codeBlocks } from '../../../support/markdown.js';
 import { execute } from '../../../support/programs.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 const example =
   codeBlocks(readFileSync('docs/how-to/applications.md', 'utf8'), 'sh').find((block) => block.includes('curl ')) ?? '';
 
 for (const engine of bothEngines)
-  judge('etcd', 'curl').serial(`the manual's curl commands work with a kit for HTTP: ${engine}`, async (t) => {
+  requires('etcd', 'curl').serial(`the manual's curl commands work with a kit for HTTP: ${engine}`, async (t) => {
     const { dir, run } = await startStore(t, engine);
     const copyKit = (): string => copyOut({ at: (path) => join(dir, path) }, 'users/web');
     t.regex(await run('user add web --for http', 2), /needs permissions/);

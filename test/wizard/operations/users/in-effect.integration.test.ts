@@ -2,10 +2,10 @@ import { userInfo } from 'node:os';
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import { discardData } from '../../../support/filled-clusters.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { done, fails, jsonOf } from '../../portal/kits.js';
 
-const { test } = judge('etcdctl');
+const { test } = requires('etcdctl');
 
 test('user list shows the roles that are held, and marks those that differ from the grants', async (t) => {
   const cluster = await appliedCluster(t);

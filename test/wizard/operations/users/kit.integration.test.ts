@@ -27,7 +27,7 @@ import { filesBelow, temporaryFolder } from '../../../support/folders.js';
 import { copyOut } from '../../../support/kit-copies.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { quorate, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
 const { signal } = new AbortController();
 
@@ -90,11 +90,11 @@ const lifeOf = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   t.deepEqual((await triedWith(ann))[0]?.endsWith('failed'), true);
 };
 
-judge('etcdctl').test(
+requires('etcdctl').test(
   'an approved request gives a kit that works until the user is removed: the included store',
   lifeOf('included'),
 );
-judge('etcd', 'etcdctl').test(
+requires('etcd', 'etcdctl').test(
   'an approved request gives a kit that works until the user is removed: etcd',
   lifeOf('etcd'),
 );

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import type { ExecutionContext } from 'ava';
 import { etcdctlAs, kitFlags } from '../../../support/etcdctl.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 import { done } from '../../portal/kits.js';
 
@@ -24,7 +24,7 @@ function watchAs(t: ExecutionContext, cluster: TestCluster, user: string): (valu
     });
 }
 
-judge('etcd', 'etcdctl').test('status names the restart that closes a watch which outlives its role', async (t) => {
+requires('etcd', 'etcdctl').test('status names the restart that closes a watch which outlives its role', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd' });
   await done(t, cluster, 'up', '--detach');
   const started = Date.now();

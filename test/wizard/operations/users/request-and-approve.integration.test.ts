@@ -7,9 +7,9 @@ import { etcdctlFor } from '../../../support/etcdctl.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 
-const openssl = judge('openssl');
+const openssl = requires('openssl');
 
 const request = async (folder: string, name: string, ...more: readonly string[]) =>
   runHere(['user', 'request', name, '--out', folder, ...more]);
@@ -69,7 +69,7 @@ test('user approve writes a kit without a key while the cluster is stopped, and 
 });
 
 for (const engine of ['included', 'etcd'] as const) {
-  judge('etcd', 'etcdctl').test(
+  requires('etcd', 'etcdctl').test(
     `an approved user connects to ${engine} with the key that they generated`,
     async (t) => {
       const [cluster, folder] = [await appliedCluster(t, { engine }), temporaryFolder(t)];

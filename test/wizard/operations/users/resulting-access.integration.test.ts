@@ -8,11 +8,11 @@ import { etcdctlAs } from '../../../support/etcdctl.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { main, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 import { done, fails, jsonOf } from '../../portal/kits.js';
 
-judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and proposes their end date", async (t) => {
+requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and proposes their end date", async (t) => {
   const cluster = await appliedCluster(t);
   const run = (line: string) => done(t, cluster, ...line.split(' '));
   await run('up -d');
@@ -68,7 +68,7 @@ judge('etcdctl', 'tmux').test("a grant shows all of the user's access, and propo
   t.regex(await run('user grant app --read /x/ --until 1d'), /warning: the portal does not respond, and nothing else/);
 });
 
-judge('etcd', 'etcdctl').test('the history tells who could access a key when, and who allowed it', async (t) => {
+requires('etcd', 'etcdctl').test('the history tells who could access a key when, and who allowed it', async (t) => {
   const cluster = await plannedCluster(t, { engine: testEngine() });
   const run = (line: string) => done(t, cluster, ...line.split(' '));
   await run('apply');

@@ -2,7 +2,7 @@ import { appendFileSync, readFileSync, rmSync } from 'node:fs';
 import { testEngine } from '../../../support/engines.js';
 import { isAllowed } from '../../../support/etcdctl.js';
 import { plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
 import { eventually } from '../../../support/wait.js';
 import { done, fails, jsonOf, snapshotOf } from '../../portal/kits.js';
@@ -12,7 +12,7 @@ const engine = testEngine();
 const allows = ({ at }: TestCluster, user: string, command: string): Promise<boolean> =>
   isAllowed({ kit: { folder: at(`users/${user}`), name: user } }, ...command.split(' '));
 
-const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
+const { test } = requires('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
 test(`${engine}: roles are changed in plan and store together, and nothing else is`, async (t) => {
   const cluster = await plannedCluster(t, { engine });
@@ -138,7 +138,7 @@ test(`${engine}: a grant ends at its date and stays ended, and the history survi
   ]);
 });
 
-judge('etcdctl', 'curl').test('members report rejected requests with user and keys, to root only', async (t) => {
+requires('etcdctl', 'curl').test('members report rejected requests with user and keys, to root only', async (t) => {
   const cluster = await plannedCluster(t);
   await done(t, cluster, 'apply');
   await done(t, cluster, 'up', '--detach');

@@ -1,6 +1,6 @@
 import { EtcdClient } from '#cluster';
 import { appliedCluster } from '../../../support/local-cluster.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 
 // Needs its own process: it cancels every listing of leases.
@@ -10,7 +10,7 @@ EtcdClient.prototype.leases = function (this: EtcdClient) {
 };
 
 for (const engine of ['included', 'etcd'] as const) {
-  judge('etcd', 'etcdctl').test(`${engine}: user remove warns if it can't list the leases`, async (t) => {
+  requires('etcd', 'etcdctl').test(`${engine}: user remove warns if it can't list the leases`, async (t) => {
     const cluster = await appliedCluster(t, { engine });
     t.is((await cluster.run(['up', '-d'])).code, 0);
     const { code, stdout, stderr } = await cluster.run(['user', 'remove', 'app', '--yes', '--json']);

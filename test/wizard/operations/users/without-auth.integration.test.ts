@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { handMadeEtcd } from '../../../support/hand-made-etcd.js';
 import { freePort } from '../../../support/ports.js';
 import { runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 
-judge('etcd', 'etcdctl', 'openssl').test(
+requires('etcd', 'etcdctl', 'openssl').test(
   'on an adopted etcd without auth, commands say that roles and revocations have no effect',
   async (t) => {
     const { folder, endpoints, asRoot, etcdctl } = await handMadeEtcd(t, { asks: true });

@@ -7,7 +7,7 @@ import { testEngine } from '../../../support/engines.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { startProgram } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 import {
   done,
@@ -26,7 +26,7 @@ import { runningProvider } from '../provider.js';
 
 const engine = testEngine();
 
-const { serial } = judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : []));
+const { serial } = requires('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : []));
 
 serial(`${engine}: revocations and changed roles of groups are in force when the command ends`, async (t) => {
   const { directory, signIn } = await runningProvider(t, false);
@@ -67,7 +67,7 @@ serial(`${engine}: revocations and changed roles of groups are in force when the
   t.is(code, 0, 'a script continues, and copies the folder');
 });
 
-judge('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and after new keys', async (t) => {
+requires('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and after new keys', async (t) => {
   const { directory, signIn } = await runningProvider(t, false);
   const portal = await runningPortal(t, { signIn });
   const { cluster } = portal;

@@ -6,7 +6,7 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { startProgram } from '../../../support/programs.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 import { eventually } from '../../../support/wait.js';
 import { localCertificate } from '../company-ca.js';
@@ -47,7 +47,7 @@ database = { type = "sqlite3"\npath = "${folder}/db" };\n`,
   return { url, certificate, curl, api };
 }
 
-judge('glewlwyd', 'sqlite3', 'curl', 'openssl', 'etcdctl').test(
+requires('glewlwyd', 'sqlite3', 'curl', 'openssl', 'etcdctl').test(
   'a user of Glewlwyd signs in, renews, and loses access with the account',
   async (t) => {
     const { url, certificate, curl, api } = await startGlewlwyd(t);

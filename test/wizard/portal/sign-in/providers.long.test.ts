@@ -11,13 +11,13 @@ import { portalLink } from '../../../../wizard/operations/portal/contact.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 import { portalHere } from '../here.js';
 import { done, jsonOf, renews, signedIn, signInLink, signInPage, writes } from '../kits.js';
 import { type Behaviour, imitatedProvider } from './imitation.js';
 
-const { test } = judge('curl', 'openssl', 'etcdctl');
+const { test } = requires('curl', 'openssl', 'etcdctl');
 
 async function setUp(t: ExecutionContext) {
   const { state, settings } = await imitatedProvider(t);

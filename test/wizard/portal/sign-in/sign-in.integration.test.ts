@@ -10,7 +10,7 @@ import { Sessions } from '../../../../wizard/portal/sessions.js';
 import { browserPage } from '../../../support/chromium.js';
 import { testEngine } from '../../../support/engines.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';
-import { judge } from '../../../support/required-tools.js';
+import { requires } from '../../../support/required-tools.js';
 import { shared } from '../../../support/shared-fixture.js';
 import { inKit } from '../../../support/shell.js';
 import { runningPortal } from '../portal.js';
@@ -40,7 +40,7 @@ const portals = { confidential: shared((t) => withProvider(t, true)), public: sh
 
 const programs = ['chromium', 'openssl', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])];
 
-judge(...programs).serial(
+requires(...programs).serial(
   `${engine}: an employee signs in with a browser, and loses access with the group`,
   async (t) => {
     const { portal, directory } = await portals.public(t);
@@ -77,7 +77,7 @@ judge(...programs).serial(
 );
 
 for (const client of ['public', 'confidential'] as const)
-  judge(...programs).serial(
+  requires(...programs).serial(
     `${engine}: quorate join signs in with a ${client} client, and a disabled account loses access`,
     async (t) => {
       const { portal, directory, toggle } = await portals[client](t);
@@ -125,7 +125,7 @@ for (const client of ['public', 'confidential'] as const)
     },
   );
 
-judge(...programs).serial(
+requires(...programs).serial(
   `${engine}: nobody signs in under another name, or with the answer to another sign-in`,
   async (t) => {
     const { portal, directory, signIn } = await portals.public(t);
@@ -154,7 +154,7 @@ judge(...programs).serial(
   },
 );
 
-judge(...programs).serial('without a refresh token, renewal asks to sign in again', async (t) => {
+requires(...programs).serial('without a refresh token, renewal asks to sign in again', async (t) => {
   const { portal, directory } = await portals.confidential(t);
   directory.set('eve', { groups: ['dev'], once: true });
   const page = await browserPage(t);
