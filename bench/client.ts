@@ -17,7 +17,7 @@ export interface Request {
 }
 
 const windowBytes = 8 << 20;
-const answerBytesMax = 512 << 20;
+const maxAnswerBytes = 512 << 20;
 
 /** @param method such as `KV/Put` */
 export function requestOf(method: string, message: { finish(): Uint8Array }): Request {
@@ -82,6 +82,6 @@ export function converse(
   onMessage: (message: Buffer) => void,
   onFailure: (error: Error) => void,
 ): ClientHttp2Stream {
-  const reader = new FrameReader(answerBytesMax, onMessage);
+  const reader = new FrameReader(maxAnswerBytes, onMessage);
   return open(session, path, onFailure).on('data', (chunk: Buffer) => reader.push(chunk));
 }

@@ -4,7 +4,7 @@ import { cpuSeconds, memoryMegabytes } from './processes.js';
 import type { Work } from './requests.js';
 import { measure, type Round, type Section, sectionOf } from './section.js';
 
-const compactionSecondsMax = 600;
+const maxCompactionSeconds = 600;
 
 /**
  * Measures a large store: filling it key by key, its memory and files, a restart, listing, and a compaction of all old
@@ -53,7 +53,7 @@ export async function measureLarge(clusters: readonly Cluster[], keys: number, r
       const listedMegabytes = memoryMegabytes(cluster.pids).now;
       await fill(cluster);
       const before = await load(cluster, 'put', { clients: 100, seconds: 5 });
-      const during = await load(cluster, 'put', { clients: 100, seconds: compactionSecondsMax, compacting: true });
+      const during = await load(cluster, 'put', { clients: 100, seconds: maxCompactionSeconds, compacting: true });
       return {
         'MB after listing': listedMegabytes,
         'compacted in s': during.seconds,

@@ -50,7 +50,7 @@ const resultOf = (latencies: readonly number[], start: number, cpuBefore: number
 async function requestLoad(options: RequestOptions): Promise<LoadResult> {
   const clients = await connectClients(options);
   const latencies: number[] = [];
-  const requestsMax = options.requests ?? Number.POSITIVE_INFINITY;
+  const maxRequests = options.requests ?? Number.POSITIVE_INFINITY;
   const start = performance.now();
   const cpuBefore = cpuSeconds([process.pid]);
   let end = start + options.seconds * 1000;
@@ -62,7 +62,7 @@ async function requestLoad(options: RequestOptions): Promise<LoadResult> {
   let sent = 0;
   await Promise.all(
     clients.map(async (client) => {
-      for (let begin = performance.now(); begin < end && sent < requestsMax; ) {
+      for (let begin = performance.now(); begin < end && sent < maxRequests; ) {
         sent += 1;
         try {
           await client(sent);

@@ -9,7 +9,7 @@ import type { Access, Request } from './client.js';
 const types = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goAway: 7, windowUpdate: 8 } as const;
 const flags = { endStream: 1, ack: 1, endHeaders: 4 } as const;
 const headBytes = 9;
-const frameBytesMax = 16_384;
+const maxFrameBytes = 16_384;
 const initialWindowBytes = 65_535;
 const windowBytes = 2 ** 30;
 
@@ -113,8 +113,8 @@ export class UnaryConnection {
       const stream = this.#nextStream;
       const headers = path === this.#lastPath ? repeatedHeaders : firstHeaders(this.#authority, path);
       parts.push(head(headers.length, types.headers, flags.endHeaders, stream), headers);
-      for (let at = 0; at < frame.length; at += frameBytesMax) {
-        const piece = frame.subarray(at, at + frameBytesMax);
+      for (let at = 0; at < frame.length; at += maxFrameBytes) {
+        const piece = frame.subarray(at, at + maxFrameBytes);
         parts.push(
           head(piece.length, types.data, at + piece.length === frame.length ? flags.endStream : 0, stream),
           piece,

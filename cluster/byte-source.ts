@@ -5,7 +5,7 @@ import { ClusterError } from './errors.js';
 export interface ByteSource {
   readonly size: number;
   /** Returns fewer bytes only at the end. */
-  read(position: number, bytesMax: number): Buffer;
+  read(position: number, maxBytes: number): Buffer;
 }
 
 /** A file, up to the size that it had when it was opened. */
@@ -25,9 +25,9 @@ export class FileSource implements ByteSource {
     this.size = fstatSync(this.#descriptor).size;
   }
 
-  read(position: number, bytesMax: number): Buffer {
+  read(position: number, maxBytes: number): Buffer {
     if (this.#descriptor === undefined) throw this.#unreadable();
-    const bytes = Buffer.allocUnsafe(Math.min(bytesMax, this.size - position));
+    const bytes = Buffer.allocUnsafe(Math.min(maxBytes, this.size - position));
     if (readSync(this.#descriptor, bytes, 0, bytes.length, position) < bytes.length) throw this.#unreadable();
     return bytes;
   }

@@ -18,12 +18,12 @@ function statOf(path: string): Stats | undefined {
  * Says why a file named by a flag must not be read, or returns undefined. Reading a named pipe or a device may never
  * end, and a huge file fills the memory. Missing files are left to the caller.
  */
-export function fileProblem(path: string, bytesMax: number): string | undefined {
+export function fileProblem(path: string, maxBytes: number): string | undefined {
   const found = statOf(path);
   if (found === undefined || readablePipes.test(path)) return undefined;
   if (found.isDirectory()) return 'it is a folder';
   if (!found.isFile()) return 'it is a pipe or a device, not a file';
-  return found.size > bytesMax ? `it has ${found.size} bytes; the limit is ${bytesMax}` : undefined;
+  return found.size > maxBytes ? `it has ${found.size} bytes; the limit is ${maxBytes}` : undefined;
 }
 
 /** Messages for read errors, by errno code. */

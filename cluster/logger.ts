@@ -53,7 +53,7 @@ interface Said {
   suppressed: number;
 }
 
-const keysMax = 1000;
+const maxKeys = 1000;
 
 /**
  * Logs messages that others can trigger at any rate: each one at most once per interval, with the number of suppressed
@@ -86,7 +86,7 @@ export class RateLimitedLog {
       said.suppressed++;
       return;
     }
-    if (this.#said.size >= keysMax) this.#said.clear();
+    if (this.#said.size >= maxKeys) this.#said.clear();
     this.#said.set(key, { until: now + this.#intervalMs, suppressed: 0 });
     this.#logger[level](message, said?.suppressed ? { ...fields, suppressed: said.suppressed } : fields);
   }

@@ -105,8 +105,8 @@ export class MethodMetrics {
 }
 
 /** Limits the number and length of the versions counted, because clients may send anything. */
-const versionsMax = 100;
-const versionLengthMax = 64;
+const maxVersions = 100;
+const maxVersionLength = 64;
 
 /** Requests by the API version that the client reports. */
 export class VersionMetrics {
@@ -114,7 +114,7 @@ export class VersionMetrics {
 
   requested(version = 'unknown'): void {
     const { counts } = this;
-    const isKept = counts.has(version) || (counts.size < versionsMax && version.length <= versionLengthMax);
+    const isKept = counts.has(version) || (counts.size < maxVersions && version.length <= maxVersionLength);
     const name = isKept ? version : 'unknown';
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }

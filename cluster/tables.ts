@@ -9,7 +9,7 @@ export interface RangeOptions {
   readonly reverse?: boolean;
 }
 
-/** An ordered table. Keys have 1 to `tableKeyBytesMax` bytes and are compared as bytes. */
+/** An ordered table. Keys have 1 to `maxTableKeyBytes` bytes and are compared as bytes. */
 export interface Table {
   get(key: Uint8Array): Uint8Array | undefined;
   /** @param previous the current value, or null if there is none. Saves a lookup; a wrong one breaks the checksum. */
@@ -23,7 +23,7 @@ export interface Table {
 }
 
 /** LMDB's limit is 1978 bytes with 4 KiB pages. */
-export const tableKeyBytesMax = 1900;
+export const maxTableKeyBytes = 1900;
 
 /**
  * Returns a table by name. Reads see all applied writes, committed to disk or not; writing is only allowed inside a

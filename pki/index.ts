@@ -66,13 +66,13 @@ export {
   isNonRegularFile,
   listFolder,
   listSubfolders,
+  maxTextSize,
   modeOf,
   pathExists,
   readBytes,
   readText,
   readTextIfPresent,
   readWholeFile,
-  textSizeMax,
 } from './files/read-files.js';
 export { removeStaleTempFiles } from './files/temporary-files.js';
 export { decodeText, hasUtf16Bom, invisibleCharacters } from './files/text.js';
@@ -200,8 +200,8 @@ export {
   isLeafProfile,
   isPeerName,
   type LeafProfile,
-  leafDaysMax,
   leafProfiles,
+  maxLeafDays,
   type Profile,
   type ProfileChoice,
   peerName,

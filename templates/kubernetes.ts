@@ -150,10 +150,10 @@ export interface TlsSecret {
 
 const label = '[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?';
 const subdomain = new RegExp(`^${label}(\\.${label})*$`);
-const nameLengthMax = 253;
+const maxNameLength = 253;
 
 /** Whether this is a valid name for a Secret (RFC 1123 subdomain). */
-export const isSecretName = (text: string): boolean => text.length <= nameLengthMax && subdomain.test(text);
+export const isSecretName = (text: string): boolean => text.length <= maxNameLength && subdomain.test(text);
 /** Whether this is a valid name for a namespace (RFC 1123 label). */
 export const isNamespaceName = (text: string): boolean => new RegExp(`^${label}$`).test(text);
 

@@ -165,8 +165,8 @@ const opened: ReadonlySet<string> = new Set([
   'cancelRequest',
 ]);
 
-const itemsMax = 32;
-const depthMax = 8;
+const maxItems = 32;
+const maxDepth = 8;
 
 type AuditedFields = { readonly [name: string]: unknown };
 
@@ -178,7 +178,7 @@ export function auditedFields(message: object, depth = 0): AuditedFields {
   // Decoded messages have received fields as own properties, and defaults on the prototype.
   for (const [name, value] of Object.entries(message)) {
     if (listed.has(name)) fields[name] = shown(value);
-    else if (opened.has(name) && depth < depthMax && !isEmpty(value)) fields[name] = lookedThrough(value, depth);
+    else if (opened.has(name) && depth < maxDepth && !isEmpty(value)) fields[name] = lookedThrough(value, depth);
   }
   return fields;
 }
@@ -187,13 +187,13 @@ const isEmpty = (value: unknown): boolean => value === null || (Array.isArray(va
 
 function lookedThrough(value: unknown, depth: number): unknown {
   if (!Array.isArray(value)) return typeof value === 'object' && value !== null ? auditedFields(value, depth + 1) : {};
-  const items: unknown[] = value.slice(0, itemsMax).map((each: object) => auditedFields(each, depth + 1));
-  return value.length > itemsMax ? [...items, `and ${value.length - itemsMax} more`] : items;
+  const items: unknown[] = value.slice(0, maxItems).map((each: object) => auditedFields(each, depth + 1));
+  return value.length > maxItems ? [...items, `and ${value.length - maxItems} more`] : items;
 }
 
 function shown(value: unknown): unknown {
   if (value instanceof Uint8Array) return describeKey(value);
-  if (Array.isArray(value)) return value.slice(0, itemsMax).map(shown);
+  if (Array.isArray(value)) return value.slice(0, maxItems).map(shown);
   // Objects are 64-bit integers (Long). Strings are truncated because user and role names have no length limit.
   if (typeof value === 'object' && value !== null) return String(value);
   return typeof value === 'string' && value.length > 256 ? `${value.slice(0, 256)}...` : value;

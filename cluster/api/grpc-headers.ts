@@ -29,16 +29,16 @@ export const isCompressed = ({ 'grpc-encoding': encoding }: IncomingHttpHeaders)
   encoding !== undefined && encoding !== 'identity';
 
 // Errors about messages, with the texts of gRPC's own servers where they exist.
-export const messageTooLargeStatus = (length: number, bytesMax: number): Status => ({
+export const messageTooLargeStatus = (length: number, maxBytes: number): Status => ({
   code: grpcCodes.RESOURCE_EXHAUSTED,
-  text: `grpc: received message larger than max (${length} vs. ${bytesMax})`,
+  text: `grpc: received message larger than max (${length} vs. ${maxBytes})`,
 });
 const uncompressedOnly: Status = { code: grpcCodes.INTERNAL, text: 'a compressed message without a grpc-encoding' };
 /** Converts an error of `FrameReader` to a status. */
-export function framingErrorStatus(error: unknown, bytesMax: number): Status {
+export function framingErrorStatus(error: unknown, maxBytes: number): Status {
   if (!(error instanceof ClusterError)) throw error;
   const { length } = error.details;
-  return typeof length === 'number' ? messageTooLargeStatus(length, bytesMax) : uncompressedOnly;
+  return typeof length === 'number' ? messageTooLargeStatus(length, maxBytes) : uncompressedOnly;
 }
 
 export const truncatedRequestStatus: Status = {

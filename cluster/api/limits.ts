@@ -44,9 +44,9 @@ const resetOptions = { streamResetBurst: 100_000, streamResetRate: 100_000 };
  * Limits of one connection. Node has suitable default limits for everything else (SETTINGS, PING, invalid frames,
  * header lists).
  */
-export const sessionOptions = (streamsMax: number): ServerOptions & { readonly settings: Settings } => ({
+export const sessionOptions = (maxStreams: number): ServerOptions & { readonly settings: Settings } => ({
   settings: {
-    maxConcurrentStreams: Math.min(streamsMax, maxCallsPerConnection),
+    maxConcurrentStreams: Math.min(maxStreams, maxCallsPerConnection),
     // Lets a request of 1.5 MiB arrive in six round trips instead of 24. Also the amount that a client stream may leave
     // unread.
     initialWindowSize: 256 * kibibyte,

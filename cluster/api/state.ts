@@ -39,7 +39,7 @@ export interface ReconfigurationPolicy {
   /** --strict-reconfig-check */
   readonly strict: boolean;
   /** --max-learners */
-  readonly learnersMax: number;
+  readonly maxLearners: number;
   /** Seconds since the Unix epoch, which become part of the id of an added member. */
   now(): number;
   /** How long the current connection to a member has existed, in ms; 0 without a connection. */
@@ -76,7 +76,7 @@ export interface ApiState {
   readonly watches: Pick<WatchHub, 'open' | 'size' | 'pendingEvents'>;
   /** Interval of progress notifications to watchers that requested them. */
   readonly watchProgressMs: number;
-  readonly txnOpsMax: number;
+  readonly maxTxnOps: number;
   /** --feature-gates */
   readonly features: readonly Feature[];
   readonly metrics: Metrics;

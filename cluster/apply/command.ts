@@ -223,8 +223,8 @@ function memberChangeMessage(change: MemberChange): MemberFields {
   const id = bigIntToLong(change.id);
   switch (change.kind) {
     case 'member-add': {
-      const { isLearner, learnersMax, strict } = change;
-      return { kind: MemberKind.ADD, id, peerUrls: [...change.peerUrls], isLearner, learnersMax, strict };
+      const { isLearner, maxLearners, strict } = change;
+      return { kind: MemberKind.ADD, id, peerUrls: [...change.peerUrls], isLearner, maxLearners, strict };
     }
     case 'member-remove':
       return { kind: MemberKind.REMOVE, id, strict: change.strict };
@@ -244,7 +244,7 @@ function memberChangeOf(fields: MemberFields): MemberChange {
   switch (fields.kind) {
     case MemberKind.ADD: {
       const isLearner = fields.isLearner ?? false;
-      return { kind: 'member-add', id, peerUrls, isLearner, learnersMax: int64ToNumber(fields.learnersMax), strict };
+      return { kind: 'member-add', id, peerUrls, isLearner, maxLearners: int64ToNumber(fields.maxLearners), strict };
     }
     case MemberKind.REMOVE:
       return { kind: 'member-remove', id, strict };

@@ -2,7 +2,7 @@ import { ClusterError } from '../errors.js';
 import type { AuthOperation, Permission } from '../operations/action.js';
 import { intervalOf } from '../operations/intervals.js';
 import type { KeyRange } from '../operations/kv.js';
-import { tableKeyBytesMax } from '../tables.js';
+import { maxTableKeyBytes } from '../tables.js';
 import { type AuthStore, compareUtf8, type Role, type User } from './directory.js';
 
 type OperationOf<Kind extends AuthOperation['kind']> = Extract<AuthOperation, { kind: Kind }>;
@@ -185,6 +185,6 @@ export function checkRootIsReady(root: User | undefined): void {
 
 function checkNameLength(name: string): void {
   const bytes = Buffer.byteLength(name);
-  if (bytes <= tableKeyBytesMax) return;
-  throw new ClusterError('invalid-argument', `the name has ${bytes} bytes; the limit is ${tableKeyBytesMax}`);
+  if (bytes <= maxTableKeyBytes) return;
+  throw new ClusterError('invalid-argument', `the name has ${bytes} bytes; the limit is ${maxTableKeyBytes}`);
 }

@@ -76,11 +76,11 @@ export async function readJwtKeys({ method, publicKeyFile, privateKeyFile }: Jwt
   throw new ClusterError('flag-refused', `--auth-token jwt: ${findings.join('; ')}`, { findings });
 }
 
-const keyBytesMax = 1024 ** 2;
+const maxKeyBytes = 1024 ** 2;
 
 async function read(option: string, path: string | undefined, findings: string[]): Promise<Buffer | undefined> {
   if (path === undefined) return undefined;
-  const problem = fileProblem(path, keyBytesMax);
+  const problem = fileProblem(path, maxKeyBytes);
   if (problem !== undefined) {
     findings.push(`${option} ${path} cannot be read: ${problem}`);
     return undefined;

@@ -7,7 +7,7 @@ import { type JwtKeys, type JwtOptions, readJwtKeys, type SignedTokenProvider } 
 
 // Import this file only when JSON Web Tokens are configured: loading jose takes a tenth of a member's start time.
 
-const verifiedMax = 4096;
+const maxVerified = 4096;
 
 interface Verified {
   readonly caller: Caller;
@@ -79,7 +79,7 @@ export class JwtTokens implements SignedTokenProvider {
 
   #remember(key: string, verified: Verified): void {
     const oldest = this.#verified.keys().next();
-    if (this.#verified.size >= verifiedMax && !oldest.done) this.#verified.delete(oldest.value);
+    if (this.#verified.size >= maxVerified && !oldest.done) this.#verified.delete(oldest.value);
     this.#verified.set(key, verified);
   }
 }

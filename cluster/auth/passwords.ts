@@ -6,7 +6,7 @@ import { type Cancellable, Semaphore } from '../operations/semaphore.js';
 // have no passwords.
 const bcrypt = () => import('bcrypt');
 
-const runningMax = 2;
+const maxRunning = 2;
 /** The queue holds 10,000 ordinary requests, and fewer large ones: their senders are not authenticated yet. */
 const minRequestBytes = 4096;
 const maxPendingBytes = 10_000 * minRequestBytes;
@@ -20,7 +20,7 @@ export interface PasswordRequest extends Cancellable {
  * bcrypt ignores all further bytes. Longer passwords are refused, so that two different ones are never treated as
  * equal.
  */
-const passwordBytesMax = 72;
+const maxPasswordBytes = 72;
 
 interface Account {
   readonly passwordHash: string;
@@ -32,7 +32,7 @@ export class PasswordHasher {
   readonly #cost: number;
   /** A valid hash of the same cost that matches no password. */
   readonly #decoy: string;
-  readonly #threads = new Semaphore(runningMax);
+  readonly #threads = new Semaphore(maxRunning);
   #pendingBytes = 0;
 
   constructor(cost = 10) {
@@ -40,11 +40,11 @@ export class PasswordHasher {
     this.#decoy = `$2b$${String(cost).padStart(2, '0')}$${'.'.repeat(53)}`;
   }
 
-  /** Rejects with ClusterError: invalid-argument (longer than `passwordBytesMax`), too-many-requests, cancelled. */
+  /** Rejects with ClusterError: invalid-argument (longer than `maxPasswordBytes`), too-many-requests, cancelled. */
   async hash(password: string, request: PasswordRequest = {}): Promise<string> {
     const bytes = Buffer.byteLength(password);
-    if (bytes > passwordBytesMax) {
-      throw new ClusterError('invalid-argument', `the password has ${bytes} bytes; the limit is ${passwordBytesMax}`);
+    if (bytes > maxPasswordBytes) {
+      throw new ClusterError('invalid-argument', `the password has ${bytes} bytes; the limit is ${maxPasswordBytes}`);
     }
     return this.#inTurn(request, async () => (await bcrypt()).hash(password, this.#cost));
   }

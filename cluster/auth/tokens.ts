@@ -5,7 +5,7 @@ import { hash, randomInt } from 'node:crypto';
 
 const letters = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const lettersMin = 16;
-const tokenBytesMax = 64;
+const maxTokenBytes = 64;
 
 /** Generates the random part before the sign-in is proposed (91 bits). */
 export const randomTokenPrefix = (): string =>
@@ -26,7 +26,7 @@ interface TokenOptions {
   /** How long a token stays valid after its last use. Default 300 s, as in etcd. */
   readonly ttlMs?: number;
   /** Above this number, the least recently used token is removed. */
-  readonly tokensMax?: number;
+  readonly maxTokens?: number;
 }
 
 interface Holder {
@@ -42,12 +42,12 @@ export class SimpleTokenStore {
   readonly #holders = new Map<string, Holder>();
   readonly #now: () => number;
   readonly #ttlMs: number;
-  readonly #tokensMax: number;
+  readonly #maxTokens: number;
 
-  constructor({ now, ttlMs = 300_000, tokensMax = 65_536 }: TokenOptions) {
+  constructor({ now, ttlMs = 300_000, maxTokens = 65_536 }: TokenOptions) {
     this.#now = now;
     this.#ttlMs = ttlMs;
-    this.#tokensMax = tokensMax;
+    this.#maxTokens = maxTokens;
   }
 
   get size(): number {
@@ -57,13 +57,13 @@ export class SimpleTokenStore {
   assign(token: string, user: string): void {
     this.sweep();
     const oldest = this.#holders.keys().next();
-    if (this.#holders.size >= this.#tokensMax && !oldest.done) this.#holders.delete(oldest.value);
+    if (this.#holders.size >= this.#maxTokens && !oldest.done) this.#holders.delete(oldest.value);
     this.#renew(digest(token), { user, expiresAt: 0 });
   }
 
   /** The token's user; undefined when it is unknown or has expired. Restarts the token's time to live. */
   user(token: string): string | undefined {
-    if (token.length > tokenBytesMax) return undefined;
+    if (token.length > maxTokenBytes) return undefined;
     const key = digest(token);
     const holder = this.#holders.get(key);
     if (holder === undefined || holder.expiresAt <= this.#now()) return undefined;

@@ -20,7 +20,7 @@ type Bucket = { readonly root: number } | { readonly inline: Buffer };
 
 /** Possible page sizes are powers of two; like bbolt, the reader tries them when the first meta page is invalid. */
 const pageBytesMin = 512;
-const pageBytesMax = 16 << 20;
+const maxPageBytes = 16 << 20;
 
 export const digestBytes = 32;
 /** Page sizes are multiples of this, so 32 trailing bytes can only be a SHA-256 digest. */
@@ -137,7 +137,7 @@ export class BoltReader {
    * reliably.
    */
   #secondMeta(): BoltMeta | undefined {
-    for (let size = pageBytesMin; size <= pageBytesMax && size < this.fileBytes; size *= 2) {
+    for (let size = pageBytesMin; size <= maxPageBytes && size < this.fileBytes; size *= 2) {
       const meta = this.#metaAt(size);
       if (meta?.pageBytes === size) return meta;
     }
@@ -148,7 +148,7 @@ export class BoltReader {
     const meta = decodeMetaPage(this.read(position, pageHeaderBytes + metaBytes));
     if (meta === undefined) return undefined;
     const { pageBytes } = meta;
-    const known = pageBytes >= pageBytesMin && pageBytes <= pageBytesMax && (pageBytes & (pageBytes - 1)) === 0;
+    const known = pageBytes >= pageBytesMin && pageBytes <= maxPageBytes && (pageBytes & (pageBytes - 1)) === 0;
     return known ? meta : undefined;
   }
 

@@ -150,7 +150,7 @@ export interface PageSink {
 }
 
 /** Pages are collected up to this size and written together. */
-const pendingBytesMax = 1 << 20;
+const maxPendingBytes = 1 << 20;
 
 /** Numbers pages consecutively and writes them in large pieces. */
 export class PageWriter {
@@ -185,7 +185,7 @@ export class PageWriter {
 
   /** Must be awaited regularly, because this limits the memory used. */
   async drain(): Promise<void> {
-    if (this.#pendingBytes >= pendingBytesMax) await this.flush();
+    if (this.#pendingBytes >= maxPendingBytes) await this.flush();
   }
 
   async flush(): Promise<void> {

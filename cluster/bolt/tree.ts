@@ -15,7 +15,7 @@ interface Element {
 }
 
 /** No valid row needs a larger page, so such a page is rejected without loading it. */
-const pageBytesMax = 1 << 30;
+const maxPageBytes = 1 << 30;
 
 type Read = (position: number, length: number) => Buffer;
 
@@ -86,7 +86,7 @@ export class TreeReader {
     if (own !== id) throw snapshotDamagedError(this.#path, `page ${id} has the number of page ${own}`);
     if (overflow === 0) return first;
     const length = (overflow + 1) * pageBytes;
-    if (id + overflow >= pages || length > pageBytesMax) {
+    if (id + overflow >= pages || length > maxPageBytes) {
       throw snapshotDamagedError(this.#path, `page ${id} continues on ${overflow} more pages, beyond the end`);
     }
     const whole = this.#read(id * pageBytes, length);

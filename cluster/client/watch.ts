@@ -10,7 +10,7 @@ import type { CallOptions } from './channel.js';
 import { type FailoverCaller, retryableCodes } from './cluster-calls.js';
 
 /** Enough retries to outlast a cluster restart, which takes seconds. */
-const retriesMax = 50;
+const maxRetries = 50;
 const retryPauseMs = 200;
 
 /**
@@ -33,7 +33,7 @@ export async function* watch(
     try {
       for await (const answer of calls.streamAt(endpoint, watchMethods.watch, request, options)) {
         refuseCanceled(answer);
-        triesLeft = retriesMax;
+        triesLeft = maxRetries;
         const events = answer.events.map(eventOf);
         const last = events.at(-1);
         // Resume from the last event, not from the header: that has the store's revision, and older events may still

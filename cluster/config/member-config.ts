@@ -65,16 +65,16 @@ const memberConfig = ({ values }: ParsedFlags) => ({
   initialClusterToken: values['initial-cluster-token'],
   initialClusterState: values['initial-cluster-state'],
   forceNewCluster: values['force-new-cluster'],
-  learnersMax: values['max-learners'],
+  maxLearners: values['max-learners'],
   heartbeatMs: values['heartbeat-interval'],
   electionMs: values['election-timeout'],
   snapshotEntries: values['snapshot-count'] || 10_000,
   catchUpEntries: values['snapshot-catchup-entries'],
   /** Undefined for no quota. */
   quotaBytes: quotaBytes(values['quota-backend-bytes']),
-  txnOpsMax: values['max-txn-ops'],
-  requestBytesMax: values['max-request-bytes'],
-  streamsMax: values['max-concurrent-streams'] || 4_294_967_295,
+  maxTxnOps: values['max-txn-ops'],
+  maxRequestBytes: values['max-request-bytes'],
+  maxStreams: values['max-concurrent-streams'] || 4_294_967_295,
   /** Pings on client connections; 0 disables them. */
   keepalive: {
     minTimeMs: values['grpc-keepalive-min-time'],
@@ -119,8 +119,8 @@ const auditLog = (values: FlagValues) =>
     : {
         path: values['audit-log'],
         level: values['audit-log-level'],
-        megabytesMax: values['audit-log-max-size'],
-        filesMax: values['audit-log-max-files'],
+        maxMegabytes: values['audit-log-max-size'],
+        maxFiles: values['audit-log-max-files'],
       };
 
 export type LogConfig = Readonly<ReturnType<typeof logConfig>>;

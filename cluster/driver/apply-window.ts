@@ -1,7 +1,7 @@
 /** Measurements lose half their weight whenever their sum exceeds this time. */
 const memoryMs = 400;
 /** One slow entry, such as a large deletion, says little about the next ones. */
-const entryMsMax = 50;
+const maxEntryMs = 50;
 const windowBytesMin = 64 << 10;
 /** A member that spends less of its time on applying is waiting for something else. */
 const busyShare = 1 / 4;
@@ -34,7 +34,7 @@ export class ApplyWindow {
   record(bytes: number, tookMs: number): void {
     this.#msInTick += tookMs;
     this.#measuredBytes += bytes;
-    this.#measuredMs += Math.min(tookMs, entryMsMax);
+    this.#measuredMs += Math.min(tookMs, maxEntryMs);
     if (this.#measuredMs <= memoryMs) return;
     this.#measuredBytes /= 2;
     this.#measuredMs /= 2;

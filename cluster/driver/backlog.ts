@@ -9,7 +9,7 @@ import type { DriverDependencies, DriverOptions, Proposal } from './parts.js';
  * Limit for the commands in one proposal to raft, which a follower forwards as one message. A single command may exceed
  * it.
  */
-const proposalBytesMax = 1 << 20;
+const maxProposalBytes = 1 << 20;
 
 type BacklogParts = Pick<
   DriverDependencies,
@@ -104,20 +104,20 @@ export class ProposalBacklog {
     );
     this.#arrived = [];
     let proposedBytes = awaitedBytes() - bytesOf(waiting) - this.#inFlight.bytesOutsideWindow;
-    const forwardedBytesMax = this.#forwards ? this.#windowBytes : Number.POSITIVE_INFINITY;
-    const bytesMax = Math.min(forwardedBytesMax, this.#applyWindow.bytes);
+    const maxForwardedBytes = this.#forwards ? this.#windowBytes : Number.POSITIVE_INFINITY;
+    const maxBytes = Math.min(maxForwardedBytes, this.#applyWindow.bytes);
     let verdict: ProposeResult | undefined;
-    while (waiting.length > 0 && proposedBytes < bytesMax) {
-      const batch = firstBatch(waiting, Math.min(bytesMax - proposedBytes, proposalBytesMax));
+    while (waiting.length > 0 && proposedBytes < maxBytes) {
+      const batch = firstBatch(waiting, Math.min(maxBytes - proposedBytes, maxProposalBytes));
       verdict = raft.propose(batch.map(({ data }) => data));
       if (isToWait(verdict) || verdict === 'full') break;
       this.#inFlight.add(batch, raft.term, raft.fencesProposals);
       waiting = waiting.slice(batch.length);
       proposedBytes += bytesOf(batch);
     }
-    this.#isWindowFull = proposedBytes >= bytesMax || verdict === 'full';
+    this.#isWindowFull = proposedBytes >= maxBytes || verdict === 'full';
     this.#commands = waiting;
-    if (this.#isWindowFull) this.#refuseOverdue(proposedBytes >= forwardedBytesMax ? 'forwardBy' : 'proposeBy');
+    if (this.#isWindowFull) this.#refuseOverdue(proposedBytes >= maxForwardedBytes ? 'forwardBy' : 'proposeBy');
   }
 
   get #forwards(): boolean {
@@ -151,11 +151,11 @@ export class ProposalBacklog {
 const isToWait = (verdict: ProposeResult): boolean => verdict === 'no-leader' || verdict === 'transferring';
 
 /** The first proposal, and all following ones that fit into the limit. */
-function firstBatch(proposals: readonly Proposal[], bytesMax: number): readonly Proposal[] {
+function firstBatch(proposals: readonly Proposal[], maxBytes: number): readonly Proposal[] {
   let bytes = 0;
   const end = proposals.findIndex(({ data }, at) => {
     bytes += data.length;
-    return at > 0 && bytes > bytesMax;
+    return at > 0 && bytes > maxBytes;
   });
   return end < 0 ? proposals : proposals.slice(0, end);
 }

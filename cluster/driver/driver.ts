@@ -201,7 +201,7 @@ export class Driver {
     } while (!this.#installing && raft.hasReady());
     this.#slices.endTurn();
     reads.applied(machine.appliedIndex);
-    if (machine.pendingBytes > this.#options.pendingBytesMax) this.#commitState();
+    if (machine.pendingBytes > this.#options.maxPendingBytes) this.#commitState();
     this.#noticeLeadership();
     const hasCaughtUp = wasBehind && !this.#isBehind;
     const mayForwardMore = this.#backlog.waitsForWindow && machine.appliedIndex > appliedBefore;

@@ -3,9 +3,9 @@ import type { Message } from '../raft/types.js';
 
 export interface InboxLimits {
   /** For the messages that add entries, and for the others. */
-  readonly inboxMax: number;
+  readonly maxInbox: number;
   /** For the messages that add entries. The last one may exceed it. */
-  readonly inboxBytesMax: number;
+  readonly maxInboxBytes: number;
 }
 
 /** Includes `commit`, which is useless before its append. */
@@ -26,10 +26,10 @@ export class Inbox {
   }
 
   add(message: Message): void {
-    const { inboxMax, inboxBytesMax } = this.#limits;
-    if (this.#arrived.length >= inboxMax) return;
+    const { maxInbox, maxInboxBytes } = this.#limits;
+    if (this.#arrived.length >= maxInbox) return;
     if (addsEntries(message)) {
-      if (this.#bytes >= inboxBytesMax || this.#deferred.length >= inboxMax) return;
+      if (this.#bytes >= maxInboxBytes || this.#deferred.length >= maxInbox) return;
       this.#bytes += bytesOfMessage(message);
     }
     this.#arrived.push(message);

@@ -19,7 +19,7 @@ export interface DriverOptions extends LogCompactionOptions, InboxLimits {
   /** How long applied changes may wait before they are committed to disk. */
   readonly commitMs: number;
   /** With more uncommitted changes than this, a commit starts at once. */
-  readonly pendingBytesMax: number;
+  readonly maxPendingBytes: number;
   /** With more than this, further entries wait for a commit. */
   readonly pauseApplyBytes: number;
   /** Limit for the proposals that a follower has forwarded and not applied yet. */

@@ -17,9 +17,9 @@ export interface ConsensusLimits {
   /** etcd uses 5 s plus twice the election timeout. */
   readonly requestTimeoutMs: number;
   /** Maximum number of waiting proposals, and of waiting reads. */
-  readonly waitingMax: number;
+  readonly maxWaiting: number;
   /** Limit for the data of waiting proposals. The last one may exceed it. */
-  readonly waitingBytesMax: number;
+  readonly maxWaitingBytes: number;
   readonly sweepMs: number;
 }
 
@@ -57,9 +57,9 @@ export class RaftConsensus implements Consensus {
 
   async propose(action: Action, caller: Caller | undefined, requester?: Requester): Promise<ActionOutcome> {
     const { driver, proposals, clock } = this.#parts;
-    const { requestTimeoutMs, waitingBytesMax } = this.#limits;
+    const { requestTimeoutMs, maxWaitingBytes } = this.#limits;
     this.#admit(proposals.size);
-    if (proposals.bytes >= waitingBytesMax)
+    if (proposals.bytes >= maxWaitingBytes)
       throw new ClusterError('too-many-requests', `${proposals.bytes} bytes of writes are waiting; retry later`);
     const id = proposals.nextId();
     const data = encodeCommand({ proposal: id, caller, action });
@@ -133,7 +133,7 @@ export class RaftConsensus implements Consensus {
   #admit(waiting: number): void {
     if (this.#refusal !== undefined) throw this.#refusal;
     if (this.#isRemoved) throw new ClusterError('stopped', 'this member was removed from the cluster');
-    if (waiting >= this.#limits.waitingMax)
+    if (waiting >= this.#limits.maxWaiting)
       throw new ClusterError('too-many-requests', `${waiting} requests are waiting; retry later`, { waiting });
   }
 

@@ -1,4 +1,4 @@
-import { heldLogBytesMax } from '../log/limits.js';
+import { maxHeldLogBytes } from '../log/limits.js';
 import type { Log } from '../log/log.js';
 import type { Logger } from '../logger.js';
 import { type Index, index } from '../numbers.js';
@@ -23,7 +23,7 @@ export interface LogCompactionOptions {
   /** Number of durable entries kept for followers that are slightly behind. */
   readonly catchUpEntries: number;
   /** The log is also compacted once it exceeds this size. At most half of it is kept. */
-  readonly logBytesMax: number;
+  readonly maxLogBytes: number;
 }
 
 /** Commits applied changes to disk, one batch at a time, and compacts the log up to the durable index. */
@@ -57,11 +57,11 @@ export class StateCommitter {
   /** The last entry to remove by the log's own limits; undefined while the log is within them. */
   #lastSurplusEntry(): number | undefined {
     const { log, machine } = this.#parts;
-    const { snapshotEntries, catchUpEntries, logBytesMax } = this.#options;
+    const { snapshotEntries, catchUpEntries, maxLogBytes } = this.#options;
     const start = log.mark().index;
     const isTooLong = machine.durableIndex - start >= snapshotEntries + catchUpEntries;
-    if (!isTooLong && log.bytesAfter(start) <= logBytesMax) return undefined;
-    const last = Math.max(machine.durableIndex - catchUpEntries, log.indexBeforeLast(logBytesMax / 2));
+    if (!isTooLong && log.bytesAfter(start) <= maxLogBytes) return undefined;
+    const last = Math.max(machine.durableIndex - catchUpEntries, log.indexBeforeLast(maxLogBytes / 2));
     return Math.min(last, machine.durableIndex);
   }
 
@@ -78,8 +78,8 @@ export class StateCommitter {
       const position = state === 'replicate' ? match : next - 1;
       positions.push(index(Math.max(position, start)));
     }
-    const bytesMax = heldLogBytesMax(this.#options.logBytesMax, machine.size);
-    return positions.filter((position) => log.bytesAfter(position) <= bytesMax);
+    const maxBytes = maxHeldLogBytes(this.#options.maxLogBytes, machine.size);
+    return positions.filter((position) => log.bytesAfter(position) <= maxBytes);
   }
 
   async #trimLog(): Promise<void> {

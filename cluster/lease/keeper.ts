@@ -32,8 +32,8 @@ interface Waiter {
   reject(error: unknown): void;
 }
 
-const batchMax = 1000;
-const waitingMax = 50_000;
+const maxBatch = 1000;
+const maxWaiting = 50_000;
 const retryMs = 50;
 const holdMs = 100;
 
@@ -110,7 +110,7 @@ export class LeaseKeeper {
 
   async #ask(request: LeaseRequest): Promise<number | undefined> {
     if (this.#refusal !== undefined) throw this.#refusal;
-    if (this.#waiting >= waitingMax)
+    if (this.#waiting >= maxWaiting)
       throw new ClusterError('too-many-requests', `${this.#waiting} lease requests are waiting`);
     const deadline = this.#parts.clock.now() + this.#parts.timeoutMs;
     this.#waiting += 1;
@@ -146,7 +146,7 @@ export class LeaseKeeper {
       this.#isHeld = true;
       return;
     }
-    const batch = this.#queue.splice(0, batchMax);
+    const batch = this.#queue.splice(0, maxBatch);
     this.#underWay += 1;
     this.#heldUntil = clock.now() + holdMs;
     void this.#settle(batch).then(() => {

@@ -32,7 +32,7 @@ function withValidAuthority(frame: Frame): Buffer {
  * Wraps the connection in a stream that replaces invalid `:authority` values. Every request is filtered, because the
  * client resends the value whenever it was evicted from the HPACK table (RFC 7541 4.4).
  */
-export function withValidAuthorities(socket: Socket, frameBytesMax: number): Duplex {
+export function withValidAuthorities(socket: Socket, maxFrameBytes: number): Duplex {
   let rest: Buffer | undefined;
   const readable = new Transform({
     transform(chunk: Buffer, _encoding, done): void {
@@ -42,7 +42,7 @@ export function withValidAuthorities(socket: Socket, frameBytesMax: number): Dup
         this.push(withValidAuthority(frame));
         rest = rest.subarray(frame.bytes.length);
       }
-      done(rest.length > http2FrameHeaderBytes + frameBytesMax ? new Error('a frame is too large') : null);
+      done(rest.length > http2FrameHeaderBytes + maxFrameBytes ? new Error('a frame is too large') : null);
     },
   });
   const stream = Duplex.from({ readable: pipeline(socket, readable, () => stream.destroy()), writable: socket });

@@ -15,9 +15,9 @@ import {
 } from './frames.js';
 
 /** Enough for the headers of the first request, and for data that a client sends before it has read our settings. */
-const bytesMax = 128 * 1024;
+const maxBytes = 128 * 1024;
 const pingBytes = 8;
-const usualFrameBytesMax = 16_384;
+const usualMaxFrameBytes = 16_384;
 
 /** Go's clients send empty settings, and then wait for the server's. */
 const waits = ({ bytes, type, flags: set }: Frame, unread: Buffer): boolean =>
@@ -33,7 +33,7 @@ export async function awaitFirstRequest(socket: Socket, settings: Settings, answ
   const first = await readFirstRequest(socket, settings, answerMs);
   await finishWrites(socket, answerMs);
   const isInvalid = first !== undefined && !socket.destroyed && hasInvalidAuthority(first);
-  return isInvalid ? withValidAuthorities(socket, settings.maxFrameSize ?? usualFrameBytesMax) : socket;
+  return isInvalid ? withValidAuthorities(socket, settings.maxFrameSize ?? usualMaxFrameBytes) : socket;
 }
 
 /** The last stream that was processed, and the error code: both are 0 (RFC 9113 6.8). */
@@ -105,7 +105,7 @@ function readFirstRequest(socket: Socket, settings: Settings, answerMs: number):
     };
     const take = (chunk: Buffer): void => {
       unread = Buffer.concat([unread, chunk]);
-      if (kept.length === 0 && unread.length <= bytesMax) {
+      if (kept.length === 0 && unread.length <= maxBytes) {
         begin();
         return;
       }
@@ -113,7 +113,7 @@ function readFirstRequest(socket: Socket, settings: Settings, answerMs: number):
         unread = unread.subarray(frame.bytes.length);
         handle(frame);
       }
-      if (keptBytes + unread.length > bytesMax || (first !== undefined && isAnswered)) settle();
+      if (keptBytes + unread.length > maxBytes || (first !== undefined && isAnswered)) settle();
     };
     const timer = setTimeout(settle, answerMs);
     socket.on('data', take).on('close', settle).resume();

@@ -55,12 +55,12 @@ export interface ListenerLimits extends Http1Limits {
    * Limit for connections that have not completed the handshake; above it, the oldest is closed. Clients complete it
    * soon, so connections that are opened and left idle do not affect them.
    */
-  readonly pendingMax: number;
+  readonly maxPending: number;
   /**
    * Limit for all connections; further ones are closed at once, because a member that runs out of file descriptors
    * cannot continue.
    */
-  readonly connectionsMax: number;
+  readonly maxConnections: number;
   /** How long `close` waits for connections to end. */
   readonly graceMs: number;
   /** How long `close` waits for a silent connection that has no request in progress. */
@@ -71,8 +71,8 @@ const defaults: ListenerLimits = {
   handshakeMs: 10_000,
   headersMs: 10_000,
   requestMs: 60_000,
-  pendingMax: 1024,
-  connectionsMax: 100_000,
+  maxPending: 1024,
+  maxConnections: 100_000,
   graceMs: 1000,
   lingerMs: 0,
 };
@@ -137,9 +137,9 @@ export class Listener {
       this.#server = createPlainServer({ noDelay: true }, (socket) => void this.#sniff(socket));
       this.#stopReloading = () => {};
     }
-    this.#server.maxConnections = this.#limits.connectionsMax;
+    this.#server.maxConnections = this.#limits.maxConnections;
     this.#server.on('drop', () => {
-      const connections = this.#limits.connectionsMax;
+      const connections = this.#limits.maxConnections;
       this.#log.warn(
         'too many connections are open, closing new ones',
         { url: this.#address.text, connections },
@@ -207,7 +207,7 @@ export class Listener {
 
   #admit(socket: Socket): void {
     const hostPort = hostPortOf(socket);
-    if (this.#pending.size >= this.#limits.pendingMax) this.#endOldest();
+    if (this.#pending.size >= this.#limits.maxPending) this.#endOldest();
     this.#pending.set(hostPort, socket);
     this.#open.add(socket);
     socket.on('error', () => {});

@@ -4,7 +4,7 @@ import { logDamagedError } from './failures.js';
 import { decodeEntryFields, RecordReader } from './record-reader.js';
 import { entryKindOf, entryRecordBytes } from './records.js';
 
-const windowBytesMax = 1 << 20;
+const maxWindowBytes = 1 << 20;
 
 /**
  * Reads the entries from <= index < to, which must be in the table: from the cache, otherwise from the files in large
@@ -28,7 +28,7 @@ function readRun(table: EntryTable, cache: EntryCache, from: number, to: number,
     table.offset(last) + entryRecordBytes(table.length(last)) - table.offset(from);
   let end = from + 1;
   for (; end < to; end += 1) {
-    if (table.segment(end) !== segment || cache.get(end) !== undefined || bytesThrough(end) > windowBytesMax) break;
+    if (table.segment(end) !== segment || cache.get(end) !== undefined || bytesThrough(end) > maxWindowBytes) break;
   }
   const reader = new RecordReader(segment.file, segment.salt, bytesThrough(end - 1));
   for (let index = from; index < end; index += 1) {
@@ -49,14 +49,14 @@ function readRun(table: EntryTable, cache: EntryCache, from: number, to: number,
 
 /** Keeps the latest entries with their data, without gaps; removes the oldest first. */
 export class EntryCache {
-  readonly #bytesMax: number;
+  readonly #maxBytes: number;
   #entries: (Entry | undefined)[] = [];
   /** Number of removed entries at the front of `#entries`. */
   #free = 0;
   #bytes = 0;
 
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
   }
 
   get(index: number): Entry | undefined {
@@ -74,7 +74,7 @@ export class EntryCache {
 
   /** Removes the oldest entries until the cache fits its limit, or until `mayGo` returns false. */
   trim(mayGo: (entry: Entry) => boolean): void {
-    while (this.#bytes > this.#bytesMax) {
+    while (this.#bytes > this.#maxBytes) {
       const oldest = this.#entries[this.#free];
       if (oldest === undefined || !mayGo(oldest)) break;
       this.#shift(oldest);

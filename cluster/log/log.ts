@@ -164,13 +164,13 @@ export class Log implements LogView {
   }
 
   /** @throws ClusterError `log-damaged` when an entry can no longer be read. */
-  entries(from: Index, to: Index, bytesMax: number): readonly Entry[] | undefined {
+  entries(from: Index, to: Index, maxBytes: number): readonly Entry[] | undefined {
     if (from < this.#table.first) return undefined;
     const end = Math.min(to, this.#table.last + 1);
     let until: number = from;
     for (let bytes = 0; until < end; until += 1) {
       bytes += this.#table.length(until);
-      if (until > from && bytes > bytesMax) break;
+      if (until > from && bytes > maxBytes) break;
     }
     return readEntries(this.#table, this.#cache, from, until);
   }

@@ -17,13 +17,13 @@ const truncateFile = promisify(ftruncate);
  * Smaller writes run synchronously: copying them into the page cache takes less time than handing them to another
  * thread.
  */
-const inlineBytesMax = 1 << 20;
+const maxInlineBytes = 1 << 20;
 
 /**
  * Limits for syncing synchronously. On a lightly loaded member with a fast disk, handing a sync to a thread takes about
  * as long as the sync. One slow sync may block the event loop; later ones then use a thread again.
  */
-const inlineSync = { bytesMax: 4096, averageMsMax: 1.5, weightOfLast: 1 / 16 };
+const inlineSync = { maxBytes: 4096, maxAverageMs: 1.5, weightOfLast: 1 / 16 };
 
 class NodeFile implements DiskFile {
   readonly #fd: number;
@@ -37,7 +37,7 @@ class NodeFile implements DiskFile {
 
   async write(bytes: Uint8Array, offset: number): Promise<void> {
     this.#unsyncedBytes += bytes.length;
-    let done = bytes.length <= inlineBytesMax ? writeSync(this.#fd, bytes, 0, bytes.length, offset) : 0;
+    let done = bytes.length <= maxInlineBytes ? writeSync(this.#fd, bytes, 0, bytes.length, offset) : 0;
     while (done < bytes.length) {
       const { bytesWritten } = await writeOnce(this.#fd, bytes, done, bytes.length - done, offset + done);
       done += bytesWritten;
@@ -45,11 +45,11 @@ class NodeFile implements DiskFile {
   }
 
   async sync(): Promise<void> {
-    const isSmall = this.#unsyncedBytes <= inlineSync.bytesMax;
+    const isSmall = this.#unsyncedBytes <= inlineSync.maxBytes;
     this.#unsyncedBytes = 0;
     if (!isSmall) return syncFile(this.#fd);
     const began = performance.now();
-    if (this.#averageSyncMs <= inlineSync.averageMsMax) fdatasyncSync(this.#fd);
+    if (this.#averageSyncMs <= inlineSync.maxAverageMs) fdatasyncSync(this.#fd);
     else await syncFile(this.#fd);
     this.#averageSyncMs += (performance.now() - began - this.#averageSyncMs) * inlineSync.weightOfLast;
   }

@@ -197,13 +197,13 @@ export interface LogOptions {
   readonly cacheBytes?: number;
 }
 
-const segmentBytesMax = 1 << 30;
+const maxSegmentBytes = 1 << 30;
 
 export const preallocationOf = ({
   segmentBytes = defaultSegmentBytes,
   chunkBytes = 256 << 10,
 }: LogOptions): Preallocation => {
-  assert(segmentBytes <= segmentBytesMax, `segments of ${segmentBytes} bytes are too large`);
+  assert(segmentBytes <= maxSegmentBytes, `segments of ${segmentBytes} bytes are too large`);
   return { segmentBytes, chunkBytes };
 };
 

@@ -56,7 +56,7 @@ export class AutoCompactor {
     const { clock } = this.#parts;
     const periodMs = Math.min(retentionMs, hourMs);
     const noteMs = periodMs / notesPerPeriod;
-    const notesMax = Math.floor(retentionMs / noteMs) + 1;
+    const maxNotes = Math.floor(retentionMs / noteMs) + 1;
     const notes = [this.#parts.revision()];
     let dueAt = clock.now() + retentionMs;
     return clock.every(noteMs, () => {
@@ -67,7 +67,7 @@ export class AutoCompactor {
         });
       }
       notes.push(this.#parts.revision());
-      if (notes.length > notesMax) notes.shift();
+      if (notes.length > maxNotes) notes.shift();
     });
   }
 

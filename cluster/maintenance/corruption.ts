@@ -196,7 +196,7 @@ export class HashKvResponder {
 /**
  * Maximum number of requests to a peer for one result: reading a million keys takes longer than one request's timeout.
  */
-const asksMax = 12;
+const maxAsks = 12;
 
 /** @throws ClusterError the peer's own error, connection-failed, timeout */
 async function askForHash(ask: AskPeer, peer: MemberId, at: Revision): Promise<KvHash> {
@@ -209,7 +209,7 @@ async function retryOnTimeout<Result>(ask: () => Promise<Result>): Promise<Resul
     try {
       return await ask();
     } catch (error) {
-      if (asked === asksMax || !hasCode(error, 'timeout')) throw error;
+      if (asked === maxAsks || !hasCode(error, 'timeout')) throw error;
     }
   }
 }

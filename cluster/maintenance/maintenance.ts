@@ -23,7 +23,7 @@ interface MaintenanceOptions {
 }
 
 /** Each snapshot takes disk space, and prevents the data file from reusing free pages while it is written. */
-const snapshotsMax = 4;
+const maxSnapshots = 4;
 /** Pause after each millisecond of background verification. */
 const verifyPauseMs = 5;
 
@@ -76,8 +76,8 @@ export class Maintenance {
    */
   async snapshot(signal?: AbortSignal): Promise<SnapshotFile> {
     const { folder, term } = this.#options;
-    if (this.#snapshots >= snapshotsMax) {
-      throw new ClusterError('too-many-requests', `${snapshotsMax} snapshots are already being written`);
+    if (this.#snapshots >= maxSnapshots) {
+      throw new ClusterError('too-many-requests', `${maxSnapshots} snapshots are already being written`);
     }
     this.#snapshots += 1;
     try {

@@ -11,8 +11,8 @@ import { decodeKeyValue, decodeRevision } from './key-value.js';
 import { yieldToEventLoop } from './view.js';
 
 const readBytes = 1 << 20;
-const portionMax = 250;
-const portionBytesMax = 1 << 20;
+const maxPortion = 250;
+const maxPortionBytes = 1 << 20;
 
 /** A change in the snapshot's history. A bumped revision is marked by a change without a key. */
 interface SnapshotChange extends ImportedChange {
@@ -106,7 +106,7 @@ export class SnapshotReader {
       visit(row);
       rows += 1;
       bytes += row[0].length + row[1].length;
-      if (rows < portionMax && bytes < portionBytesMax) continue;
+      if (rows < maxPortion && bytes < maxPortionBytes) continue;
       [rows, bytes] = [0, 0];
       await yieldToEventLoop(signal);
     }
@@ -172,7 +172,7 @@ export function* batchRows(rows: Iterable<Row>): Generator<readonly Row[]> {
   for (const row of rows) {
     portion.push(row);
     bytes += row[0].length + row[1].length;
-    if (portion.length < portionMax && bytes < portionBytesMax) continue;
+    if (portion.length < maxPortion && bytes < maxPortionBytes) continue;
     yield portion;
     portion = [];
     bytes = 0;

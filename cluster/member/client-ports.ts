@@ -22,12 +22,12 @@ export async function serveClients(ports: ClientPorts): Promise<readonly Address
   const { config, logger, state, tls, closing } = ports;
   const front = new GrpcServer({
     state,
-    requestBytesMax: config.requestBytesMax,
+    maxRequestBytes: config.maxRequestBytes,
     electionMs: config.electionMs,
     logger,
     access: { cors: config.corsOrigins, hostWhitelist: config.hostsAllowed, clientCertAuth: config.clientCertAuth },
     gatewayEnabled: config.gatewayEnabled,
-    streamsMax: config.streamsMax,
+    maxStreams: config.maxStreams,
     keepalive: config.keepalive,
     slowLimits: { readMs: config.slowApplyMs, requestMs: config.slowRequestMs },
   });
@@ -73,11 +73,11 @@ export async function serveProbes({ config, logger, state, tls, closing }: Clien
 }
 
 // Each port has its own share of the connection limit, so that clients of one cannot starve the others.
-function connectionLimits({ config, logger }: ClientPorts): Pick<ListenerLimits, 'connectionsMax'> {
+function connectionLimits({ config, logger }: ClientPorts): Pick<ListenerLimits, 'maxConnections'> {
   const { listenClientUrls, listenClientHttpUrls } = config;
-  const { connectionsMax, warning } = fileDescriptorBudget();
+  const { maxConnections, warning } = fileDescriptorBudget();
   if (warning !== undefined) logger.warn(warning);
-  return { connectionsMax: Math.ceil(connectionsMax / (listenClientUrls.length + listenClientHttpUrls.length)) };
+  return { maxConnections: Math.ceil(maxConnections / (listenClientUrls.length + listenClientHttpUrls.length)) };
 }
 
 const notHere: RequestListener = (_, response) => {
@@ -85,7 +85,7 @@ const notHere: RequestListener = (_, response) => {
 };
 
 /** Connection limits that fit the file descriptors reserved for the member itself, like those of the peer port. */
-const probeLimits = { connectionsMax: 64, pendingMax: 32 };
+const probeLimits = { maxConnections: 64, maxPending: 32 };
 
 /** File descriptors reserved for the member itself: store, log, connections to peers. */
 const ownFiles = 256;
@@ -94,7 +94,7 @@ const wantedFiles = 8192;
 
 interface OpenFiles {
   /** Limit for all client connections together. */
-  readonly connectionsMax: number;
+  readonly maxConnections: number;
   readonly warning?: string;
 }
 
@@ -103,12 +103,12 @@ interface OpenFiles {
  * @param max the process's limit for open files, which Node has raised to the hard limit
  */
 export function fileDescriptorBudget(max = processLimit('Max open files')): OpenFiles {
-  if (max === undefined) return { connectionsMax: 100_000 };
-  const connectionsMax = Math.max(max - ownFiles, 16);
-  if (max >= wantedFiles) return { connectionsMax };
+  if (max === undefined) return { maxConnections: 100_000 };
+  const maxConnections = Math.max(max - ownFiles, 16);
+  if (max >= wantedFiles) return { maxConnections };
   const fix = 'raise LimitNOFILE= in the systemd unit, or ulimit -n';
   return {
-    connectionsMax,
-    warning: `this process may open ${max} files, enough for ${connectionsMax} client connections: ${fix}`,
+    maxConnections,
+    warning: `this process may open ${max} files, enough for ${maxConnections} client connections: ${fix}`,
   };
 }

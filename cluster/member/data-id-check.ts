@@ -9,7 +9,7 @@ import type { KnownMembers, MemberLookup, MembersState } from './known-members.j
 
 const topic = 'introduction';
 const againMsMin = 10;
-const againMsMax = 250;
+const maxAgainMs = 250;
 const quietMs = 2000;
 
 interface DataIdCheckOptions {
@@ -66,8 +66,8 @@ export class DataIdCheck {
     const { dataIds, clock } = this.#options;
     const began = clock.now();
     let toldAt = began + quietMs;
-    for (let againMs = againMsMin; ; againMs = Math.min(2 * againMs, againMsMax)) {
-      const isLate = againMs === againMsMax;
+    for (let againMs = againMsMin; ; againMs = Math.min(2 * againMs, maxAgainMs)) {
+      const isLate = againMs === maxAgainMs;
       const others = await this.#others(isLate);
       const missing = others.filter(({ id }) => this.#acceptedWith.get(id) !== dataIds.members);
       const isAccepted = this.#isFounder ? missing.length === 0 : 2 * missing.length < others.length;

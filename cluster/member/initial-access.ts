@@ -6,7 +6,7 @@ import { fileProblem, readErrorMessages } from '../given-files.js';
 import type { AccessDeclaration } from '../operations/action.js';
 
 /** Enough for a million users. */
-const bytesMax = 256 * 1024 ** 2;
+const maxBytes = 256 * 1024 ** 2;
 
 /** Keys are strings, or base64 when they are not valid UTF-8. */
 const key = z
@@ -44,7 +44,7 @@ export async function readInitialAccess(path: string): Promise<AccessDeclaration
       cause,
       hint: '`quorate apply` writes this file; it contains password hashes, never passwords',
     });
-  const problem = fileProblem(path, bytesMax);
+  const problem = fileProblem(path, maxBytes);
   if (problem !== undefined) throw refuse(problem, undefined);
   const text = await readFile(path, 'utf8').catch((cause: Error) => {
     throw refuse(readErrorMessages[(cause as NodeJS.ErrnoException).code ?? ''] ?? cause.message, cause);

@@ -160,7 +160,7 @@ export class Member implements AsyncDisposable {
       logger,
       material: peerMaterial,
       strict: config.strictReconfigCheck,
-      learnersMax: config.learnersMax,
+      maxLearners: config.maxLearners,
       connectedMs: (id) => network.connectedMs(id),
     });
     const state = this.#apiState(opened, tokens, jwt, changes);
@@ -255,8 +255,8 @@ export class Member implements AsyncDisposable {
   #auditLog(): AuditLog | undefined {
     const { auditLog } = this.#options.config;
     if (auditLog === undefined) return undefined;
-    const { path, level, megabytesMax, filesMax } = auditLog;
-    const rotation = { bytesMax: megabytesMax * 2 ** 20, filesMax, daysMax: 0, localTime: false, compress: false };
+    const { path, level, maxMegabytes, maxFiles } = auditLog;
+    const rotation = { maxBytes: maxMegabytes * 2 ** 20, maxFiles, maxDays: 0, localTime: false, compress: false };
     const opened = new AuditLog({ path, level, rotation, logger: this.#options.logger });
     this.#closing.add(() => opened.close());
     return opened;
@@ -310,7 +310,7 @@ export class Member implements AsyncDisposable {
       denied: new DeniedRequests(),
       pendingProposals: () => replica.pendingProposals,
       watchProgressMs: config.watchProgressMs,
-      txnOpsMax: config.txnOpsMax,
+      maxTxnOps: config.maxTxnOps,
       features: implementedFeatureGates(config.featureGates),
       version,
       flags,

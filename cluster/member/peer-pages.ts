@@ -63,7 +63,7 @@ export function learnerReadiness(
 }
 
 const timeoutMs = 5000;
-const bytesMax = 4 << 20;
+const maxBytes = 4 << 20;
 
 /** Sends a GET request to a member's peer URL. @throws ClusterError connection-failed with the reason */
 async function ask(url: string, path: string, material: TlsMaterial | undefined): Promise<unknown> {
@@ -85,7 +85,7 @@ async function text(url: URL, material: TlsMaterial | undefined): Promise<string
   let body = '';
   for await (const part of response.setEncoding('utf8')) {
     body += part;
-    if (body.length > bytesMax) throw new Error(`the answer exceeds ${bytesMax} bytes`);
+    if (body.length > maxBytes) throw new Error(`the answer exceeds ${maxBytes} bytes`);
   }
   if (response.statusCode !== 200) throw new Error(`HTTP status ${response.statusCode}`);
   return body;

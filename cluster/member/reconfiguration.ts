@@ -11,12 +11,12 @@ interface ReconfigurationOptions {
   readonly logger: Logger;
   readonly material: TlsMaterial | undefined;
   readonly strict: boolean;
-  readonly learnersMax: number;
+  readonly maxLearners: number;
   connectedMs(id: MemberId): number;
 }
 
 export function createReconfigurationPolicy(options: ReconfigurationOptions): ReconfigurationPolicy {
-  const { strict, learnersMax, connectedMs } = options;
+  const { strict, maxLearners, connectedMs } = options;
   const now = () => Math.floor(Date.now() / 1000);
   const checkLearnerIsReady = async (id: MemberId): Promise<void> => {
     const said = await readiness(options, id);
@@ -32,7 +32,7 @@ export function createReconfigurationPolicy(options: ReconfigurationOptions): Re
       'added-peer-id': id,
       hint: 'start it now. It is safer to add members with --learner, and to promote them once they run',
     });
-  return { strict, learnersMax, now, connectedMs, checkLearnerIsReady, voterAdded };
+  return { strict, maxLearners, now, connectedMs, checkLearnerIsReady, voterAdded };
 }
 
 /** Asks the leader, because only it knows the followers' progress. */

@@ -18,7 +18,7 @@ const lingerMsMin = 1000;
  * After this multiple of the minimum wait, one confirmation by any voter suffices, because the known members may be
  * gone.
  */
-const lingerTimesMax = 30;
+const maxLingerTimes = 30;
 
 interface RemovalOptions {
   readonly clock: Clock;
@@ -90,7 +90,7 @@ export class RemovalDetector {
     const { clock, electionMs, isLeader } = this.#options;
     const elapsed = clock.now() - (this.#began ?? 0);
     const linger = Math.max(lingerMsMin, electionMs);
-    return !isLeader() && elapsed >= linger && this.#isConfirmed(elapsed >= lingerTimesMax * linger);
+    return !isLeader() && elapsed >= linger && this.#isConfirmed(elapsed >= maxLingerTimes * linger);
   }
 
   #isConfirmed(isLate: boolean): boolean {

@@ -4,7 +4,7 @@ import type { Disk } from '../disk.js';
 import type { DriverOptions } from '../driver/parts.js';
 import type { ConsensusLimits } from '../driver/raft-consensus.js';
 import type { ClusterError } from '../errors.js';
-import { defaultLogBytesMax } from '../log/limits.js';
+import { defaultMaxLogBytes } from '../log/limits.js';
 import type { Log } from '../log/log.js';
 import type { Logger } from '../logger.js';
 import type { Metrics } from '../metrics.js';
@@ -43,7 +43,7 @@ export interface ReplicaOptions {
   readonly catchUpEntries?: number;
   /** Simulations lower these two, so that small entries reach them. */
   readonly windowBytes?: number;
-  readonly logBytesMax?: number;
+  readonly maxLogBytes?: number;
   readonly compaction?: CompactionPace;
   readonly disk: Disk;
   readonly network: PeerNetwork;
@@ -62,13 +62,13 @@ export interface ReplicaOptions {
 }
 
 /** A leader accepts this much from its own clients, and as much again from followers: a window from each of eight. */
-const uncommittedBytesMax = 8 * defaultWindowBytes;
+const maxUncommittedBytes = 8 * defaultWindowBytes;
 
 export const consensusLimits = (electionMs: number): ConsensusLimits => ({
   electionMs,
   requestTimeoutMs: 5000 + 2 * electionMs,
-  waitingMax: 50_000,
-  waitingBytesMax: 2 * uncommittedBytesMax,
+  maxWaiting: 50_000,
+  maxWaitingBytes: 2 * maxUncommittedBytes,
   sweepMs: 100,
 });
 
@@ -77,19 +77,19 @@ export const driverOptions = ({
   snapshotEntries,
   catchUpEntries = 5000,
   windowBytes = defaultWindowBytes,
-  logBytesMax = defaultLogBytesMax,
+  maxLogBytes = defaultMaxLogBytes,
   slowApplyMs = 100,
 }: ReplicaOptions): DriverOptions => ({
   tickMs: heartbeatMs,
   commitMs: 100,
-  pendingBytesMax: 64 << 20,
+  maxPendingBytes: 64 << 20,
   pauseApplyBytes: 256 << 20,
   snapshotEntries,
   catchUpEntries,
-  logBytesMax,
+  maxLogBytes,
   windowBytes,
-  inboxMax: 65_536,
-  inboxBytesMax: 2 * uncommittedBytesMax,
+  maxInbox: 65_536,
+  maxInboxBytes: 2 * maxUncommittedBytes,
   slowApplyMs,
 });
 
@@ -107,11 +107,11 @@ export function createRaft(
     electionTicks: Math.max(2, Math.round(electionMs / heartbeatMs)),
     heartbeatTicks: 1,
     random,
-    appendBytesMax: windowBytes / 8,
-    inFlightMax: 256,
-    inFlightBytesMax: windowBytes,
-    uncommittedBytesMax,
-    unappliedBytesMax: windowBytes,
+    maxAppendBytes: windowBytes / 8,
+    maxInFlight: 256,
+    maxInFlightBytes: windowBytes,
+    maxUncommittedBytes,
+    maxUnappliedBytes: windowBytes,
   });
 }
 

@@ -15,6 +15,6 @@ export const startupLogFields = (config: MemberConfig): Readonly<Record<string, 
   'election-timeout': `${config.electionMs}ms`,
   'snapshot-count': config.snapshotEntries,
   'snapshot-catchup-entries': config.catchUpEntries,
-  'max-request-bytes': config.requestBytesMax,
+  'max-request-bytes': config.maxRequestBytes,
   'quota-backend-bytes': config.quotaBytes,
 });

@@ -21,10 +21,10 @@ function checkUrlsAreFree(members: readonly Member[], urls: readonly string[]): 
     throw new ClusterError('peer-url-exists', `peer URL ${url} belongs to another member`, { url });
 }
 
-function checkLearners(members: readonly Member[], learnersMax: number): void {
+function checkLearners(members: readonly Member[], maxLearners: number): void {
   const learners = members.filter(({ isLearner }) => isLearner).length;
-  if (learners < learnersMax) return;
-  throw new ClusterError('too-many-learners', `there are ${learners} learners; the limit is ${learnersMax}`);
+  if (learners < maxLearners) return;
+  throw new ClusterError('too-many-learners', `there are ${learners} learners; the limit is ${maxLearners}`);
 }
 
 /** A voter that has not started counts for the majority but cannot vote. Adding a second member is always allowed. */
@@ -94,12 +94,12 @@ export function applyMemberChange(
 
 function memberAdded(
   members: readonly Member[],
-  { id, peerUrls, isLearner, learnersMax, strict }: Extract<MemberChange, { kind: 'member-add' }>,
+  { id, peerUrls, isLearner, maxLearners, strict }: Extract<MemberChange, { kind: 'member-add' }>,
 ): Member {
   if (members.some((member) => member.id === id))
     throw new ClusterError('member-exists', `member ${formatHexId(id)} already exists`, { id: formatHexId(id) });
   checkUrlsAreFree(members, peerUrls);
-  if (isLearner) checkLearners(members, learnersMax);
+  if (isLearner) checkLearners(members, maxLearners);
   else if (strict) checkMayAddVoter(members);
   return { id, name: '', peerUrls, clientUrls: [], isLearner };
 }

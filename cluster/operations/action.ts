@@ -155,7 +155,7 @@ export type MemberChange =
       readonly peerUrls: readonly string[];
       readonly isLearner: boolean;
       /** --max-learners */
-      readonly learnersMax: number;
+      readonly maxLearners: number;
       readonly strict: boolean;
     }
   | { readonly kind: 'member-remove'; readonly id: MemberId; readonly strict: boolean }

@@ -4,16 +4,16 @@ import type { KeyRange, Operation, Range, Txn } from './kv.js';
 // Describes requests for logs: keys and sizes in etcd's notation, never values, passwords or anything derived from
 // them.
 
-const keyMax = 128;
-const operationsMax = 16;
+const maxKey = 128;
+const maxOperations = 16;
 
 /** Quotes a key. Bytes that are not valid UTF-8 are escaped as in Go; long keys are truncated. */
 export function describeKey(key: Uint8Array): string {
-  const shown = Buffer.from(key.subarray(0, keyMax));
+  const shown = Buffer.from(key.subarray(0, maxKey));
   const text = shown.toString();
-  const isText = key.length > keyMax || Buffer.from(text).equals(shown);
+  const isText = key.length > maxKey || Buffer.from(text).equals(shown);
   const plain = isText ? JSON.stringify(text) : `"${[...shown].map(escaped).join('')}"`;
-  return key.length > keyMax ? `${plain}... (${key.length} bytes)` : plain;
+  return key.length > maxKey ? `${plain}... (${key.length} bytes)` : plain;
 }
 
 const escaped = (byte: number): string =>
@@ -51,8 +51,8 @@ function txnText({ compare, success, failure }: Txn): string {
 
 function listText(name: string, items: readonly string[]): string {
   if (items.length === 0) return '';
-  const more = items.length > operationsMax ? ` and ${items.length - operationsMax} more` : '';
-  return `${name}:<${items.slice(0, operationsMax).join(' ')}${more}> `;
+  const more = items.length > maxOperations ? ` and ${items.length - maxOperations} more` : '';
+  return `${name}:<${items.slice(0, maxOperations).join(' ')}${more}> `;
 }
 
 export function describeAction(action: Action): string {

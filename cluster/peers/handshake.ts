@@ -25,12 +25,12 @@ export const helloHeaders = ({ clusterId, self }: PeerIdentity, to: MemberId): O
   'quorate-urls': self.urls.join(),
 });
 
-const urlsBytesMax = 4096;
+const maxUrlsBytes = 4096;
 
 /** The peer that opens a stream, according to its handshake headers. */
 export function peerFromHeaders(headers: IncomingHttpHeaders): Peer {
   const { 'quorate-from': from, 'quorate-urls': urls } = headers;
-  const isUsable = typeof urls === 'string' && urls.length <= urlsBytesMax;
+  const isUsable = typeof urls === 'string' && urls.length <= maxUrlsBytes;
   return { id: idOf(from), name: '', urls: isUsable ? urls.split(',').filter((url) => URL.canParse(url)) : [] };
 }
 

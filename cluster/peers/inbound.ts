@@ -86,14 +86,14 @@ export class InboundStreams {
     const previous = this.#messageSockets.get(id);
     this.#messageSockets.set(id, socket);
     if (previous === undefined || previous.destroyed) return;
-    const { pingMs, pingsMissedMax } = this.#options.limits;
+    const { pingMs, maxPingsMissed } = this.#options.limits;
     const check = (): void => {
       if (previous.destroyed || socket.destroyed) return;
       const addresses = [previous, socket].map(remoteAddressOf);
       const hint = 'stop the process that runs on a copy of its data';
       this.#log.warn('a member is connected twice', { 'remote-peer-id': id, name, addresses, hint });
     };
-    setTimeout(check, pingMs * (pingsMissedMax + 3)).unref();
+    setTimeout(check, pingMs * (maxPingsMissed + 3)).unref();
   }
 
   /** Closes the streams of members that were removed or changed. */

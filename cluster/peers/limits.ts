@@ -5,9 +5,9 @@ export interface PeerLimits {
   /** For connecting, the TLS handshake and opening a stream. */
   readonly connectMs: number;
   readonly answerMs: number;
-  /** A peer that misses this many pings in a row is disconnected, after about `pingMs * (pingsMissedMax + 1)`. */
+  /** A peer that misses this many pings in a row is disconnected, after about `pingMs * (maxPingsMissed + 1)`. */
   readonly pingMs: number;
-  readonly pingsMissedMax: number;
+  readonly maxPingsMissed: number;
   /** Delay between connection attempts: short at first, because members start together, then growing. */
   readonly retryMinMs: number;
   readonly retryMaxMs: number;
@@ -18,10 +18,10 @@ export interface PeerLimits {
   readonly queue: SendQueueLimits;
   readonly queueDisconnected: SendQueueLimits;
   /** How many bytes a stream may buffer before messages wait in the queue. */
-  readonly streamBytesMax: number;
-  /** Approximate size of a batch. It never exceeds `frameBytesMax`, which the receiver enforces. */
+  readonly maxStreamBytes: number;
+  /** Approximate size of a batch. It never exceeds `maxFrameBytes`, which the receiver enforces. */
   readonly batchBytes: number;
-  readonly frameBytesMax: number;
+  readonly maxFrameBytes: number;
   readonly snapshotChunkBytes: number;
 }
 
@@ -37,24 +37,24 @@ export const defaultLimits: PeerLimits = {
   connectMs: 3000,
   answerMs: 5000,
   pingMs: 1000,
-  pingsMissedMax: 3,
+  maxPingsMissed: 3,
   retryMinMs: 20,
   retryMaxMs: 1000,
   // A window of tiny entries takes almost twice its size, and the last message may exceed the window.
-  queue: { messagesMax: 65_536, bytesMax: 4 * defaultWindowBytes },
-  queueDisconnected: { messagesMax: 64, bytesMax: mebibyte },
-  streamBytesMax: mebibyte,
+  queue: { maxMessages: 65_536, maxBytes: 4 * defaultWindowBytes },
+  queueDisconnected: { maxMessages: 64, maxBytes: mebibyte },
+  maxStreamBytes: mebibyte,
   batchBytes: mebibyte,
-  frameBytesMax: 64 * mebibyte,
+  maxFrameBytes: 64 * mebibyte,
   snapshotChunkBytes: 256 * 1024,
 };
 
 /** The largest entry that members of every version accept from a peer. */
-export const maxReplicatedEntryBytes = defaultLimits.frameBytesMax - mebibyte;
+export const maxReplicatedEntryBytes = defaultLimits.maxFrameBytes - mebibyte;
 
 interface SendQueueLimits {
-  readonly messagesMax: number;
-  readonly bytesMax: number;
+  readonly maxMessages: number;
+  readonly maxBytes: number;
 }
 
 const carriesEntries = (message: Message): boolean => message.kind === 'append' && message.entries.length > 0;
@@ -83,12 +83,12 @@ export class SendQueue {
     return before - this.#messages.length;
   }
 
-  /** Removes the oldest messages, about `bytesMax` in total, but at least one if there is any. */
-  take(bytesMax: number): readonly Message[] {
+  /** Removes the oldest messages, about `maxBytes` in total, but at least one if there is any. */
+  take(maxBytes: number): readonly Message[] {
     let bytes = 0;
     const end = this.#messages.findIndex((message, at) => {
       bytes += bytesOfMessage(message);
-      return at > 0 && bytes > bytesMax;
+      return at > 0 && bytes > maxBytes;
     });
     const taken = end < 0 ? this.#messages : this.#messages.slice(0, end);
     this.#messages = end < 0 ? [] : this.#messages.slice(end);
@@ -96,14 +96,14 @@ export class SendQueue {
     return taken;
   }
 
-  #drop({ messagesMax, bytesMax }: SendQueueLimits, mayGo: (message: Message) => boolean): void {
+  #drop({ maxMessages, maxBytes }: SendQueueLimits, mayGo: (message: Message) => boolean): void {
     let left = this.#messages.length;
-    if (left <= messagesMax && this.#bytes <= bytesMax) return;
+    if (left <= maxMessages && this.#bytes <= maxBytes) return;
     // One message may exceed the limit. Otherwise a large entry could never be replicated, nor any entry after it.
     const largest = this.#messages.reduce((most, message) => Math.max(most, bytesOfMessage(message)), 0);
-    const allowedBytes = largest > bytesMax / 2 ? bytesMax + largest : bytesMax;
+    const allowedBytes = largest > maxBytes / 2 ? maxBytes + largest : maxBytes;
     this.#messages = this.#messages.filter((message) => {
-      if ((left <= messagesMax && this.#bytes <= allowedBytes) || !mayGo(message)) return true;
+      if ((left <= maxMessages && this.#bytes <= allowedBytes) || !mayGo(message)) return true;
       left -= 1;
       this.#bytes -= bytesOfMessage(message);
       return false;

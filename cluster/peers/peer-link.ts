@@ -174,10 +174,10 @@ export class PeerLink {
   }
 
   #flush(encoder = new BatchEncoder()): void {
-    const { batchBytes, streamBytesMax } = this.#dialing.limits;
+    const { batchBytes, maxStreamBytes } = this.#dialing.limits;
     const stream = this.#stream;
     if (!stream?.isOpen) return;
-    while (this.#queue.length > 0 && stream.waitingBytes < streamBytesMax) {
+    while (this.#queue.length > 0 && stream.waitingBytes < maxStreamBytes) {
       const batch = encoder.encode(this.#queue.take(batchBytes));
       this.#metrics.sentBytes += batch.length;
       stream.write(batch);

@@ -48,7 +48,7 @@ export interface PeerNetworkOptions extends PeerIdentity {
  * connections. Non-members never complete the handshake, and the oldest pending connection is closed for a new one, so
  * they cannot lock members out.
  */
-const portLimits = { connectionsMax: 128, pendingMax: 64 };
+const portLimits = { maxConnections: 128, maxPending: 64 };
 
 /** This member's connections to a peer. */
 interface Connections {

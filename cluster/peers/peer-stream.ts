@@ -6,10 +6,10 @@ import type { PeerLimits } from './limits.js';
 /** The side that opened the connection sends pings; the other side returns them. */
 export type ConnectionSide = 'dialled' | 'accepted';
 
-type Limits = Pick<PeerLimits, 'pingMs' | 'pingsMissedMax' | 'frameBytesMax'>;
+type Limits = Pick<PeerLimits, 'pingMs' | 'maxPingsMissed' | 'maxFrameBytes'>;
 
 interface Reading {
-  readonly bytesMax?: number;
+  readonly maxBytes?: number;
   /** Called with the reason when the stream ends because of invalid input. */
   readonly onFailure?: (error: ClusterError) => void;
 }
@@ -75,14 +75,14 @@ export class PeerStream {
    * Starts reading; call once. An error thrown by `onMessage` ends the stream, and is rethrown unless it is a
    * ClusterError.
    */
-  read(onMessage: (message: Buffer) => void, { bytesMax = this.#limits.frameBytesMax, onFailure }: Reading = {}): void {
+  read(onMessage: (message: Buffer) => void, { maxBytes = this.#limits.maxFrameBytes, onFailure }: Reading = {}): void {
     const onFrame = (message: Buffer): void => {
       if (message.length > 0) onMessage(message);
       else if (this.#side === 'dialled') this.#onRoundTrip(performance.now() - this.#pingedAt);
       // Pings are not returned while the write buffer is full: a peer that reads sees the data in it as a sign of life.
       else if (!this.#socket.writableNeedDrain) this.write(ping);
     };
-    const reader = new FrameReader(bytesMax, onFrame, true);
+    const reader = new FrameReader(maxBytes, onFrame, true);
     this.#socket.on('data', (chunk: Buffer) => {
       // After `end`, data from the peer no longer counts as a sign of life, so the connection is closed soon.
       if (this.isOpen) this.#missed = 0;
@@ -148,7 +148,7 @@ export class PeerStream {
    */
   #look(): void {
     if (this.#socket.isPaused() || this.#hasMoved()) this.#missed = 0;
-    if (this.#missed >= this.#limits.pingsMissedMax) this.destroy();
+    if (this.#missed >= this.#limits.maxPingsMissed) this.destroy();
     this.#missed += 1;
     if (this.#side === 'accepted') return;
     this.#pingedAt = performance.now();

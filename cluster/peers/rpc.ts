@@ -9,7 +9,7 @@ import type { PeerStream } from './peer-stream.js';
 export const rpcPath = '/quorate.Peer/Questions';
 
 /** Limit for unanswered requests, in each direction. */
-const openMax = 1024;
+const maxOpen = 1024;
 
 interface Waiter {
   readonly timer: NodeJS.Timeout;
@@ -40,8 +40,8 @@ export class RpcClient {
 
   /** @throws ClusterError connection-failed, timeout, too-many-requests, cancelled, and the peer's own errors */
   async ask(topic: string, request: Uint8Array): Promise<Uint8Array> {
-    if (this.#open.size >= openMax)
-      throw new ClusterError('too-many-requests', `${openMax} requests to ${this.peer.name} are unanswered`);
+    if (this.#open.size >= maxOpen)
+      throw new ClusterError('too-many-requests', `${maxOpen} requests to ${this.peer.name} are unanswered`);
     this.#id += 1;
     const id = this.#id;
     const answer = this.#answerTo(id);
@@ -112,7 +112,7 @@ export function serveRpc(stream: PeerStream, peer: Peer, topics: ReadonlyMap<str
   const answer = async ({ topic, request }: quorate.PeerRequest): Promise<Uint8Array> => {
     const known = topics.get(topic);
     if (known === undefined) throw new ClusterError('unimplemented', `unknown topic ${topic}`);
-    if (open > openMax) throw new ClusterError('too-many-requests', `${openMax} requests are unanswered`);
+    if (open > maxOpen) throw new ClusterError('too-many-requests', `${maxOpen} requests are unanswered`);
     return known(peer.id, request);
   };
   stream.read((message) => {

@@ -86,7 +86,7 @@ const lost = (peer: Peer): ClusterError =>
   });
 
 /** Limit for a message: a chunk and a few bytes. Members never send more. */
-const partBytesMax = 4 * 1024 ** 2;
+const maxPartBytes = 4 * 1024 ** 2;
 const suffix = '.part';
 
 export interface ReceivedSnapshot {
@@ -149,7 +149,7 @@ async function receive(stream: PeerStream, handle: FileHandle, peer: Peer): Prom
     isWhole = true;
     return 'enough';
   };
-  await stream.readSlowly(take, { bytesMax: partBytesMax });
+  await stream.readSlowly(take, { maxBytes: maxPartBytes });
   if (head === undefined || !isWhole) throw damaged(peer, `ended after ${received} bytes`);
   return head.mark;
 }

@@ -8,19 +8,19 @@ import type { Entry } from './types.js';
 const nothing: readonly Entry[] = [];
 
 /**
- * Hands out committed entries that are durable here: in order, once each, and at most `bytesMax` ahead of what is
+ * Hands out committed entries that are durable here: in order, once each, and at most `maxBytes` ahead of what is
  * applied.
  */
 export class ApplyQueue {
   readonly #log: RaftLog;
-  readonly #bytesMax: number;
+  readonly #maxBytes: number;
   readonly #unapplied = new Inflights();
   #handed: Index;
   #applied: Index;
 
-  constructor(log: RaftLog, applied: Index, bytesMax: number) {
+  constructor(log: RaftLog, applied: Index, maxBytes: number) {
     this.#log = log;
-    this.#bytesMax = bytesMax;
+    this.#maxBytes = maxBytes;
     this.#handed = applied;
     this.#applied = applied;
   }
@@ -37,7 +37,7 @@ export class ApplyQueue {
     if (!this.hasNext(commit)) return nothing;
     const from = index(this.#handed + 1);
     const to = index(this.#limit(commit) + 1);
-    const entries = this.#log.entries(from, to, this.#bytesMax - this.#unapplied.bytes);
+    const entries = this.#log.entries(from, to, this.#maxBytes - this.#unapplied.bytes);
     const last = entries?.at(-1)?.index;
     assert(entries !== undefined && last !== undefined, `committed entries from ${from} are not in the log`);
     this.#unapplied.open(last, entriesBytes(entries));
@@ -61,7 +61,7 @@ export class ApplyQueue {
 
   get #mayHandOut(): boolean {
     return (
-      this.#log.installing === undefined && (this.#unapplied.count === 0 || this.#unapplied.bytes < this.#bytesMax)
+      this.#log.installing === undefined && (this.#unapplied.count === 0 || this.#unapplied.bytes < this.#maxBytes)
     );
   }
 

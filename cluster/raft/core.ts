@@ -18,18 +18,18 @@ export interface RaftOptions {
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
   /** Limit for the data in one append message; a single entry may exceed it. */
-  readonly appendBytesMax: number;
+  readonly maxAppendBytes: number;
   /** Limit for unacknowledged appends to one follower. */
-  readonly inFlightMax: number;
+  readonly maxInFlight: number;
   /** Limit for the data in them; the last append may exceed it. Default: none. */
-  readonly inFlightBytesMax?: number;
+  readonly maxInFlightBytes?: number;
   /**
    * Limit for the data that a leader accepts beyond the commit index; the first batch may exceed it. Default 64 MiB.
    * Forwarded proposals are accepted up to twice that.
    */
-  readonly uncommittedBytesMax?: number;
+  readonly maxUncommittedBytes?: number;
   /** Limit for committed data handed out and not yet applied; a single entry may exceed it. Default 8 MiB. */
-  readonly unappliedBytesMax?: number;
+  readonly maxUnappliedBytes?: number;
 }
 
 /**
@@ -197,7 +197,7 @@ export class RaftCore {
   }
 }
 
-const bytesMax = 1 << 20;
+const maxBytes = 1 << 20;
 
 /** The indexes of membership changes with from <= index <= to. Skips compacted entries. */
 export function findMembershipChanges(
@@ -208,7 +208,7 @@ export function findMembershipChanges(
   const found: Index[] = [];
   let at = index(Math.max(from, log.firstIndex()));
   while (at <= to) {
-    const entries = log.entries(at, index(to + 1), bytesMax) ?? [];
+    const entries = log.entries(at, index(to + 1), maxBytes) ?? [];
     for (const entry of entries) if (entry.kind === 'membership') found.push(entry.index);
     at = index(at + Math.max(1, entries.length));
   }

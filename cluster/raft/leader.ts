@@ -26,7 +26,7 @@ export class Leader implements RoleBehaviour {
   readonly #transfer: LeadershipTransfer;
   readonly #diskStall: DiskStallDetector;
   readonly #uncommitted = new Inflights();
-  readonly #uncommittedBytesMax: number;
+  readonly #maxUncommittedBytes: number;
   readonly #changes: MembershipChangeQueue;
   readonly #roundOf = (id: MemberId): number =>
     id === this.#core.id ? this.#reads.round : (this.#replication.progress.get(id)?.readRound ?? 0);
@@ -41,7 +41,7 @@ export class Leader implements RoleBehaviour {
     this.#replication = new Replication(core, electedAlone);
     this.#transfer = new LeadershipTransfer(core.options.electionTicks);
     this.#diskStall = new DiskStallDetector(core);
-    this.#uncommittedBytesMax = core.options.uncommittedBytesMax ?? uncommittedBytesMaxDefault;
+    this.#maxUncommittedBytes = core.options.maxUncommittedBytes ?? uncommittedBytesMaxDefault;
     // Raft §8: committing an entry of its own term tells a leader which entries are committed.
     this.#append('empty', [noData], 0);
     this.#changes = new MembershipChangeQueue(core.log.lastIndex());
@@ -98,7 +98,7 @@ export class Leader implements RoleBehaviour {
     if (this.#transfer.isUnderWay) return 'transferring';
     const bytes = bytesOf(data);
     const held = this.#uncommitted.bytes;
-    if (held > 0 && held + bytes > this.#uncommittedBytesMax) return 'full';
+    if (held > 0 && held + bytes > this.#maxUncommittedBytes) return 'full';
     this.#append('command', data, bytes);
     return 'accepted';
   }
@@ -155,7 +155,7 @@ export class Leader implements RoleBehaviour {
 
   /** A follower would not learn of a refusal, so its proposals have room that the leader's own cannot take. */
   #acceptForwarded(data: readonly Uint8Array[]): void {
-    if (this.#uncommitted.bytes + this.#heldBytes >= 2 * this.#uncommittedBytesMax) return;
+    if (this.#uncommitted.bytes + this.#heldBytes >= 2 * this.#maxUncommittedBytes) return;
     const bytes = bytesOf(data);
     if (this.#transfer.isUnderWay) {
       this.#held.push(data);

@@ -22,8 +22,8 @@ export class Progress {
   /** Whether an append may have been lost: the follower is probed even when there are no new entries. */
   needsProbe = false;
   readonly #inFlight = new Inflights();
-  readonly #inFlightMax: number;
-  readonly #inFlightBytesMax: number;
+  readonly #maxInFlight: number;
+  readonly #maxInFlightBytes: number;
   /** The data in unanswered probes. */
   #probedBytes = 0;
   #match = index(0);
@@ -32,10 +32,10 @@ export class Progress {
   #paused = false;
   #snapshotIndex = index(0);
 
-  constructor(next: Index, inFlightMax: number, inFlightBytesMax = Number.POSITIVE_INFINITY) {
+  constructor(next: Index, maxInFlight: number, maxInFlightBytes = Number.POSITIVE_INFINITY) {
     this.#next = next;
-    this.#inFlightMax = inFlightMax;
-    this.#inFlightBytesMax = inFlightBytesMax;
+    this.#maxInFlight = maxInFlight;
+    this.#maxInFlightBytes = maxInFlightBytes;
   }
 
   get match(): Index {
@@ -61,8 +61,8 @@ export class Progress {
 
   /** While the window is full, appends are empty. Their replies show whether earlier ones were lost. */
   get isFull(): boolean {
-    if (this.#state === 'probe') return this.#probedBytes >= probeShare * this.#inFlightBytesMax;
-    return this.#inFlight.count >= this.#inFlightMax || this.#inFlight.bytes >= this.#inFlightBytesMax;
+    if (this.#state === 'probe') return this.#probedBytes >= probeShare * this.#maxInFlightBytes;
+    return this.#inFlight.count >= this.#maxInFlight || this.#inFlight.bytes >= this.#maxInFlightBytes;
   }
 
   view(): FollowerProgress {

@@ -66,14 +66,14 @@ export class RaftLog {
   }
 
   /**
-   * from <= index < to, limited to `bytesMax` and ending before the tail starts. Undefined when `from` is compacted.
+   * from <= index < to, limited to `maxBytes` and ending before the tail starts. Undefined when `from` is compacted.
    */
-  entries(from: Index, to: Index, bytesMax: number): readonly Entry[] | undefined {
+  entries(from: Index, to: Index, maxBytes: number): readonly Entry[] | undefined {
     if (from >= to) return nothing;
     const first = this.#tail[0]?.index;
-    if (first !== undefined && from >= first) return cut(this.#tail, from - first, to - first, bytesMax);
+    if (first !== undefined && from >= first) return cut(this.#tail, from - first, to - first, maxBytes);
     if (this.#installing !== undefined) return undefined;
-    return this.#stored.entries(from, first !== undefined && first < to ? first : to, bytesMax);
+    return this.#stored.entries(from, first !== undefined && first < to ? first : to, maxBytes);
   }
 
   /** Raft §5.3: the log with the higher last term is more up to date; with equal terms, the longer one. */
@@ -148,12 +148,12 @@ export class RaftLog {
   }
 }
 
-function cut(entries: Entry[], from: number, to: number, bytesMax: number): readonly Entry[] {
+function cut(entries: Entry[], from: number, to: number, maxBytes: number): readonly Entry[] {
   let bytes = 0;
   let end = from;
   while (end < to && end < entries.length) {
     bytes += entries[end]?.data.length ?? 0;
-    if (bytes > bytesMax && end > from) break;
+    if (bytes > maxBytes && end > from) break;
     end += 1;
   }
   // A whole tail is returned without a copy: takeTail() replaces the array and never changes a taken one.

@@ -51,7 +51,7 @@ export class Raft {
     this.#applying = new ApplyQueue(
       this.#core.log,
       options.applied,
-      options.unappliedBytesMax ?? unappliedBytesMaxDefault,
+      options.maxUnappliedBytes ?? unappliedBytesMaxDefault,
     );
     this.#forwardedReads = new ForwardedReads(options.electionTicks, options.random);
     this.#behaviour = new Follower(this.#core, this.#transitions, this.#forwardedReads);

@@ -1,7 +1,7 @@
 import { type Index, index, type MemberId } from '../numbers.js';
 
 /** More waiting reads than this are refused. */
-const waitingMax = 16_384;
+const maxWaiting = 16_384;
 
 export interface ReadIndexRequest {
   readonly from: MemberId;
@@ -41,7 +41,7 @@ export class ReadIndexQueue {
 
   /** Returns false when too many reads wait. */
   ask(read: ReadIndexRequest): boolean {
-    if (this.#waiting >= waitingMax) return false;
+    if (this.#waiting >= maxWaiting) return false;
     this.#waiting += 1;
     this.#open.reads.push(read);
     return true;
@@ -77,20 +77,20 @@ interface Waiting {
  * a read from before a restart cannot confirm a read after it.
  */
 export class ForwardedReads {
-  readonly #ticksMax: number;
+  readonly #maxTicks: number;
   readonly #waiting = new Map<number, Waiting>();
   #next: number;
   #now = 0;
 
-  constructor(ticksMax: number, random: () => number) {
-    this.#ticksMax = ticksMax;
+  constructor(maxTicks: number, random: () => number) {
+    this.#maxTicks = maxTicks;
     this.#next = Math.floor(random() * 2 ** 48);
   }
 
   /** Returns the number to send to the leader. */
   add(context: number): number {
     this.#next += 1;
-    this.#waiting.set(this.#next, { context, deadline: this.#now + this.#ticksMax });
+    this.#waiting.set(this.#next, { context, deadline: this.#now + this.#maxTicks });
     return this.#next;
   }
 

@@ -101,8 +101,8 @@ export class Replication {
   }
 
   #start(next: Index): Progress {
-    const { inFlightMax, inFlightBytesMax } = this.#core.options;
-    const progress = new Progress(next, inFlightMax, inFlightBytesMax);
+    const { maxInFlight, maxInFlightBytes } = this.#core.options;
+    const progress = new Progress(next, maxInFlight, maxInFlightBytes);
     // Gives a new follower one check interval before it counts as inactive.
     progress.recentlyActive = true;
     return progress;
@@ -133,7 +133,7 @@ export class Replication {
     const prevIndex = index(progress.next - 1);
     const prevTerm = log.term(prevIndex);
     const end = progress.isFull ? progress.next : index(log.lastIndex() + 1);
-    const entries = log.entries(progress.next, end, options.appendBytesMax);
+    const entries = log.entries(progress.next, end, options.maxAppendBytes);
     if (prevTerm === undefined || entries === undefined) this.#sendSnapshot(to, progress);
     else this.#sendEntries(to, progress, prevIndex, prevTerm, entries);
   }

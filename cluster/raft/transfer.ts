@@ -3,13 +3,13 @@ import { type Index, type MemberId, noMember } from '../numbers.js';
 
 /** A leadership transfer in progress (thesis 3.10); aborted after an election timeout. */
 export class LeadershipTransfer {
-  readonly #ticksMax: number;
+  readonly #maxTicks: number;
   #transferee: MemberId = noMember;
   #elapsed = 0;
   #maySend = false;
 
-  constructor(ticksMax: number) {
-    this.#ticksMax = ticksMax;
+  constructor(maxTicks: number) {
+    this.#maxTicks = maxTicks;
   }
 
   get transferee(): MemberId {
@@ -44,7 +44,7 @@ export class LeadershipTransfer {
 
   tick(): void {
     this.#elapsed += 1;
-    if (this.#elapsed >= this.#ticksMax) this.abort();
+    if (this.#elapsed >= this.#maxTicks) this.abort();
   }
 
   abort(): void {
@@ -53,7 +53,7 @@ export class LeadershipTransfer {
 }
 
 /** More queued changes than this are refused. */
-const waitingMax = 64;
+const maxWaiting = 64;
 
 /**
  * The leader's queue of membership changes. The next one is appended once this member has applied the previous change
@@ -70,7 +70,7 @@ export class MembershipChangeQueue {
 
   /** Returns false when the queue is full. */
   add(change: Uint8Array): boolean {
-    if (this.#waiting.length >= waitingMax) return false;
+    if (this.#waiting.length >= maxWaiting) return false;
     this.#waiting.push(change);
     return true;
   }

@@ -117,10 +117,10 @@ export interface LogView {
   lastIndex(): Index;
   term(index: Index): Term | undefined;
   /**
-   * from <= index < to, limited to `bytesMax` of data, but at least one entry if there is any. Undefined when `from` is
+   * from <= index < to, limited to `maxBytes` of data, but at least one entry if there is any. Undefined when `from` is
    * compacted.
    */
-  entries(from: Index, to: Index, bytesMax: number): readonly Entry[] | undefined;
+  entries(from: Index, to: Index, maxBytes: number): readonly Entry[] | undefined;
 }
 
 /** A linearizable read may be served once the store has applied `index` (thesis 6.4). */

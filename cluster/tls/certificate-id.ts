@@ -45,7 +45,7 @@ export function subjectNameDer(certificate: X509Certificate): string {
 
 // Caches CA certificates by fingerprint: thousands of connections share a few.
 const authorityIds = new Map<string, CertificateId>();
-const authorityIdsMax = 1000;
+const maxAuthorityIds = 1000;
 
 // Does not use `getPeerX509Certificate()`, which removes the certificates it returns from OpenSSL's chain (Node 20 to
 // 24): the next call would return a shorter chain, or nothing.
@@ -75,7 +75,7 @@ const idFrom = (certificate: DetailedPeerCertificate): CertificateId =>
 function authorityIdFrom(certificate: DetailedPeerCertificate): CertificateId {
   const known = authorityIds.get(certificate.fingerprint256);
   if (known !== undefined) return known;
-  if (authorityIds.size >= authorityIdsMax) authorityIds.clear();
+  if (authorityIds.size >= maxAuthorityIds) authorityIds.clear();
   const id = idFrom(certificate);
   authorityIds.set(certificate.fingerprint256, id);
   return id;

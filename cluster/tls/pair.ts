@@ -78,11 +78,11 @@ function revocationOf(file: string | undefined, content: string, authorities: re
 }
 
 /** File size limit: enough for a revocation list with a million entries. */
-const bytesMax = 64 * 1024 ** 2;
+const maxBytes = 64 * 1024 ** 2;
 
 function read(files: TlsFiles, part: Part): string {
   const file = files[part] ?? '';
-  const problem = fileProblem(file, bytesMax);
+  const problem = fileProblem(file, maxBytes);
   if (problem !== undefined) throw refuse(file, `cannot be read: ${problem}`, 'specify a PEM file');
   try {
     return readFileSync(file, 'latin1');

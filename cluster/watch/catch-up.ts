@@ -15,8 +15,8 @@ export interface History {
 }
 
 export interface CatchUpBatchLimits {
-  readonly changesMax: number;
-  readonly bytesMax: number;
+  readonly maxChanges: number;
+  readonly maxBytes: number;
 }
 
 interface CatchUpOptions {
@@ -31,7 +31,7 @@ interface CatchUpOptions {
 const nearSlices = 10;
 
 /** Slices that writes pay for are larger, which saves passes over the watchers, and responses. */
-const maxPaidSlice: CatchUpBatchLimits = { changesMax: 10_000, bytesMax: 1 << 20 };
+const maxPaidSlice: CatchUpBatchLimits = { maxChanges: 10_000, maxBytes: 1 << 20 };
 
 /** A part of the history that was read. */
 interface Slice {
@@ -104,8 +104,8 @@ export class UnsyncedWatchers {
   /** Only what the oldest watchers read counts as payment. Otherwise clients that keep reconnecting could use it up. */
   #pay(work: number): number {
     const limits = (left: number): CatchUpBatchLimits => ({
-      changesMax: Math.min(left, maxPaidSlice.changesMax),
-      bytesMax: maxPaidSlice.bytesMax,
+      maxChanges: Math.min(left, maxPaidSlice.maxChanges),
+      maxBytes: maxPaidSlice.maxBytes,
     });
     const near = this.#nearTheEnd(this.#readers());
     if (near.length > 0) this.#read(near, limits(work));
@@ -133,7 +133,7 @@ export class UnsyncedWatchers {
 
   #nearTheEnd(readers: readonly Watcher[]): readonly Watcher[] {
     const { history, slice } = this.#options;
-    return readers.filter(({ next }) => next > history.revision - nearSlices * slice.changesMax);
+    return readers.filter(({ next }) => next > history.revision - nearSlices * slice.maxChanges);
   }
 
   /** Reads one slice from the position of the oldest reader, and sends its events. Returns the work done. */
@@ -145,13 +145,13 @@ export class UnsyncedWatchers {
     return work;
   }
 
-  #collect(start: Revision, readers: ReadonlySet<Watcher>, { changesMax, bytesMax }: CatchUpBatchLimits): Slice {
+  #collect(start: Revision, readers: ReadonlySet<Watcher>, { maxChanges, maxBytes }: CatchUpBatchLimits): Slice {
     const { history } = this.#options;
     let work = 0;
     let bytes = 0;
     let end = start;
     for (const event of history.changes(start)) {
-      if (event.revision > end && (work >= changesMax || bytes >= bytesMax)) return { end, work };
+      if (event.revision > end && (work >= maxChanges || bytes >= maxBytes)) return { end, work };
       end = event.revision;
       work += workOf(event.change);
       bytes += sizeOf(event.change);

@@ -23,8 +23,8 @@ interface WatchLimits {
 }
 
 const defaultLimits: WatchLimits = {
-  unsent: { bytesMax: 1 << 20, itemsMax: 16_384 },
-  slice: { changesMax: 100, bytesMax: 256 << 10 },
+  unsent: { maxBytes: 1 << 20, maxItems: 16_384 },
+  slice: { maxChanges: 100, maxBytes: 256 << 10 },
 };
 
 /**

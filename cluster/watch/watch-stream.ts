@@ -35,8 +35,8 @@ export interface WatchEventSource {
 
 /** Limits for waiting responses. Both are soft: a queue with room accepts a response of any size. */
 export interface WatchQueueLimits {
-  readonly bytesMax: number;
-  readonly itemsMax: number;
+  readonly maxBytes: number;
+  readonly maxItems: number;
 }
 
 /** Estimated size of a response without its events. */
@@ -79,7 +79,7 @@ export class WatchStream implements WatchEventSink, AsyncIterableIterator<WatchM
   }
 
   get hasRoom(): boolean {
-    return this.#waitingBytes < this.#limits.bytesMax && this.#waitingCount < this.#limits.itemsMax;
+    return this.#waitingBytes < this.#limits.maxBytes && this.#waitingCount < this.#limits.maxItems;
   }
 
   get #waitingCount(): number {
@@ -87,7 +87,7 @@ export class WatchStream implements WatchEventSink, AsyncIterableIterator<WatchM
   }
 
   get #isHalfEmpty(): boolean {
-    return 2 * this.#waitingBytes <= this.#limits.bytesMax && 2 * this.#waitingCount <= this.#limits.itemsMax;
+    return 2 * this.#waitingBytes <= this.#limits.maxBytes && 2 * this.#waitingCount <= this.#limits.maxItems;
   }
 
   /** Number of events in the queue; computed on each call. */

@@ -7,11 +7,11 @@ import { ClusterError } from '../errors.js';
 export const frameHeaderBytes = 5;
 
 /** Messages up to this size are copied into one buffer with their header: one write costs less than two corked ones. */
-const copiedBytesMax = 4096;
+const maxCopiedBytes = 4096;
 
 /** Writes a message; long ones are not copied. Returns the result of `write`: false means to wait for `drain`. */
 export function writeFrame(stream: Writable, message: Uint8Array): boolean {
-  if (message.length <= copiedBytesMax) {
+  if (message.length <= maxCopiedBytes) {
     const frame = Buffer.allocUnsafe(frameHeaderBytes + message.length);
     frame[0] = 0;
     frame.writeUInt32BE(message.length, 1);
@@ -32,7 +32,7 @@ export function writeFrame(stream: Writable, message: Uint8Array): boolean {
  * copies.
  */
 export class FrameReader {
-  readonly #bytesMax: number;
+  readonly #maxBytes: number;
   readonly #onMessage: (message: Buffer) => void;
   readonly #isTrusted: boolean;
   readonly #header = Buffer.allocUnsafe(frameHeaderBytes);
@@ -42,9 +42,9 @@ export class FrameReader {
   #partLength = 0;
 
   /** @param isTrusted whether to allocate the announced length of a message before its bytes arrive */
-  constructor(bytesMax: number, onMessage: (message: Buffer) => void, isTrusted = false) {
+  constructor(maxBytes: number, onMessage: (message: Buffer) => void, isTrusted = false) {
     this.#isTrusted = isTrusted;
-    this.#bytesMax = bytesMax;
+    this.#maxBytes = maxBytes;
     this.#onMessage = onMessage;
   }
 
@@ -79,8 +79,8 @@ export class FrameReader {
   #length(): number {
     const length = this.#header.readUInt32BE(1);
     if (this.#header[0] !== 0) throw new ClusterError('invalid-argument', 'compressed messages are not supported');
-    if (length > this.#bytesMax) {
-      throw new ClusterError('request-too-large', `the message has ${length} bytes; the limit is ${this.#bytesMax}`, {
+    if (length > this.#maxBytes) {
+      throw new ClusterError('request-too-large', `the message has ${length} bytes; the limit is ${this.#maxBytes}`, {
         length,
       });
     }
@@ -105,15 +105,15 @@ const noBytes = Buffer.alloc(0);
 
 /** Joins bytes that arrive in pieces. Uses at most twice their memory, however small the pieces are. */
 export class GrowingBuffer {
-  readonly #bytesMax: number;
+  readonly #maxBytes: number;
   readonly #bytesMin: number;
   #bytes = noBytes;
   #length = 0;
 
-  /** @param bytesMax the maximum total length */
-  constructor(bytesMax = Number.POSITIVE_INFINITY, bytesMin = usualBytesMin) {
+  /** @param maxBytes the maximum total length */
+  constructor(maxBytes = Number.POSITIVE_INFINITY, bytesMin = usualBytesMin) {
     this.#bytesMin = bytesMin;
-    this.#bytesMax = bytesMax;
+    this.#maxBytes = maxBytes;
   }
 
   get length(): number {
@@ -123,7 +123,7 @@ export class GrowingBuffer {
   add(piece: Buffer): void {
     const length = this.#length + piece.length;
     if (length > this.#bytes.length) {
-      const size = Math.min(this.#bytesMax, Math.max(2 * length, this.#bytesMin));
+      const size = Math.min(this.#maxBytes, Math.max(2 * length, this.#bytesMin));
       const larger = Buffer.allocUnsafeSlow(size);
       this.#bytes.copy(larger, 0, 0, this.#length);
       this.#bytes = larger;

@@ -23,7 +23,7 @@ export interface JsonBigInteger {
 }
 
 /** Nesting limit; deeper than any real request. */
-const depthMax = 100;
+const maxDepth = 100;
 
 /** Reports a problem with the value at `path`. */
 type Report = (path: readonly string[], what: string) => void;
@@ -31,9 +31,9 @@ type Report = (path: readonly string[], what: string) => void;
 /** Returns the encoded message, or all problems with the JSON. Like etcd, ignores unknown fields. */
 export function jsonToProto(type: protobuf.Type, json: unknown): Buffer | { readonly findings: readonly string[] } {
   const findings: string[] = [];
-  const findingsMax = 20;
+  const maxFindings = 20;
   const message = messageFrom(type, json, [], (path, what) => {
-    if (findings.length < findingsMax) findings.push(path.length === 0 ? what : `${path.join('.')}: ${what}`);
+    if (findings.length < maxFindings) findings.push(path.length === 0 ? what : `${path.join('.')}: ${what}`);
   });
   return findings.length === 0 ? (type.encode(message).finish() as Buffer) : { findings };
 }
@@ -42,7 +42,7 @@ type JsonObject = Readonly<Record<string, unknown>>;
 
 function messageFrom(type: protobuf.Type, json: unknown, path: readonly string[], report: Report): JsonObject {
   if (!isObject(json)) report(path, `expected an object, got ${kindOf(json)}`);
-  else if (path.length > depthMax) report([], `nested more than ${depthMax} levels deep`);
+  else if (path.length > maxDepth) report([], `nested more than ${maxDepth} levels deep`);
   else return fieldsFrom(type, json, path, report);
   return {};
 }

@@ -1,7 +1,7 @@
 import { Writer } from 'protobufjs/minimal.js';
 
 /** After a larger message, the writer's buffer is released. */
-const keptBytesMax = 2 * 1024 ** 2;
+const maxKeptBytes = 2 * 1024 ** 2;
 
 let idle: Writer | undefined;
 
@@ -17,6 +17,6 @@ export function encodeWithSharedWriter<Fields>(
   // If encoding throws, the writer is in the middle of a message and must not be used again.
   idle = undefined;
   const bytes = type.encode(fields, writer).finish();
-  if (bytes.length <= keptBytesMax) idle = writer.reset();
+  if (bytes.length <= maxKeptBytes) idle = writer.reset();
   return bytes;
 }

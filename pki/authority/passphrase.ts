@@ -9,7 +9,7 @@ import { decodeToDer } from '../x509/pem.js';
 
 const lengthMin = 8;
 /** OpenSSL's own limit (PEM_BUFSIZE): no tool accepts a longer passphrase. */
-const bytesMax = 1024;
+const maxBytes = 1024;
 
 /** What is wrong with a new passphrase. */
 export function passphraseProblems(passphrase: string): string[] {
@@ -17,7 +17,7 @@ export function passphraseProblems(passphrase: string): string[] {
   const length = [...passphrase].length;
   const bytes = Buffer.byteLength(passphrase);
   if (length < lengthMin) reasons.push(`a passphrase needs at least ${lengthMin} characters, this one has ${length}`);
-  if (bytes > bytesMax) reasons.push(`a passphrase may have at most ${bytesMax} bytes, this one has ${bytes}`);
+  if (bytes > maxBytes) reasons.push(`a passphrase may have at most ${maxBytes} bytes, this one has ${bytes}`);
   if (/\p{Cc}/u.test(passphrase)) reasons.push('a passphrase must not contain control characters');
   return reasons;
 }

@@ -6,7 +6,7 @@ import type { Pkcs12Options, TruststoreOptions } from './pkcs12-write.js';
 export type { Pkcs12Options, TruststoreOptions } from './pkcs12-write.js';
 
 const passwordLengthMin = 8;
-const passwordLengthMax = 128;
+const maxPasswordLength = 128;
 
 /**
  * Returns what is wrong with a PKCS #12 password, or undefined if it is acceptable. Only ASCII is allowed, because
@@ -16,8 +16,8 @@ export function pkcs12PasswordProblem(password: string): string | undefined {
   if (!/^[\x20-\x7e]*$/.test(password)) {
     return 'a PKCS#12 password may only have printable ASCII characters, since programs encode others differently';
   }
-  if (password.length >= passwordLengthMin && password.length <= passwordLengthMax) return undefined;
-  return `a PKCS#12 password needs ${passwordLengthMin} to ${passwordLengthMax} characters, this one has ${password.length}`;
+  if (password.length >= passwordLengthMin && password.length <= maxPasswordLength) return undefined;
+  return `a PKCS#12 password needs ${passwordLengthMin} to ${maxPasswordLength} characters, this one has ${password.length}`;
 }
 
 /**

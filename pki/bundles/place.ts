@@ -74,11 +74,11 @@ async function isThere({ path, content, secret }: OutputFile): Promise<boolean> 
   return there?.equals(Buffer.from(content)) === true;
 }
 
-const keySizeMax = 65_536;
+const maxKeySize = 65_536;
 
 /** Whether a file has a private key that the new content does not have. An encrypted key counts as a different one. */
 async function isOtherKey({ path, content }: OutputFile): Promise<boolean> {
-  const there = await readBytes(path, keySizeMax).catch(() => undefined);
+  const there = await readBytes(path, maxKeySize).catch(() => undefined);
   if (there === undefined || !/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(there.toString('latin1'))) return false;
   const [old, next] = [there.toString('utf8'), content.toString()].map(publicHalf);
   return old === undefined || old !== next;

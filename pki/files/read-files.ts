@@ -9,37 +9,37 @@ import { decodeText } from './text.js';
 /**
  * The default size limit, in bytes, for text files that users write. A plan with 10,000 users takes half a megabyte.
  */
-export const textSizeMax = 16 * 1024 ** 2;
+export const maxTextSize = 16 * 1024 ** 2;
 
 interface SizeLimit {
-  readonly bytesMax?: number;
+  readonly maxBytes?: number;
 }
 
 /**
  * Reads a text file in UTF-8 or UTF-16, and removes its byte-order mark.
  * @throws {@link PkiError} `text-unreadable` if the file has another encoding.
- * @throws {@link PkiError} `file-failed` if the file is larger than `bytesMax`.
+ * @throws {@link PkiError} `file-failed` if the file is larger than `maxBytes`.
  */
-export async function readText(path: string, { bytesMax = textSizeMax }: SizeLimit = {}): Promise<string> {
-  return textOfFile(await readBytes(path, bytesMax), path, bytesMax);
+export async function readText(path: string, { maxBytes = maxTextSize }: SizeLimit = {}): Promise<string> {
+  return textOfFile(await readBytes(path, maxBytes), path, maxBytes);
 }
 
 /** Decodes the result of `readBytes` as text, with the same size and encoding checks as `readText`. */
-export const textOfFile = (bytes: Buffer, path: string, bytesMax: number): string =>
-  decodeText(requireWhole(bytes, path, bytesMax), path);
+export const textOfFile = (bytes: Buffer, path: string, maxBytes: number): string =>
+  decodeText(requireWhole(bytes, path, maxBytes), path);
 
 /**
  * Reads a file as bytes.
- * @throws {@link PkiError} `file-failed` if the file is larger than `bytesMax`.
+ * @throws {@link PkiError} `file-failed` if the file is larger than `maxBytes`.
  */
-export const readWholeFile = async (path: string, bytesMax: number): Promise<Buffer> =>
-  requireWhole(await readBytes(path, bytesMax), path, bytesMax);
+export const readWholeFile = async (path: string, maxBytes: number): Promise<Buffer> =>
+  requireWhole(await readBytes(path, maxBytes), path, maxBytes);
 
-function requireWhole(bytes: Buffer, path: string, bytesMax: number): Buffer {
-  if (bytes.length <= bytesMax) return bytes;
+function requireWhole(bytes: Buffer, path: string, maxBytes: number): Buffer {
+  if (bytes.length <= maxBytes) return bytes;
   const hint = 'check that this is the right file';
-  const what = `${path} is too large: at most ${bytesMax} bytes are read`;
-  throw new PkiError('file-failed', what, { path, bytesMax, hint });
+  const what = `${path} is too large: at most ${maxBytes} bytes are read`;
+  throw new PkiError('file-failed', what, { path, maxBytes, hint });
 }
 
 /**
@@ -67,26 +67,26 @@ function claimPipe(path: string, inode: number): void {
 }
 
 /**
- * Reads a file, device or pipe. It returns at most `bytesMax + 1` bytes, so that callers can detect a larger file.
+ * Reads a file, device or pipe. It returns at most `maxBytes + 1` bytes, so that callers can detect a larger file.
  *
  * Regular files are read synchronously. An asynchronous call takes ten times as much CPU, which would be most of the
  * cost of inspecting the files of 10,000 users.
  */
-export const readBytes = (path: string, bytesMax: number): Promise<Buffer> =>
+export const readBytes = (path: string, maxBytes: number): Promise<Buffer> =>
   withFileErrors('read', path, async () => {
     const found = statSync(path);
     if (found.isFIFO()) claimPipe(path, found.ino);
-    if (found.isFile() && found.size > 0) return readSized(path, found.size, bytesMax);
+    if (found.isFile() && found.size > 0) return readSized(path, found.size, maxBytes);
     const file = await open(path, 'r');
     try {
-      return await readStream(file, bytesMax);
+      return await readStream(file, maxBytes);
     } finally {
       await file.close();
     }
   });
 
-function readSized(path: string, size: number, bytesMax: number): Buffer {
-  const length = Math.min(size, bytesMax) + 1;
+function readSized(path: string, size: number, maxBytes: number): Buffer {
+  const length = Math.min(size, maxBytes) + 1;
   const bytes = Buffer.allocUnsafe(length);
   const file = openSync(path, 'r');
   try {
@@ -100,9 +100,9 @@ function readSized(path: string, size: number, bytesMax: number): Buffer {
   }
 }
 
-async function readStream(file: FileHandle, bytesMax: number): Promise<Buffer> {
+async function readStream(file: FileHandle, maxBytes: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
-  for await (const chunk of file.createReadStream({ end: bytesMax, autoClose: false })) chunks.push(chunk as Buffer);
+  for await (const chunk of file.createReadStream({ end: maxBytes, autoClose: false })) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks);
 }
 

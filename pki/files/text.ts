@@ -88,14 +88,14 @@ function unreadable(where: string, what: string, encoding: string, cause?: unkno
 export const invisibleCharacters =
   /(?<!\p{Script=Arabic}\p{M}*|(?!\p{Script=Inherited})\p{M})[\u200c\u200d]|(?![\u200c\u200d])[\p{C}\p{Zl}\p{Zp}]/gu;
 
-const lengthMax = 80;
+const maxLength = 80;
 
 /**
  * Returns the text in quotes, truncated if it is long. Invisible characters and those that move a terminal's cursor are
  * shown as code points.
  */
 export function quote(text: string): string {
-  const cut = text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
+  const cut = text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
   return JSON.stringify(cut).replace(invisibleCharacters, (character) => {
     const code = character.codePointAt(0) ?? 0;
     return `\\u{${code.toString(16)}}`;

@@ -36,7 +36,7 @@ export interface LedgerTables {
  * more.
  */
 const mapBytes = 4 * 1024 ** 3;
-const tablesMax = 16;
+const maxTables = 16;
 /**
  * The key of a permanent row that keeps the table `reserved` from becoming empty. LMDB leaves pages of the file
  * unwritten when a table is emptied and filled again.
@@ -104,7 +104,7 @@ async function openFile(path: string, create: boolean): Promise<LedgerTables> {
     open({
       path,
       noSubdir: true,
-      maxDbs: tablesMax,
+      maxDbs: maxTables,
       mapSize: mapBytes,
       // @ts-expect-error lmdb's types lack this option
       permissionsMode: privateMode,

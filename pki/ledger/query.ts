@@ -70,11 +70,11 @@ function serialsFor(tables: LedgerTables, query: LedgerQuery): Iterable<string> 
  * Up to this many revoked certificates are loaded and sorted in memory. If there are more, a scan of all certificates
  * in index order finds the first results quickly.
  */
-const fewMax = 100;
+const maxFew = 100;
 
 function revokedFor(tables: LedgerTables, query: LedgerQuery): Iterable<string> {
   const { entryCount } = tables.revoked.getStats() as { entryCount: number };
-  if (entryCount <= fewMax) return sorted(tables, tables.revoked.getKeys(), query);
+  if (entryCount <= maxFew) return sorted(tables, tables.revoked.getKeys(), query);
   const { states: _, ...any } = query;
   return onlyRevoked(tables, serialsFor(tables, any));
 }

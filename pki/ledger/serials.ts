@@ -3,7 +3,7 @@
 
 import { randomBytes } from 'node:crypto';
 
-const blockMax = 64;
+const maxBlock = 64;
 
 /** Records serials as reserved. They are durable when it returns. */
 type Reserve = (serials: readonly string[], now: Date) => Promise<void>;
@@ -47,8 +47,8 @@ export class SerialPool {
   async #fill(now: Date): Promise<void> {
     // Yield first, so that all callers in the same turn of the event loop share one sync.
     await Promise.resolve();
-    const count = Math.min(blockMax, Math.max(this.#waiting, this.#block));
-    this.#block = Math.min(blockMax, Math.max(1, this.#block * 2));
+    const count = Math.min(maxBlock, Math.max(this.#waiting, this.#block));
+    this.#block = Math.min(maxBlock, Math.max(1, this.#block * 2));
     const serials = Array.from({ length: count }, () => this.#make(now));
     await this.#reserve(serials, now);
     this.#serials.push(...serials);

@@ -61,7 +61,7 @@ const lengthOf = ({ tag, content }: Attribute): number =>
  */
 const attributes = (fields: CertificateFields): Attribute[] => tryParseDer(() => both(fields)) ?? [];
 
-const serialOctetsMax = 20;
+const maxSerialOctets = 20;
 
 export const certificateRules: Rules<CertificateFields> = {
   version: mustRule('RFC 5280 4.1.2.1', ({ version, extensions }) =>
@@ -85,8 +85,8 @@ export const certificateRules: Rules<CertificateFields> = {
   'serial-length': mustRule(
     'RFC 5280 4.1.2.2',
     ({ serial }) =>
-      serial.length > serialOctetsMax &&
-      `its serial number has ${serial.length} octets, the maximum is ${serialOctetsMax}`,
+      serial.length > maxSerialOctets &&
+      `its serial number has ${serial.length} octets, the maximum is ${maxSerialOctets}`,
   ),
   'serial-minimal': mustRule(
     'X.690 8.3.2',

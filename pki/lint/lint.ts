@@ -36,7 +36,7 @@ export interface LintResult {
 }
 
 /** The size limit for a file, in bytes. For comparison, a list of 100,000 revoked certificates takes five megabytes. */
-const lintSizeMax = 67_108_864;
+const maxLintSize = 67_108_864;
 
 /**
  * Checks all certificates and revocation lists in a PEM or DER file. Ignores other blocks, such as keys.
@@ -44,10 +44,10 @@ const lintSizeMax = 67_108_864;
  *   `file-missing`.
  */
 export async function lintFile(path: string): Promise<readonly LintResult[]> {
-  const bytes = await readBytes(path, lintSizeMax);
+  const bytes = await readBytes(path, maxLintSize);
   const hint = 'use certificates and revocation lists in PEM or DER';
-  if (bytes.length > lintSizeMax) {
-    throw new PkiError('certificate-unreadable', `${path} has more than ${lintSizeMax} bytes`, { path, hint });
+  if (bytes.length > maxLintSize) {
+    throw new PkiError('certificate-unreadable', `${path} has more than ${maxLintSize} bytes`, { path, hint });
   }
   return lintBytes(bytes, path);
 }

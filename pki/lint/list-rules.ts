@@ -17,7 +17,7 @@ import {
   timeProblem,
 } from './rule.js';
 
-const numberOctetsMax = 20;
+const maxNumberOctets = 20;
 
 /** Turns a check of one entry into a check of a whole list, which reports the first entry that fails. */
 const ofEach =
@@ -121,7 +121,7 @@ export const crlRules: Rules<RevocationListFields> = {
     if (field === undefined) return 'it has no number (cRLNumber)';
     const { content } = expectTag(readExtensionValue(field), derTags.integer, 'cRLNumber');
     return joinViolations(
-      content.length > numberOctetsMax && `its number has ${content.length} octets, the maximum is ${numberOctetsMax}`,
+      content.length > maxNumberOctets && `its number has ${content.length} octets, the maximum is ${maxNumberOctets}`,
       ((content[0] ?? 0) & 0x80) !== 0 && 'its number is negative',
     );
   }),

@@ -30,7 +30,7 @@ const curveOctets: Partial<Record<KeyType, string>> = {
   'ecdsa-p384': '06052b81040022',
 };
 /** The longest signature: RSA with 4096 bits. */
-const signatureOctetsMax = 512;
+const maxSignatureOctets = 512;
 
 export class TokenKey {
   readonly uri: string;
@@ -69,7 +69,7 @@ export class TokenKey {
     try {
       this.#cryptoki.C_SignInit(this.#session, { mechanism: isRsa ? mechanism.sha256Rsa : mechanism.ecdsa }, this.#key);
       if (this.#pin !== undefined) this.#cryptoki.C_Login(this.#session, pkcs11Constants.contextSpecific, this.#pin);
-      return Buffer.from(this.#cryptoki.C_Sign(this.#session, data, Buffer.alloc(signatureOctetsMax)));
+      return Buffer.from(this.#cryptoki.C_Sign(this.#session, data, Buffer.alloc(maxSignatureOctets)));
     } catch (cause) {
       const what = cause instanceof Error ? cause.message : String(cause);
       throw failed(

@@ -3,7 +3,7 @@ import type { Certificate } from '../x509/certificate.js';
 import { dayMs } from '../x509/certificate.js';
 import type { Finding } from './finding.js';
 
-const renewalDaysMax = 30;
+const maxRenewalDays = 30;
 
 /** Whole days until notAfter. Negative once expired. */
 export const daysLeft = ({ notAfter }: Pick<Certificate, 'notAfter'>, now: Date): number =>
@@ -15,7 +15,7 @@ export const daysLeft = ({ notAfter }: Pick<Certificate, 'notAfter'>, now: Date)
  */
 export function renewalTime({ notBefore, notAfter }: Pick<Certificate, 'notBefore' | 'notAfter'>): Date {
   const life = notAfter.getTime() - notBefore.getTime();
-  return new Date(notAfter.getTime() - Math.min(renewalDaysMax * dayMs, life / 3));
+  return new Date(notAfter.getTime() - Math.min(maxRenewalDays * dayMs, life / 3));
 }
 
 /**

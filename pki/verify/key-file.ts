@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
-import { modeOf, readBytes, textOfFile, textSizeMax } from '../files/read-files.js';
+import { maxTextSize, modeOf, readBytes, textOfFile } from '../files/read-files.js';
 import { hasUtf8Bom, hasUtf16Bom } from '../files/text.js';
 import { type Certificate, keyPemMatches } from '../x509/certificate.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
@@ -9,8 +9,8 @@ import { errorFinding, type Finding, warningFinding } from './finding.js';
 /** Checks that the key exists, belongs to the certificate, and can only be read by its owner. */
 export async function keyFindings(leaf: Certificate | undefined, path: string): Promise<Finding[]> {
   try {
-    const bytes = await readBytes(path, textSizeMax);
-    const matches = keyPemMatches(textOfFile(bytes, path, textSizeMax), path, leaf);
+    const bytes = await readBytes(path, maxTextSize);
+    const matches = keyPemMatches(textOfFile(bytes, path, maxTextSize), path, leaf);
     const findings = serverPemFindings(bytes, path, 'key');
     if (leaf !== undefined && !matches) {
       const hint = 'use the key that was issued with the certificate, or issue a new certificate';

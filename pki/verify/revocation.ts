@@ -14,7 +14,7 @@ import { pssAlgorithm, verifyPssSignature, verifySignature } from '../x509/signa
 import { errorFinding, type Finding } from './finding.js';
 
 /** The size limit for a revocation list, in bytes. It is enough for about a million entries. */
-const listSizeMax = 67_108_864;
+const maxListSize = 67_108_864;
 
 const reasons: readonly string[] = [
   'unspecified',
@@ -72,11 +72,11 @@ export function parseRevocations(bytes: Buffer, path: string, signer?: Certifica
   );
 }
 
-const readLists = async (path: string): Promise<Lists> => parseLists(await readBytes(path, listSizeMax), path);
+const readLists = async (path: string): Promise<Lists> => parseLists(await readBytes(path, maxListSize), path);
 
 function parseLists(bytes: Buffer, path: string): Lists {
   const code = 'list-unreadable';
-  if (bytes.length > listSizeMax) throw new PkiError(code, `${path} has more than ${listSizeMax} bytes`, { path });
+  if (bytes.length > maxListSize) throw new PkiError(code, `${path} has more than ${maxListSize} bytes`, { path });
   const wanted = { code, what: 'revocation list', labels: ['X509 CRL', 'CRL'], where: path } as const;
   const blocks = parsePemBlocks(bytes, wanted);
   const onlyLists = blocks.every(({ label }) => wanted.labels.some((each) => each === label));

@@ -37,7 +37,7 @@ export interface Bundle {
 }
 
 /** The size limit in bytes for certificate and key files. It is enough for a few thousand certificates. */
-const bundleSizeMax = 4_194_304;
+const maxBundleSize = 4_194_304;
 
 /**
  * Reads all certificates of a PEM or DER file, in order. Ignores other PEM blocks, such as keys.
@@ -53,11 +53,11 @@ export async function readCertificates(path: string): Promise<readonly [Certific
  * @throws {@link PkiError} `certificate-unreadable` if the file is too large, or a file error such as `file-missing`.
  */
 export async function readCertificateBytes(path: string): Promise<Buffer> {
-  const bytes = await readBytes(path, bundleSizeMax);
+  const bytes = await readBytes(path, maxBundleSize);
   const code = 'certificate-unreadable';
-  if (bytes.length > bundleSizeMax) {
+  if (bytes.length > maxBundleSize) {
     const hint = 'use a file that only contains certificates';
-    throw new PkiError(code, `${path} has more than ${bundleSizeMax} bytes`, { where: path, hint });
+    throw new PkiError(code, `${path} has more than ${maxBundleSize} bytes`, { where: path, hint });
   }
   return bytes;
 }
@@ -131,7 +131,7 @@ export async function readBundle(paths: BundlePaths): Promise<Bundle> {
 }
 
 const readKey = async (path: string): Promise<KeyObject> =>
-  keyFromPem((await readWholeFile(path, bundleSizeMax)).toString('utf8'), path);
+  keyFromPem((await readWholeFile(path, maxBundleSize)).toString('utf8'), path);
 
 /** The certificates that clients must trust: those that no other trusted certificate has signed. */
 export const trustAnchorsOf = ({ trusted }: Pick<Bundle, 'trusted'>): readonly Certificate[] =>

@@ -110,7 +110,7 @@ function printedNames(x509: X509Certificate, where: string): string {
 
 /** Caches parsed certificates. Chain checks read each certificate many times, and parsing takes most of their time. */
 const opened = new Map<string, X509Certificate>();
-const openedMax = 256;
+const maxOpened = 256;
 
 /** Returns Node's object for a certificate, to check signatures and keys. */
 export function toX509Certificate(pem: string | Buffer, where: string): X509Certificate {
@@ -118,7 +118,7 @@ export function toX509Certificate(pem: string | Buffer, where: string): X509Cert
   if (known !== undefined) return known;
   const certificate = readX509(pem, where);
   if (typeof pem !== 'string') return certificate;
-  if (opened.size >= openedMax) opened.clear();
+  if (opened.size >= maxOpened) opened.clear();
   opened.set(pem, certificate);
   return certificate;
 }

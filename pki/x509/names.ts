@@ -15,9 +15,9 @@ export type NameCheckResult =
   | { readonly accepted: true; readonly name: SubjectName }
   | { readonly accepted: false; readonly reasons: readonly string[] };
 
-const dnsLengthMax = 253;
-const labelLengthMax = 63;
-const textLengthMax = 2048;
+const maxDnsLength = 253;
+const maxLabelLength = 63;
+const maxTextLength = 2048;
 
 /** Control and format characters (soft hyphen, zero-width, bidi) and lone surrogates, which readers cannot see. */
 const invisible = /\p{C}/u;
@@ -29,7 +29,7 @@ const refuse = (...reasons: string[]): NameCheckResult => ({ accepted: false, re
 export function checkName(text: string): NameCheckResult {
   const reasons: string[] = [];
   if (text === '') reasons.push('it is empty');
-  if (text.length > textLengthMax) reasons.push(`it has ${text.length} characters, the maximum is ${textLengthMax}`);
+  if (text.length > maxTextLength) reasons.push(`it has ${text.length} characters, the maximum is ${maxTextLength}`);
   if (invisible.test(text)) reasons.push('it contains a control or invisible character');
   if (/\s/.test(text)) reasons.push('it contains white space');
   if (reasons.length > 0) return refuse(...reasons);
@@ -114,15 +114,15 @@ function asciiHost(host: string): string | undefined {
  */
 function hostReasons(host: string): string[] {
   const reasons: string[] = [];
-  if (host.length > dnsLengthMax)
-    reasons.push(`it has ${host.length} characters; the maximum for a host name is ${dnsLengthMax}`);
+  if (host.length > maxDnsLength)
+    reasons.push(`it has ${host.length} characters; the maximum for a host name is ${maxDnsLength}`);
   for (const label of host.split('.')) {
     if (label === '') reasons.push('it has an empty label');
     else if (label.includes('*')) reasons.push('"*" is only allowed as the whole first label');
     else if (/[^a-z0-9_-]/.test(label))
       reasons.push(`${JSON.stringify(label)} contains other characters than letters, digits and "-"`);
-    if (label.length > labelLengthMax)
-      reasons.push(`a label has ${label.length} characters, the maximum is ${labelLengthMax}`);
+    if (label.length > maxLabelLength)
+      reasons.push(`a label has ${label.length} characters, the maximum is ${maxLabelLength}`);
     if (/^-|-$/.test(label)) reasons.push(`${JSON.stringify(label)} begins or ends with "-"`);
   }
   return [...new Set(reasons)];

@@ -76,13 +76,13 @@ export const isPeerName = (text: string): boolean =>
   [peerName, peerName.replace(/^[^.]+/, '*')].some((name) => `${text.toLowerCase()}.`.startsWith(`${name}.`));
 
 /** The maximum validity of member and client certificates, in days. */
-export const leafDaysMax = 3650;
+export const maxLeafDays = 3650;
 
 const leaf = {
   keyUsages: ['digitalSignature'],
   commonName: 'required',
   daysDefault: 365,
-  daysMax: leafDaysMax,
+  daysMax: maxLeafDays,
 } as const;
 
 const both: readonly ExtendedUsage[] = ['serverAuth', 'clientAuth'];
@@ -95,7 +95,7 @@ const namelessClient = { ...leaf, extendedUsages: ['clientAuth'], nameKinds: [],
  * The maximum validity of kubeadm's client certificates. They renew automatically, and three years allow for a cluster
  * that goes unmaintained.
  */
-const kubeadmDaysMax = 1095;
+const maxKubeadmDays = 1095;
 
 export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Profile>> = {
   root: {
@@ -134,12 +134,12 @@ export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Pr
   // The common names are those of kubeadm.
   'healthcheck-client': {
     ...namelessClient,
-    daysMax: kubeadmDaysMax,
+    daysMax: maxKubeadmDays,
     commonNameDefault: 'kube-etcd-healthcheck-client',
   },
   'apiserver-etcd-client': {
     ...namelessClient,
-    daysMax: kubeadmDaysMax,
+    daysMax: maxKubeadmDays,
     commonNameDefault: 'kube-apiserver-etcd-client',
   },
   // etcd refuses to start a proxy whose certificate has a common name, since all its requests would run as that user.
@@ -160,7 +160,7 @@ export const clientCaProfile: Profile = {
   ...profiles.intermediate,
   pathLength: 0,
   extendedUsages: ['clientAuth'],
-  daysMax: leafDaysMax,
+  daysMax: maxLeafDays,
 };
 
 export const isLeafProfile = (name: string): name is LeafProfile => leafProfiles.some((each) => each === name);
@@ -200,7 +200,7 @@ export function profileProblems(profile: CustomProfile): string[] {
   // Only an empty subject needs alternative names (RFC 5280 4.1.2.6).
   if (commonName === 'absent' && !namesRequired && profile.organization === undefined)
     reasons.push('without a common name it must require subject alternative names');
-  if (!isDays(daysMax, leafDaysMax)) reasons.push(`its daysMax is not a whole number from 1 to ${leafDaysMax}`);
+  if (!isDays(daysMax, maxLeafDays)) reasons.push(`its daysMax is not a whole number from 1 to ${maxLeafDays}`);
   else if (!isDays(daysDefault, daysMax)) reasons.push(`its days are not a whole number from 1 to ${daysMax}`);
   return reasons;
 }

@@ -3,7 +3,7 @@ import { fc } from '../support/fast-check.js';
 
 // Arbitrary JSON for a message of the gateway: its fields by either of their names, with what fits and what does not.
 
-const depthMax = 3;
+const maxDepth = 3;
 
 const base64 = fc.oneof(
   fc.uint8Array({ maxLength: 12 }).map((bytes) => Buffer.from(bytes).toString('base64')),
@@ -27,7 +27,7 @@ function value(field: protobuf.Field, depth: number): fc.Arbitrary<unknown> {
 }
 
 function single({ resolvedType, type }: protobuf.Field, depth: number): fc.Arbitrary<unknown> {
-  if (resolvedType instanceof protobuf.Type) return depth < depthMax ? shape(resolvedType, depth + 1) : fc.constant({});
+  if (resolvedType instanceof protobuf.Type) return depth < maxDepth ? shape(resolvedType, depth + 1) : fc.constant({});
   if (resolvedType instanceof protobuf.Enum) {
     const { values } = resolvedType;
     return fc.constantFrom<unknown>(...Object.keys(values), ...Object.values(values), 99, -1, 'NONE_SUCH');

@@ -4,7 +4,7 @@ import { fc } from '../support/fast-check.js';
 
 // Arbitrary messages of any type that the .proto files describe: sensible, extreme and senseless values, each field or none.
 
-const depthMax = 4;
+const maxDepth = 4;
 
 const bytes = fc.oneof(
   {
@@ -51,7 +51,7 @@ function fieldValue(field: protobuf.Field, depth: number): fc.Arbitrary<unknown>
 }
 
 function singleValue({ resolvedType, type }: protobuf.Field, depth: number): fc.Arbitrary<unknown> | undefined {
-  if (resolvedType instanceof protobuf.Type) return depth < depthMax ? message(resolvedType, depth + 1) : undefined;
+  if (resolvedType instanceof protobuf.Type) return depth < maxDepth ? message(resolvedType, depth + 1) : undefined;
   if (resolvedType instanceof protobuf.Enum) return fc.constantFrom(...Object.values(resolvedType.values), 99, -1);
   switch (type) {
     case 'bytes':

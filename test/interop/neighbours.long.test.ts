@@ -11,7 +11,7 @@ import { LocalCluster } from './local-cluster.js';
 // Clients of all bad manners at once, each kind a process of its own, and one that behaves.
 
 const program = fileURLToPath(new URL('../../bench/neighbour-load.js', import.meta.url));
-const putMsMax = 15_000;
+const maxPutMs = 15_000;
 
 const kinds = [
   { badly: 'handshake', connections: 200, calls: 0 },
@@ -67,7 +67,7 @@ test('a well-behaved client is served beside all that behave badly', async (t) =
   await cluster.as('app', async (client) => {
     for (let n = 0; n < 100; n += 1) {
       const begun = performance.now();
-      await client.put('/app/bystander', String(n), { timeoutMs: putMsMax });
+      await client.put('/app/bystander', String(n), { timeoutMs: maxPutMs });
       slowest = Math.max(slowest, performance.now() - begun);
     }
     const found = await client.get('/app/bystander');

@@ -14,7 +14,7 @@ import { execute, executeOnline } from '../support/programs.js';
 import { eventually } from '../support/wait.js';
 
 const top = fileURLToPath(new URL('../../../', import.meta.url));
-const installedKilobytesMax = 58_000;
+const maxInstalledKilobytes = 58_000;
 
 /** An empty folder in which the packed package was installed, as people install it. */
 async function installed(t: ExecutionContext): Promise<string> {
@@ -146,7 +146,7 @@ test('the packed package is small, passes publint, and works as a typed library 
   ])
     t.true(existsSync(join(home, file)), file);
   const size = Number(execFileSync('du', ['-sk', folder], { encoding: 'utf8' }).split('\t')[0]);
-  t.true(size < installedKilobytesMax, `${size} KB`);
+  t.true(size < maxInstalledKilobytes, `${size} KB`);
   const { messages, pkg } = await publint({ pkgDir: home, pack: false });
   t.deepEqual(
     messages.map((message) => formatMessage(message, pkg)),

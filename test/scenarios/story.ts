@@ -53,7 +53,7 @@ export class Story {
     return this.#output;
   }
 
-  /** `cluster 3 learners=1 inFlightMax=2 random=0.5 log1=1,1,2` */
+  /** `cluster 3 learners=1 maxInFlight=2 random=0.5 log1=1,1,2` */
   #start([voters, ...settings]: readonly string[]): void {
     const numbers: Record<string, number> = {};
     const logs: number[][] = [];

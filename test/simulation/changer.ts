@@ -6,7 +6,7 @@ import type { SimulatedHost } from './host.js';
 import type { Schedule } from './schedule.js';
 
 const owner = 700;
-const votersMax = 5;
+const maxVoters = 5;
 
 export interface ChangerOptions {
   readonly schedule: Schedule;
@@ -81,7 +81,7 @@ export class Changer {
       await this.#remove(replica, lost.options.self.id);
       lost.leave();
     } else if (dice === 0 && learner !== undefined) await this.#promote(replica, learner.id);
-    else if (dice <= 1 && voters.length < votersMax) await this.#add(replica, this.#below(2) === 0);
+    else if (dice <= 1 && voters.length < maxVoters) await this.#add(replica, this.#below(2) === 0);
     else if (dice >= 2 && voters.length > 1) await this.#remove(replica, members[this.#below(members.length)]?.id);
   }
 
@@ -91,7 +91,7 @@ export class Changer {
     const id = memberId(BigInt(1000 + number));
     const peerUrls = [`http://added${number}:2380`];
     const host = this.#options.newHost({ id, name: `added${number}`, peerUrls, clientUrls: [], isLearner });
-    const change: MemberChange = { kind: 'member-add', id, peerUrls, isLearner, learnersMax: 2, strict: false };
+    const change: MemberChange = { kind: 'member-add', id, peerUrls, isLearner, maxLearners: 2, strict: false };
     await this.#propose(replica, change);
     this.figures.added += 1;
     host.start();

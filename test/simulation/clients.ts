@@ -15,7 +15,7 @@ export interface ClientsOptions {
   readonly hosts: readonly SimulatedHost[];
   readonly history: History;
   readonly keys: readonly string[];
-  readonly thinkMsMax: number;
+  readonly maxThinkMs: number;
   /** As whom they ask, where access is controlled. */
   readonly user: string | undefined;
   /** If given, each call has a deadline, and the writes that miss it are added here. */
@@ -75,8 +75,8 @@ export class Client {
   }
 
   #next(): void {
-    const { schedule, thinkMsMax } = this.#options;
-    schedule.at(this.#name, Math.ceil(this.#random() * thinkMsMax), () => {
+    const { schedule, maxThinkMs } = this.#options;
+    schedule.at(this.#name, Math.ceil(this.#random() * maxThinkMs), () => {
       if (this.#isDone) return;
       void this.#act().then(() => this.#next());
     });

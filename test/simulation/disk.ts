@@ -36,7 +36,7 @@ export class SimulatedDisk implements Disk {
   #actions = 0;
   #crashAt = Number.POSITIVE_INFINITY;
   #onCrash = (): void => {};
-  #bytesMax = Number.POSITIVE_INFINITY;
+  #maxBytes = Number.POSITIVE_INFINITY;
   #failing: { readonly action: 'write' | 'sync'; readonly code: string } | undefined;
 
   /** `random` gives numbers from 0 up to 1; the same ones make the same disk. */
@@ -62,8 +62,8 @@ export class SimulatedDisk implements Disk {
   }
 
   /** Files can take so many bytes in all from now on. */
-  limit(bytesMax: number): void {
-    this.#bytesMax = bytesMax;
+  limit(maxBytes: number): void {
+    this.#maxBytes = maxBytes;
   }
 
   /** The next such action fails with the system's error `code`. */
@@ -246,7 +246,7 @@ export class SimulatedDisk implements Disk {
 
   #checkRoom(path: string, inode: Inode, size: number): void {
     const used = [...this.#names.values()].reduce((sum, each) => sum + each.size, 0);
-    if (used + Math.max(0, size - inode.size) > this.#bytesMax) throw systemError('ENOSPC', path);
+    if (used + Math.max(0, size - inode.size) > this.#maxBytes) throw systemError('ENOSPC', path);
   }
 }
 

@@ -18,8 +18,8 @@ for (let seed = testSeed; seed < testSeed + sized(6, 120); seed++)
     const random = seededRandom(seed);
     const anyOf = <One>(all: readonly One[]): One => all[Math.floor(random() * all.length)] as One;
     const limits = { windowBytes: anyOf([20_000, 8 << 20]) };
-    const cluster = await LoadedCluster.start(t, { syncMsMax: anyOf([1, 4]), limits });
-    cluster.network.hazards = { ...cluster.network.hazards, delayMsMax: anyOf([1, 3, 10]) };
+    const cluster = await LoadedCluster.start(t, { maxSyncMs: anyOf([1, 4]), limits });
+    cluster.network.hazards = { ...cluster.network.hazards, maxDelayMs: anyOf([1, 3, 10]) };
     let { leader } = cluster;
     for (let round = 0; round < 6; round++) {
       const followers = cluster.hosts.filter((host) => host !== leader);

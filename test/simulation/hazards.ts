@@ -3,7 +3,7 @@ import type { SimulatedNetwork } from './network.js';
 import type { Schedule } from './schedule.js';
 
 const owner = 500;
-const downMsMax = 1500;
+const maxDownMs = 1500;
 const endings: readonly Ending[] = ['kill', 'kill', 'lose', 'keep', 512, 4096];
 
 /** Everything that can go wrong, in an order that a seed decides. Some seeds have none of a hazard, others plenty. */
@@ -15,7 +15,7 @@ export class Hazards {
   readonly #random: () => number;
   readonly #mayLose: (host: SimulatedHost) => boolean;
   readonly #acts: readonly (readonly [weight: number, act: () => void])[];
-  readonly #pauseMsMax: number;
+  readonly #maxPauseMs: number;
   #isOver = false;
 
   constructor(
@@ -31,11 +31,11 @@ export class Hazards {
     this.#hosts = hosts;
     this.#random = random;
     const often = (): number => [0, 1, 4][this.#below(3)] ?? 0;
-    this.#pauseMsMax = [400, 1500][this.#below(2)] ?? 400;
+    this.#maxPauseMs = [400, 1500][this.#below(2)] ?? 400;
     this.#network.hazards = {
       lost: [0, 0.01, 0.1][this.#below(3)] ?? 0,
       repeated: [0, 0.1][this.#below(2)] ?? 0,
-      delayMsMax: [2, 10, 60][this.#below(3)] ?? 2,
+      maxDelayMs: [2, 10, 60][this.#below(3)] ?? 2,
       brokenOff: [0, 0.3][this.#below(2)] ?? 0,
     };
     this.#acts = [
@@ -53,7 +53,7 @@ export class Hazards {
   }
 
   start(): void {
-    this.#schedule.at(owner, Math.ceil(this.#random() * this.#pauseMsMax), () => {
+    this.#schedule.at(owner, Math.ceil(this.#random() * this.#maxPauseMs), () => {
       if (this.#isOver) return;
       this.#act();
       this.start();
@@ -64,7 +64,7 @@ export class Hazards {
   finish(): void {
     this.#isOver = true;
     this.#network.heal();
-    this.#network.hazards = { lost: 0, repeated: 0, delayMsMax: 5, brokenOff: 0 };
+    this.#network.hazards = { lost: 0, repeated: 0, maxDelayMs: 5, brokenOff: 0 };
     for (const host of this.#hosts) {
       host.disk.crashAfter(Number.POSITIVE_INFINITY, 'kill');
       // Who has not joined yet is started by whoever adds it.
@@ -133,7 +133,7 @@ export class Hazards {
   }
 
   #later(act: () => void): void {
-    this.#schedule.at(owner, Math.ceil(this.#random() * downMsMax), () => {
+    this.#schedule.at(owner, Math.ceil(this.#random() * maxDownMs), () => {
       if (!this.#isOver) act();
     });
   }
@@ -161,7 +161,7 @@ export class Hazards {
 
   #pause(): void {
     this.figures.pauses += 1;
-    this.#any().pause(this.#below(downMsMax));
+    this.#any().pause(this.#below(maxDownMs));
   }
 
   #transfer(): void {

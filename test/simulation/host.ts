@@ -30,10 +30,10 @@ export interface HostOptions {
   readonly network: SimulatedNetwork;
   readonly random: () => number;
   /** A sync takes up to this long. */
-  readonly syncMsMax: number;
+  readonly maxSyncMs: number;
   readonly snapshotEntries: number;
   readonly catchUpEntries: number;
-  readonly limits?: { readonly windowBytes?: number; readonly logBytesMax?: number };
+  readonly limits?: { readonly windowBytes?: number; readonly maxLogBytes?: number };
   /** Its data has no id: once lost, that is not noticed. */
   readonly isForgetful?: boolean;
   /** Called for each entry, also when it is applied again after a restart. */
@@ -214,7 +214,7 @@ export class SimulatedHost {
     const { owner, schedule, random, self } = options;
     const clock = new SimulatedClock(schedule, owner);
     const disk = new SlowDisk(this.disk.boot(), (done) =>
-      schedule.at(owner, Math.ceil(random() * options.syncMsMax) + (this.#installing > 0 ? this.installMs : 0), done),
+      schedule.at(owner, Math.ceil(random() * options.maxSyncMs) + (this.#installing > 0 ? this.installMs : 0), done),
     );
     const dir = this.#dir;
     for (const place of [dir.store, dir.snapshots]) await mkdir(place, { recursive: true });

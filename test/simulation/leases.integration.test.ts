@@ -54,7 +54,7 @@ class LeaseSimulation {
           random: own(),
           schedule: this.schedule,
           access: undefined,
-          syncMsMax: 4,
+          maxSyncMs: 4,
           snapshotEntries: 20,
           catchUpEntries: 5,
           clusterId: initialClusterId(members.map(({ id }) => id)),
@@ -153,7 +153,7 @@ test('no lease expires early, whatever happens to the members, and every lease e
 test('a partitioned leader neither renews nor expires leases (etcd#20418)', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-leases-'));
   const { schedule, hosts, network } = new LeaseSimulation(1, folder);
-  network.hazards = { lost: 0, repeated: 0, delayMsMax: 2, brokenOff: 0 };
+  network.hazards = { lost: 0, repeated: 0, maxDelayMs: 2, brokenOff: 0 };
   const leading = () =>
     hosts.find(({ replica }) => replica?.leadership.role === 'leader' && replica.state.auth.bootstrapped);
   for (const host of hosts) host.start();

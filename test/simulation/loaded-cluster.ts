@@ -31,7 +31,7 @@ export class LoadedCluster {
 
   private constructor(t: ExecutionContext, options: Partial<HostOptions>) {
     const { schedule, network } = this;
-    network.hazards = { ...network.hazards, delayMsMax: 1 };
+    network.hazards = { ...network.hazards, maxDelayMs: 1 };
     network.bytesPerMs = 100_000;
     const folder = temporaryFolder(t);
     const servers = ['m0', 'm1', 'm2'].map((name) => ({ name, peerUrls: [`http://${name}:2380`] }));
@@ -51,7 +51,7 @@ export class LoadedCluster {
           schedule,
           network,
           random: seededRandom(owner + 1),
-          syncMsMax: 1,
+          maxSyncMs: 1,
           snapshotEntries: 10_000,
           catchUpEntries: 5000,
           note() {},

@@ -38,7 +38,7 @@ async function tell(t: ExecutionContext, size: number, { forgetful = false, late
         network,
         access: undefined,
         isJoining: false,
-        syncMsMax: 0,
+        maxSyncMs: 0,
         snapshotEntries: 100,
         catchUpEntries: 100,
         isForgetful: forgetful,

@@ -13,7 +13,7 @@ export interface NetworkHazards {
   readonly lost: number;
   readonly repeated: number;
   /** A message takes up to this long, whatever was sent before it. */
-  readonly delayMsMax: number;
+  readonly maxDelayMs: number;
   /** Of snapshots: they break off. */
   readonly brokenOff: number;
 }
@@ -60,7 +60,7 @@ export interface Place {
 
 /** Loses, repeats, delays and reorders messages, and copies snapshots, between members that are connected. */
 export class SimulatedNetwork {
-  hazards: NetworkHazards = { lost: 0, repeated: 0, delayMsMax: 5, brokenOff: 0 };
+  hazards: NetworkHazards = { lost: 0, repeated: 0, maxDelayMs: 5, brokenOff: 0 };
   /** The bandwidth of each connection. Without one, there are no connections or queues, only single messages. */
   bytesPerMs: number | undefined;
   /** In messages over connections. */
@@ -325,6 +325,6 @@ export class SimulatedNetwork {
   }
 
   #delay({ random }: Place): number {
-    return Math.ceil(random() * this.hazards.delayMsMax);
+    return Math.ceil(random() * this.hazards.maxDelayMs);
   }
 }

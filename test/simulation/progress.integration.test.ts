@@ -181,7 +181,7 @@ for (const [kilobytes, snapshotsSent] of [
   test.serial(
     `with a log of 100 KB, a follower that missed ${kilobytes} KB needs ${snapshotsSent} snapshots`,
     async (t) => {
-      const cluster = await LoadedCluster.start(t, { limits: { logBytesMax: 100_000 } });
+      const cluster = await LoadedCluster.start(t, { limits: { maxLogBytes: 100_000 } });
       cluster.follower.crash('kill');
       await cluster.burst(cluster.leader, kilobytes / 10, 10_000);
       await cluster.pass(200);
@@ -196,7 +196,7 @@ for (const [kilobytes, snapshotsSent] of [
   [1500, 1],
 ] as const)
   test.serial(`a connected follower that is ${kilobytes} KB behind needs ${snapshotsSent} snapshots`, async (t) => {
-    const cluster = await LoadedCluster.start(t, { limits: { windowBytes: 10_000, logBytesMax: 100_000 } });
+    const cluster = await LoadedCluster.start(t, { limits: { windowBytes: 10_000, maxLogBytes: 100_000 } });
     cluster.follower.pause(1500);
     // These puts fail for lack of their lease, so the log grows, and the data file does not.
     const action = put('k', Buffer.alloc(10_000), { lease: leaseId(1n) });

@@ -88,7 +88,7 @@ export class Simulation {
     const members = initialMembers(servers, `seed-${seed}`);
     const hasAccess = below(2) === 0;
     const trim = { snapshotEntries: 5 + below(30), catchUpEntries: below(10) };
-    const syncMsMax = [0, 4, 20][below(3)] ?? 0;
+    const maxSyncMs = [0, 4, 20][below(3)] ?? 0;
     this.#hashes = members.map(() => createHash('sha256'));
     const newHost = (self: Member, owner: number, isJoining: boolean) =>
       new SimulatedHost({
@@ -103,9 +103,9 @@ export class Simulation {
         schedule: this.#schedule,
         network: this.#network,
         random: own(),
-        syncMsMax,
+        maxSyncMs,
         ...trim,
-        ...(congested && { limits: { windowBytes: 64 << below(5), logBytesMax: 1024 << below(3) } }),
+        ...(congested && { limits: { windowBytes: 64 << below(5), maxLogBytes: 1024 << below(3) } }),
         isForgetful: forgetful,
         onApply: (entry) => {
           this.#checkAppliedOnce(entry);
@@ -121,10 +121,10 @@ export class Simulation {
     }
     const user = hasAccess ? 'root' : undefined;
     const asking = { schedule: this.#schedule, hosts: this.#hosts, history: this.#history, keys, user };
-    const thinkMsMax = [20, 100][below(2)] ?? 20;
+    const maxThinkMs = [20, 100][below(2)] ?? 20;
     this.#clients = Array.from(
       { length: clientCount },
-      (_, at) => new Client(1000 + at, own(), { ...asking, thinkMsMax, abandoned: this.#abandoned }),
+      (_, at) => new Client(1000 + at, own(), { ...asking, maxThinkMs, abandoned: this.#abandoned }),
     );
     for (const host of this.#hosts) this.#noticeEnds(host);
     const addHost = (self: Member) => {
@@ -219,7 +219,7 @@ export class Simulation {
         hosts: this.#hosts,
         history: this.#history,
         keys,
-        thinkMsMax: 1,
+        maxThinkMs: 1,
         user: undefined,
       });
       return keys.map((key) => reader.read(host, key));

@@ -7,11 +7,11 @@ import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 export const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const types = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goaway: 7, windowUpdate: 8 } as const;
 /** RFC 9113 6.9.1 */
-const windowMax = 2 ** 31 - 1;
+const maxWindow = 2 ** 31 - 1;
 const connectionWindow = 65_535;
 const initialWindowSize = 4;
 /** RFC 9113 4.2: what is taken by whoever has not said otherwise. */
-const frameBytesMax = 16_384;
+const maxFrameBytes = 16_384;
 const [endStream, endHeaders] = [1, 4];
 
 /** RFC 9113 4.1 */
@@ -41,9 +41,9 @@ const headersOf = (path: string): Buffer =>
 /** The headers of a call, and of its requests what is given; `isOver`: nothing more comes. */
 export function callFrames(stream: number, path: string, request: Uint8Array, isOver: boolean): Buffer {
   const parts = [frame('headers', endHeaders, stream, headersOf(path))];
-  for (let at = 0; at < request.length; at += frameBytesMax) {
-    const isLast = at + frameBytesMax >= request.length;
-    parts.push(frame('data', isOver && isLast ? endStream : 0, stream, request.subarray(at, at + frameBytesMax)));
+  for (let at = 0; at < request.length; at += maxFrameBytes) {
+    const isLast = at + maxFrameBytes >= request.length;
+    parts.push(frame('data', isOver && isLast ? endStream : 0, stream, request.subarray(at, at + maxFrameBytes)));
   }
   return Buffer.concat(parts);
 }
@@ -52,9 +52,9 @@ export function callFrames(stream: number, path: string, request: Uint8Array, is
 export function opening(window: 'largest' | 'none'): Buffer {
   const settings = Buffer.alloc(6);
   settings.writeUInt16BE(initialWindowSize);
-  settings.writeUInt32BE(window === 'none' ? 0 : windowMax, 2);
+  settings.writeUInt32BE(window === 'none' ? 0 : maxWindow, 2);
   const update = Buffer.alloc(4);
-  update.writeUInt32BE(windowMax - connectionWindow);
+  update.writeUInt32BE(maxWindow - connectionWindow);
   const all = frame('windowUpdate', 0, 0, update);
   return Buffer.concat([preface, frame('settings', 0, 0, settings), ...(window === 'none' ? [] : [all])]);
 }

@@ -46,14 +46,14 @@ export function answer(pane: Pane, text: string): void {
   pane.press('Enter');
 }
 
-const linesMax = 40;
+const maxLines = 40;
 const selectedLine = /❯ (.*)/;
 
 /** Moves down to the choice that begins so, and takes it. */
 export async function select(pane: Pane, label: string): Promise<void> {
   const selected = async (): Promise<string> => selectedLine.exec(await pane.shows(selectedLine))?.[1] ?? '';
   for (let at = 0, line = await selected(); !line.startsWith(label); at += 1, line = await selected()) {
-    if (at > linesMax) throw new Error(`${label} is not in the menu:\n${await pane.shows(/^/)}`);
+    if (at > maxLines) throw new Error(`${label} is not in the menu:\n${await pane.shows(/^/)}`);
     pane.press('Down');
     await pane.shows(new RegExp(`❯ (?!${line.trimEnd().replace(/[^\w\s]/g, '\\$&')} *\n)`));
   }

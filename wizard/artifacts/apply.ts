@@ -106,7 +106,7 @@ async function stepsFor(artifacts: readonly Artifact[], dir: string, now: Date):
 }
 
 // Keys are generated and files synced outside the event loop: several at a time keep disk and CPUs busy.
-const atOnceMax = 16;
+const maxAtOnce = 16;
 
 /** Deletes temporary files of killed runs in every folder that this run writes to. */
 async function sweep(dir: string, artifacts: readonly Artifact[]): Promise<number> {
@@ -163,7 +163,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
         steps.push(...(await stepsFor(copies, dir, now())));
       }
       const ofPhase = steps.filter(({ artifact }) => handlerOf(artifact).phase === phase);
-      await mapConcurrent(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), atOnceMax);
+      await mapConcurrent(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), maxAtOnce);
       if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);
     }
     await updateBundles(plan, dir);

@@ -1,7 +1,7 @@
 // The files that a command for some users or roles writes. All others may have edits that await a review.
 
 import { join } from 'node:path';
-import { certificatesOf, dayMs, leafDaysMax, pathExists, readCertificate } from '#pki';
+import { certificatesOf, dayMs, maxLeafDays, pathExists, readCertificate } from '#pki';
 import { byName } from '../access/desired/facts.js';
 import { readKnownChains } from '../dir/authority-history.js';
 import { kitFiles, kitsFolder, memberFiles, memberFolder } from '../dir/layout.js';
@@ -59,7 +59,7 @@ export async function isLongLivedFile(dir: string, path: string): Promise<boolea
   const found = await readCertificate(join(dir, path)).catch(() => undefined);
   if (found === undefined) return undefined;
   const authorities = (await readKnownChains(dir)).flatMap(certificatesOf);
-  const hasFullLifetime = +found.notAfter - +found.notBefore > (leafDaysMax - 1) * dayMs;
+  const hasFullLifetime = +found.notAfter - +found.notBefore > (maxLeafDays - 1) * dayMs;
   return hasFullLifetime || authorities.some(({ notAfter }) => +notAfter === +found.notAfter);
 }
 

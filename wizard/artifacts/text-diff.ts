@@ -4,7 +4,7 @@ import { escapeInvisible } from '../util/format.js';
 
 const contextLines = 1;
 /** Texts that differ more than this get no diff. */
-const editsMax = 2_000;
+const maxEdits = 2_000;
 
 /** Settings whose values are hidden. Generated files have none, but users may have edited them. */
 const secretSetting = /^([^=:\n]*(?:PASSWORD|PASSPHRASE|SECRET|(?<!CLUSTER_)TOKEN)[^=:\n]*[=:]).*$/gim;
@@ -20,7 +20,7 @@ const withoutSecrets = (text: string): string =>
 export const textDiff = memoizeRecent((before: string, after: string): readonly string[] => {
   const patch = structuredPatch('', '', withoutSecrets(before), withoutSecrets(after), '', '', {
     context: contextLines,
-    maxEditLength: editsMax,
+    maxEditLength: maxEdits,
   });
   return (patch?.hunks ?? []).flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
     `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`,

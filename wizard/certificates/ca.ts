@@ -34,7 +34,7 @@ import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { withPeerDomain } from '../plan/edit-text.js';
 import type { Plan } from '../plan/plan.js';
-import { commonNameLengthMax } from '../plan/rules.js';
+import { maxCommonNameLength } from '../plan/rules.js';
 import {
   findLiveConflicts,
   findPlanConflicts,
@@ -87,7 +87,7 @@ export function nextCaName(name: string): string {
   const end = ` ${Number(number) + 1}`;
   return (
     [...stem]
-      .slice(0, commonNameLengthMax - end.length)
+      .slice(0, maxCommonNameLength - end.length)
       .join('')
       .trimEnd() + end
   );

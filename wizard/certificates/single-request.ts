@@ -2,7 +2,7 @@ import {
   checkName,
   type KeyType,
   keyTypes,
-  leafDaysMax,
+  maxLeafDays,
   type Profile,
   type ProfileChoice,
   peerName,
@@ -33,7 +33,7 @@ export interface IssueArguments {
 
 const help = 'quorate cert issue --help has examples';
 /** RFC 5280 appendix A.1. Clients verify the alternative names, which may be longer. */
-const commonNameLengthMax = 64;
+const maxCommonNameLength = 64;
 
 /** Validates the arguments against the plan and the profile. @throws WizardError `usage` listing all problems */
 export function parseIssueArguments(asked: IssueArguments, plan: Plan): AdHocIssueRequest {
@@ -49,7 +49,7 @@ export function parseIssueArguments(asked: IssueArguments, plan: Plan): AdHocIss
       ? unknownChoiceFinding('profile', asked.profile, profileNames(plan))
       : checkHolderName(holder, name, plan),
     ...keyFindings(asked),
-    validateNumberFlag('--days', asked.days, 1, profile?.daysMax ?? leafDaysMax),
+    validateNumberFlag('--days', asked.days, 1, profile?.daysMax ?? maxLeafDays),
     ...(found === undefined || found.choice === 'peer' ? [] : markFindings([name, ...names])),
   ];
   if (found === undefined || mistakes.some((mistake) => mistake !== undefined))
@@ -101,7 +101,7 @@ function complete({ asked, plan, found, name, holder }: Checked): AdHocIssueRequ
     holder === 'member' && names.length > 0 && Boolean(plan.pki.nameConstraints) && !/[.:]|^localhost$/.test(name);
   return {
     profile: choice,
-    commonName: holder === 'none' ? '' : name.slice(0, commonNameLengthMax),
+    commonName: holder === 'none' ? '' : name.slice(0, maxCommonNameLength),
     names: [...own, ...(holder !== 'user' && !isLabel ? [name] : []), ...names],
     ...(isPlanned && { optionalNames: implicitAltNames(plan, member, choice).filter((each) => !names.includes(each)) }),
     ...(days === undefined ? defaultValidity(choice, plan) : { days: Number(days) }),

@@ -19,7 +19,7 @@ export const secretVariables: readonly string[] = [
   sudoPasswordVariable,
 ];
 
-const bytesMax = 4096;
+const maxBytes = 4096;
 
 /**
  * Reads a secret from the first line of an open file descriptor: `3< file`, `3< <(command)`, or 0 for stdin. Encodings
@@ -46,7 +46,7 @@ async function readSecretLine(fd: number, option: string, what: string, hint: st
     throw new WizardError('usage', `${option}: ${why}`, { hint: next, cause });
   };
   const line = await firstLine(fd).catch((cause: Error) => refuse(cause.message, cause));
-  if (line.length > bytesMax) return refuse(`the first line is longer than ${bytesMax} bytes`);
+  if (line.length > maxBytes) return refuse(`the first line is longer than ${maxBytes} bytes`);
   const { decodeText, hasUtf16Bom } = await import('#pki');
   const asUtf8 = 'save the file as UTF-8';
   if (hasUtf16Bom(line)) return refuse(`the ${what} is encoded in UTF-16`, undefined, asUtf8);
@@ -61,9 +61,9 @@ async function readSecretLine(fd: number, option: string, what: string, hint: st
 /** Returns the first line, and stops reading once it has a newline, because stdin may continue with an answers file. */
 async function firstLine(fd: number): Promise<Buffer> {
   let read = Buffer.alloc(0);
-  for await (const chunk of createReadStream('', { fd, highWaterMark: bytesMax, autoClose: false })) {
+  for await (const chunk of createReadStream('', { fd, highWaterMark: maxBytes, autoClose: false })) {
     read = Buffer.concat([read, chunk as Buffer]);
-    if (read.includes(0x0a) || read.length > bytesMax) break;
+    if (read.includes(0x0a) || read.length > maxBytes) break;
   }
   const end = read.indexOf(0x0a);
   return end === -1 ? read : read.subarray(0, end);

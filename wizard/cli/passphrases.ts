@@ -8,7 +8,7 @@ import type { Terminal } from './terminal.js';
 // Provides the passphrase of the CA key. It is read once per run, from a file descriptor, an environment variable or a
 // prompt. It is never taken from an argument, which every user of the machine can read.
 
-const triesMax = 3;
+const maxTries = 3;
 
 interface GivenPassphrases {
   readonly terminal: Terminal;
@@ -91,8 +91,8 @@ export class Passphrases implements PassphraseSource {
       try {
         return await this.#remember(use, passphrase);
       } catch (error) {
-        if (!isAbout(error, 'passphrase-wrong') || attempt === triesMax) throw error;
-        this.#given.terminal.say(`${error.message}; tries left: ${triesMax - attempt}`);
+        if (!isAbout(error, 'passphrase-wrong') || attempt === maxTries) throw error;
+        this.#given.terminal.say(`${error.message}; tries left: ${maxTries - attempt}`);
       }
     }
   }

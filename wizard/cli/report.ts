@@ -37,7 +37,7 @@ export function printPlanFinding(terminal: Terminal, finding: PlanFinding): void
 const hintLine = (terminal: Terminal, hint: string): string => `${terminal.paint('cyan', 'hint:')} ${hint}`;
 
 /** The maximum number of findings printed: a large plan often repeats the same error on every line. */
-const findingsMax = 50;
+const maxFindings = 50;
 
 /** Prints an error with its hint, and returns the exit code for it. */
 export function reportError(terminal: Terminal, error: unknown): ExitCode {
@@ -49,8 +49,8 @@ export function reportError(terminal: Terminal, error: unknown): ExitCode {
   }
   debug('%s %s', isRefusal(error) ? 'refusal' : 'error code', error.code);
   const findings = error.findings ?? [];
-  for (const finding of findings.slice(0, findingsMax)) printPlanFinding(terminal, finding);
-  if (findings.length > findingsMax) terminal.say(`and ${findings.length - findingsMax} more`);
+  for (const finding of findings.slice(0, maxFindings)) printPlanFinding(terminal, finding);
+  if (findings.length > maxFindings) terminal.say(`and ${findings.length - maxFindings} more`);
   terminal.say(`${error.code === 'cancelled' ? '' : `${label} `}${error.message}`);
   const hint = storeErrorHint(error);
   if (hint !== undefined) terminal.say(hintLine(terminal, hint));

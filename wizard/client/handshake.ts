@@ -37,7 +37,7 @@ export interface HandshakeResult {
 
 const defaultTimeoutMs = 5000;
 /** No valid chain is longer. */
-const chainLengthMax = 32;
+const maxChainLength = 32;
 
 /** Accepts weak algorithms and any CA, so that the connection succeeds and they can be reported. */
 const optionsOf = ({ endpoint, credentials, version }: ConnectionAttempt): ConnectionOptions => ({
@@ -98,7 +98,7 @@ function handshakeUntil(
 function chainOf(socket: TLSSocket): X509Certificate[] {
   const chain: X509Certificate[] = [];
   let at = socket.getPeerX509Certificate();
-  for (; at !== undefined && chain.length < chainLengthMax; at = at.issuerCertificate)
+  for (; at !== undefined && chain.length < maxChainLength; at = at.issuerCertificate)
     chain.push(new X509Certificate(at.raw));
   return chain;
 }

@@ -7,13 +7,13 @@ import type { Finding } from '../errors/finding.js';
 // The default of etcd's --bcrypt-cost.
 const bcryptCost = 10;
 // bcrypt ignores further bytes.
-const bytesMax = 72;
+const maxBytes = 72;
 
 /** Why a password can't be used; undefined if it can. */
 export function validatePassword(password: string): Finding | undefined {
   if (password === '') return { what: 'a password may not be empty' };
   const bytes = Buffer.byteLength(password);
-  if (bytes > bytesMax) return { what: `the password has ${bytes} bytes, at most ${bytesMax} are allowed` };
+  if (bytes > maxBytes) return { what: `the password has ${bytes} bytes, at most ${maxBytes} are allowed` };
   return /\p{Cc}/u.test(password) ? { what: 'a password may not contain control characters' } : undefined;
 }
 

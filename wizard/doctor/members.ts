@@ -29,8 +29,8 @@ import {
 const timeoutMs = 3_000;
 /** etcd's default election timeout. */
 const slowMs = 1_000;
-const lagMax = 5_000;
-const othersMax = 16;
+const maxLag = 5_000;
+const maxOthers = 16;
 
 export type MemberStatusResponse = StatusResults['responses'][number];
 
@@ -96,7 +96,7 @@ export async function otherEndpoints(
     const url = clientUrls.find(isUsable);
     return url === undefined || named.has(id) || client.endpoints.includes(url) ? [] : [url];
   });
-  return [...new Set(found)].slice(0, othersMax);
+  return [...new Set(found)].slice(0, maxOthers);
 }
 
 /** Checks the form of an advertised URL, which may be any text. */
@@ -107,7 +107,7 @@ const reasonOf = (cause: unknown): string => quoteValue(cause instanceof Error ?
 
 export const statusFindings = (seen: readonly MemberStatusResponse[]): DoctorFinding[] => [
   ...seen.flatMap(({ endpoint, status: { index, appliedIndex }, tookMs }) => [
-    ...(index - appliedIndex > lagMax
+    ...(index - appliedIndex > maxLag
       ? [doctorWarningFinding('apply-lags', endpoint, `${index - appliedIndex} log entries are not applied yet`)]
       : []),
     ...(tookMs > slowMs

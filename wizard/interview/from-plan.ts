@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { decodeText, type PkiError, readText, textSizeMax } from '#pki';
+import { decodeText, maxTextSize, type PkiError, readText } from '#pki';
 import { computePendingSteps, stepSummary } from '../artifacts/apply.js';
 import { fitPlanToCa } from '../certificates/ca.js';
 import type { Options } from '../cli/catalogue/options.js';
@@ -30,8 +30,8 @@ import { summarizePlan } from './questions/summary.js';
 const stdin = '-';
 
 async function readStdin(): Promise<string> {
-  const tooLarge = (): Error => new Error(`stdin is too large: at most ${textSizeMax} bytes are read`);
-  return decodeText(await readAtMost(process.stdin, textSizeMax, tooLarge), 'stdin');
+  const tooLarge = (): Error => new Error(`stdin is too large: at most ${maxTextSize} bytes are read`);
+  return decodeText(await readAtMost(process.stdin, maxTextSize, tooLarge), 'stdin');
 }
 
 /** Reads and parses the plan file that `--answers` names, or stdin for `-`. */

@@ -39,7 +39,7 @@ export const userChecks: readonly PlanCheck[] = [
 /**
  * Limits the role names listed, and the unknown names that get a suggestion, which needs a comparison with every role.
  */
-const rolesMax = 20;
+const maxRoles = 20;
 
 /** The roles of users, and those that the portal gives. */
 const givenRoles = ({ users, portalRoles }: PlanParts): PlanParts['portalRoles'] => [
@@ -52,7 +52,7 @@ function unknownRoles(parts: PlanParts): PlanFinding[] {
   const known = new Set([...roleNames, rootUserAndRole]);
   const hints = new Map<string, string>();
   const hintFor = (role: string): string | undefined => {
-    if (!hints.has(role) && hints.size < rolesMax) hints.set(role, roleHint(role, [...known]));
+    if (!hints.has(role) && hints.size < maxRoles) hints.set(role, roleHint(role, [...known]));
     return hints.get(role);
   };
   return givenRoles(parts).flatMap(({ path, value }) =>
@@ -66,11 +66,11 @@ function unknownRoles(parts: PlanParts): PlanFinding[] {
 }
 
 function roleHint(role: string, known: readonly string[]): string {
-  const more = known.length > rolesMax ? ` and ${known.length - rolesMax} more` : '';
+  const more = known.length > maxRoles ? ` and ${known.length - maxRoles} more` : '';
   const creation = Object.hasOwn(rolePresets, role)
     ? `${command('role add', role, '--preset', role)} creates this one`
     : `${command('role add NAME')} creates another one`;
-  return didYouMean(role, known) ?? `roles of the plan: ${known.slice(0, rolesMax).join(', ')}${more}; ${creation}`;
+  return didYouMean(role, known) ?? `roles of the plan: ${known.slice(0, maxRoles).join(', ')}${more}; ${creation}`;
 }
 
 function repeatedRoles(parts: PlanParts): PlanFinding[] {
@@ -239,12 +239,12 @@ function lifetimes({ pki }: PlanParts): PlanFinding[] {
 }
 
 /** A common name has at most 64 characters, and that of the root CA is `NAME root CA`. */
-const rootedNameLengthMax = 56;
+const maxRootedNameLength = 56;
 
 function rootName({ clusterName, pki }: PlanParts): PlanFinding[] {
   if (clusterName === undefined || pki === undefined || pki.authority !== 'intermediate') return [];
-  if (clusterName.length <= rootedNameLengthMax) return [];
-  const what = `with pki.authority: intermediate a cluster name has at most ${rootedNameLengthMax} characters, this one has ${clusterName.length}`;
+  if (clusterName.length <= maxRootedNameLength) return [];
+  const what = `with pki.authority: intermediate a cluster name has at most ${maxRootedNameLength} characters, this one has ${clusterName.length}`;
   return [errorFinding(['cluster', 'name'], what, 'shorten it, or set pki.authority to root')];
 }
 

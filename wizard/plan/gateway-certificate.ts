@@ -1,7 +1,7 @@
 // etcd's JSON gateway rejects certificates with a common name. The one in a kit names its user as the organization
 // instead, which no name constraint of a CA restricts, and which gives no access.
 
-import { type CustomProfile, type LedgerEntry, leafDaysMax } from '#pki';
+import { type CustomProfile, type LedgerEntry, maxLeafDays } from '#pki';
 
 const profileName = 'kit-gateway';
 
@@ -13,7 +13,7 @@ export const gatewayProfile = (user: string): CustomProfile => ({
   commonName: 'absent',
   organization: user,
   daysDefault: 365,
-  daysMax: leafDaysMax,
+  daysMax: maxLeafDays,
 });
 
 /** The common name, or the user whose kit has this gateway certificate. */

@@ -26,18 +26,18 @@ export const positiveIntegerRule =
   };
 
 /** @param kind `a user name` */
-function lengthFinding(kind: string, value: string, lengthMax: number): Finding | undefined {
+function lengthFinding(kind: string, value: string, maxLength: number): Finding | undefined {
   if (value === '') return { what: `${kind} may not be empty` };
-  if (value.length <= lengthMax) return undefined;
-  return { what: `${kind} has at most ${lengthMax} characters, this one has ${value.length}` };
+  if (value.length <= maxLength) return undefined;
+  return { what: `${kind} has at most ${maxLength} characters, this one has ${value.length}` };
 }
 
 // X.520 ub-common-name.
-export const commonNameLengthMax = 64;
+export const maxCommonNameLength = 64;
 // The common name of the CA is `NAME CA`.
-const clusterNameLengthMax = commonNameLengthMax - 3;
-const roleNameLengthMax = 128;
-const hostNameLengthMax = 253;
+const maxClusterNameLength = maxCommonNameLength - 3;
+const maxRoleNameLength = 128;
+const maxHostNameLength = 253;
 
 /** Letters with their marks and, between letters, the joiners of Arabic and Indic scripts. */
 const plainName = /^[\p{L}\p{N}_](?:[\p{L}\p{M}\p{N}._@+-]|[\u200c\u200d](?=\p{L}))*$/u;
@@ -45,19 +45,19 @@ const memberLabel = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i;
 /** Containers often have names with underscores, which programs resolve and find in certificates. */
 const hostLabel = /^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$/i;
 
-function nameRule(kind: string, lengthMax: number): ValidationRule<string> {
+function nameRule(kind: string, maxLength: number): ValidationRule<string> {
   const hint = 'use letters, digits and . _ - @ +, beginning with a letter, a digit or _';
   return (value) => {
     const isPlain = plainName.test(value) && value.search(invisibleCharacters) < 0;
     const strange = isPlain ? undefined : { what: `${quoteValue(value)} is not a valid ${kind}`, hint };
-    return lengthFinding(`a ${kind}`, value, lengthMax) ?? strange;
+    return lengthFinding(`a ${kind}`, value, maxLength) ?? strange;
   };
 }
 
 const withoutControls = patternRule(/^\P{Cc}*$/u, 'has a control character');
 
-export const clusterNameRule = nameRule('cluster name', clusterNameLengthMax);
-const plainUserName = nameRule('user name', commonNameLengthMax);
+export const clusterNameRule = nameRule('cluster name', maxClusterNameLength);
+const plainUserName = nameRule('user name', maxCommonNameLength);
 
 export const userNameRule: ValidationRule<string> = (value) =>
   value.toLowerCase() === 'ca'
@@ -68,7 +68,7 @@ export const userNameRule: ValidationRule<string> = (value) =>
     : (plainUserName(value) ?? checkConfusableName(value));
 
 export const roleNameRule: ValidationRule<string> = (value) => {
-  const finding = lengthFinding('a role name', value, roleNameLengthMax) ?? withoutControls(value);
+  const finding = lengthFinding('a role name', value, maxRoleNameLength) ?? withoutControls(value);
   if (finding !== undefined) return finding;
   if (value !== 'root') return undefined;
   return {
@@ -78,7 +78,7 @@ export const roleNameRule: ValidationRule<string> = (value) => {
 };
 
 const hasLabels = (value: string, label: RegExp): boolean =>
-  value.length <= hostNameLengthMax && value.split('.').every((each) => label.test(each));
+  value.length <= maxHostNameLength && value.split('.').every((each) => label.test(each));
 
 /** The name of a user without a certificate, which the store allows to be almost any text. */
 export const storeUserRule: ValidationRule<string> = (value) =>
@@ -86,7 +86,7 @@ export const storeUserRule: ValidationRule<string> = (value) =>
 
 /** A member's name is used in certificates, `name=url` lists and file names, so it must be valid as a host name. */
 export const memberNameRule: ValidationRule<string> = (value) => {
-  const finding = lengthFinding('a member name', value, commonNameLengthMax);
+  const finding = lengthFinding('a member name', value, maxCommonNameLength);
   if (finding !== undefined) return finding;
   const hint = 'use letters, digits, - and ., as in host names: m1, store-1.example.org';
   if (!hasLabels(value, memberLabel) || isIP(value) !== 0)
@@ -148,7 +148,7 @@ export const organizationRule: ValidationRule<string> = (value) => {
   if (value === '' || value !== value.trim())
     return { what: 'an organization may not be empty, or begin or end with a space' };
   const seen = patternRule(/^\P{C}*$/u, 'has an invisible character');
-  return lengthFinding('an organization', value, commonNameLengthMax) ?? seen(value);
+  return lengthFinding('an organization', value, maxCommonNameLength) ?? seen(value);
 };
 
 /** A domain or network for name constraints. */

@@ -173,7 +173,7 @@ export const clusterSchema = z.strictObject({
   kubeadm: kubeadmSchema.exactOptional(),
 });
 
-const profileDaysMax = 365;
+const maxProfileDays = 365;
 
 const givenProfile = z.strictObject({
   name: z.string(),
@@ -185,7 +185,7 @@ const givenProfile = z.strictObject({
   organization: stringWithRule(organizationRule).exactOptional(),
   keyType: z.enum(keyTypes).exactOptional(),
   days: z.number().exactOptional(),
-  daysMax: z.number().default(profileDaysMax),
+  daysMax: z.number().default(maxProfileDays),
 });
 
 /** A user-defined certificate profile for `cert issue`. */

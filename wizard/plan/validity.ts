@@ -1,12 +1,12 @@
 // How long the certificates of a plan are valid. docs/reference/security.md explains the trade-off.
 
-import { type LeafRequest, leafDaysMax, type ProfileChoice } from '#pki';
+import { type LeafRequest, maxLeafDays, type ProfileChoice } from '#pki';
 import { apiServerUser } from './applications.js';
 import { hasHostUpkeep, type Plan, type User } from './plan.js';
 
 export type PlannedValidity = Pick<LeafRequest, 'days' | 'endsWithCa'>;
 
-export const untilCaExpires: PlannedValidity = { days: leafDaysMax, endsWithCa: true };
+export const untilCaExpires: PlannedValidity = { days: maxLeafDays, endsWithCa: true };
 
 /** Whether the cluster runs without renewal until its CA expires. */
 export const isLongLived = ({ pki }: Plan): boolean => pki.longLived === true;

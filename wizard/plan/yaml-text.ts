@@ -3,9 +3,9 @@ import { type Document, isAlias, isMap, isNode, isSeq, LineCounter, parseDocumen
 import { memoizeRecent } from '../util/cached.js';
 
 /** Plans with 10,000 users have fewer values. The limit protects the memory. */
-const valuesMax = 1_000_000;
+const maxValues = 1_000_000;
 /** Protects the parser's stack, as it is recursive. */
-const depthMax = 500;
+const maxDepth = 500;
 
 /** Parsed YAML or JSON. The document is cached: use `parseYaml` to get one that you can change. */
 export interface ParsedYaml {
@@ -28,9 +28,9 @@ function tooDeepAt(text: string): number {
     const character = text[at];
     if (character === '[' || character === '{') depth += 1;
     else if ((character === ']' || character === '}') && depth > 0) depth -= 1;
-    if (depth > depthMax) return at;
+    if (depth > maxDepth) return at;
   }
-  return text.search(new RegExp(`(?:[-?:] ){${depthMax}}`));
+  return text.search(new RegExp(`(?:[-?:] ){${maxDepth}}`));
 }
 
 /**
@@ -76,7 +76,7 @@ function read(text: string): ParsedYaml {
   // Registers the lines of text that is not parsed, to report the position.
   if (deep >= 0) for (const { index } of text.matchAll(/^/gm)) lines.addNewLine(index);
   const document = parseYaml(deep >= 0 ? '' : text, deep >= 0 ? undefined : lines);
-  if (deep >= 0) return broken({ document, lines }, `more than ${depthMax} nested levels`, deep);
+  if (deep >= 0) return broken({ document, lines }, `more than ${maxDepth} nested levels`, deep);
   const errors = document.errors.map((error) => ({ message: messageOf(error), pos: error.pos[0] }));
   // With CR alone, a comment in the first line never ends.
   if (errors.length > 0 || document.contents === null)
@@ -87,8 +87,8 @@ function read(text: string): ParsedYaml {
 }
 
 function withValue(parsed: Parsed): ParsedYaml {
-  if (countValues(parsed.document.contents) > valuesMax)
-    return broken(parsed, `its aliases expand to more than ${valuesMax} values`);
+  if (countValues(parsed.document.contents) > maxValues)
+    return broken(parsed, `its aliases expand to more than ${maxValues} values`);
   try {
     return { ...parsed, errors: [], value: parsed.document.toJS({ maxAliasCount: -1 }) };
   } catch (error) {

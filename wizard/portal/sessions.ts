@@ -6,13 +6,13 @@ import { newTicket } from './codes.js';
 export class Sessions<Content> {
   readonly #known = new Map<string, { readonly content: Content; readonly ends: number }>();
   readonly #lifeMs: number;
-  readonly #countMax: number;
+  readonly #maxCount: number;
   readonly #end: (content: Content) => void;
 
   /** @param end called for content that is dropped */
-  constructor(lifeMs: number, countMax: number, end: (content: Content) => void = () => {}) {
+  constructor(lifeMs: number, maxCount: number, end: (content: Content) => void = () => {}) {
     this.#lifeMs = lifeMs;
-    this.#countMax = countMax;
+    this.#maxCount = maxCount;
     this.#end = end;
   }
 
@@ -20,7 +20,7 @@ export class Sessions<Content> {
   add(content: Content, now: Date, ticket = newTicket()): string {
     // Entries are in insertion order, so the first ones expire first.
     for (const [earlier, known] of this.#known) {
-      if (known.ends > now.getTime() && this.#known.size < this.#countMax) break;
+      if (known.ends > now.getTime() && this.#known.size < this.#maxCount) break;
       this.#known.delete(earlier);
       this.#end(known.content);
     }

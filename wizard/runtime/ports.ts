@@ -64,12 +64,12 @@ export async function probeMemberPorts(
   return (await probe(host, member.clientPort)) ?? (await probe(peerHost, member.peerPort));
 }
 
-const attemptsMax = 20;
+const maxAttempts = 20;
 const stride = 10;
 
 /** The usual port, or the next one that is free. */
 export async function findFreePort(host: string, usual: number, probe: PortProbe): Promise<number> {
-  for (let port = usual; port < usual + attemptsMax; port += 1)
+  for (let port = usual; port < usual + maxAttempts; port += 1)
     if ((await probe(host, port)) === undefined) return port;
   return usual;
 }
@@ -82,7 +82,7 @@ export async function findFreePorts(
   probe: PortProbe,
 ): Promise<{ clientPort: number; peerPort: number }> {
   const usual = localPorts(index);
-  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+  for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
     const ports = { clientPort: usual.clientPort + attempt * stride, peerPort: usual.peerPort + attempt * stride };
     const own = taken.has(ports.clientPort) || taken.has(ports.peerPort);
     if (!own && (await probeMemberPorts({ host, ...ports }, probe)) === undefined) return ports;

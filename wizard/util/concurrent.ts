@@ -1,11 +1,11 @@
 /**
  * Like Promise.all, with a limited number of items in progress. After a failure it starts no more, and waits for those in progress.
- * @param atOnceMax by default more than a plan has hosts
+ * @param maxAtOnce by default more than a plan has hosts
  */
 export async function mapConcurrent<Item, Result>(
   items: readonly Item[],
   work: (item: Item, at: number) => Promise<Result>,
-  atOnceMax = 64,
+  maxAtOnce = 64,
 ): Promise<Result[]> {
   const results: Result[] = [];
   const left = items.entries();
@@ -16,7 +16,7 @@ export async function mapConcurrent<Item, Result>(
       results[at] = await work(item, at);
     }
   };
-  const workers = Array.from({ length: Math.min(atOnceMax, items.length) }, () =>
+  const workers = Array.from({ length: Math.min(maxAtOnce, items.length) }, () =>
     worker().catch((error: unknown) => {
       failed = true;
       throw error;

@@ -24,8 +24,8 @@ export const escapeInvisibleInJson = (json: string): string =>
 const unit = (code: number): string => `\\u${code.toString(16).padStart(4, '0')}`;
 
 /** The value in quotes, as JSON, cut to a length. */
-export function quoteValue(value: unknown, lengthMax = 80): string {
-  const cut = typeof value === 'string' && value.length > lengthMax ? `${value.slice(0, lengthMax - 3)}…` : value;
+export function quoteValue(value: unknown, maxLength = 80): string {
+  const cut = typeof value === 'string' && value.length > maxLength ? `${value.slice(0, maxLength - 3)}…` : value;
   return (JSON.stringify(cut) ?? 'nothing').replace(invisibleCharacters, codePoint);
 }
 

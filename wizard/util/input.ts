@@ -5,14 +5,14 @@ import type { z } from 'zod';
 /** All bytes of a stream. @throws what `tooLarge` returns, without reading the rest */
 export async function readAtMost(
   stream: AsyncIterable<Uint8Array>,
-  bytesMax: number,
+  maxBytes: number,
   tooLarge: () => Error,
 ): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of stream) {
     length += chunk.length;
-    if (length > bytesMax) throw tooLarge();
+    if (length > maxBytes) throw tooLarge();
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

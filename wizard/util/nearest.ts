@@ -19,12 +19,12 @@ function distance(from: string, to: string): number {
 export function findClosestMatch(word: string, candidates: readonly string[]): string | undefined {
   const typed = word.toLowerCase().slice(0, 64);
   const [best] = candidates
-    .map((candidate) => ({ candidate, stepsMax: Math.max(1, Math.floor(candidate.length / 3)) }))
+    .map((candidate) => ({ candidate, maxSteps: Math.max(1, Math.floor(candidate.length / 3)) }))
     // The lengths alone rule out most of them.
-    .filter(({ candidate, stepsMax }) => Math.abs(candidate.length - typed.length) <= stepsMax)
+    .filter(({ candidate, maxSteps }) => Math.abs(candidate.length - typed.length) <= maxSteps)
     .map((each) => ({ ...each, steps: distance(typed, each.candidate.toLowerCase()) }))
     .sort((a, b) => a.steps - b.steps);
-  return best !== undefined && best.steps <= best.stepsMax ? best.candidate : undefined;
+  return best !== undefined && best.steps <= best.maxSteps ? best.candidate : undefined;
 }
 
 /** The hint for a mistyped word; undefined if no candidate is close. */

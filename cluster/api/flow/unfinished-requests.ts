@@ -17,12 +17,12 @@ export type PartialRequestCounter = (bytes: number) => boolean;
 
 /** Bytes of unfinished requests on all connections together. */
 export class UnfinishedRequests {
-  readonly #bytesMax: number;
+  readonly #maxBytes: number;
   #bytes = 0;
   #holders = 0;
 
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes;
   }
 
   /** Returns the counter of one connection. Above the limit, connections with at least an equal share are refused. */
@@ -32,7 +32,7 @@ export class UnfinishedRequests {
       this.#holders += Number(own + bytes > 0) - Number(own > 0);
       own += bytes;
       this.#bytes += bytes;
-      return this.#bytes <= this.#bytesMax || own * this.#holders < this.#bytesMax;
+      return this.#bytes <= this.#maxBytes || own * this.#holders < this.#maxBytes;
     };
   }
 }

@@ -193,7 +193,7 @@ function outliveGoaway(session: ServerHttp2Session): void {
 }
 
 /** How many checks in a row must find no leader, because a reconnect costs clients much more than a refused request. */
-const missesMax = 3;
+const maxMisses = 3;
 
 /**
  * Detects that this member has lost its cluster, for clients that do not want responses then (metadata `hasleader`).
@@ -208,6 +208,6 @@ export function watchForLeaderLoss(
   let misses = 0;
   return setInterval(() => {
     misses = leaderIsKnown() ? 0 : misses + 1;
-    if (misses >= missesMax) onLost();
+    if (misses >= maxMisses) onLost();
   }, electionMs);
 }

@@ -31,13 +31,13 @@ export class IncomingMessages implements AsyncIterableIterator<Buffer> {
   #taker: Taker | undefined;
 
   /** @param refuse called once with the reason when the input is invalid; no message follows */
-  constructor(stream: Readable, bytesMax: number, received: PartialRequestCounter, refuse: (status: Status) => void) {
+  constructor(stream: Readable, maxBytes: number, received: PartialRequestCounter, refuse: (status: Status) => void) {
     this.#stream = stream;
     this.#part = new PartialRequest(received);
     this.#refuse = refuse;
-    this.#reader = new FrameReader(bytesMax, (message) => this.#ready.push(message));
+    this.#reader = new FrameReader(maxBytes, (message) => this.#ready.push(message));
     coalesceChunks(stream);
-    stream.on('data', (chunk: Buffer) => this.#read(chunk, bytesMax));
+    stream.on('data', (chunk: Buffer) => this.#read(chunk, maxBytes));
     stream.on('end', () => (this.#reader.isInside ? this.#give(truncatedRequestStatus) : this.#finish('said all')));
     // A stream that was reset also emits 'end'. 'aborted' comes before that, and 'close' only after everything was
     // read.
@@ -66,14 +66,14 @@ export class IncomingMessages implements AsyncIterableIterator<Buffer> {
     });
   }
 
-  #read(chunk: Buffer, bytesMax: number): void {
+  #read(chunk: Buffer, maxBytes: number): void {
     if (this.#end !== 'open') return;
     try {
       this.#reader.push(chunk);
       if (!this.#reader.isInside) this.#part.forget();
       else if (!this.#part.add(chunk.length, this.#stream)) this.#give(requestBufferFullStatus);
     } catch (error) {
-      this.#give(framingErrorStatus(error, bytesMax));
+      this.#give(framingErrorStatus(error, maxBytes));
     }
     this.#serve();
     if (this.#taker === undefined) this.#stream.pause();

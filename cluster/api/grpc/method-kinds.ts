@@ -20,7 +20,7 @@ import type { SlowRequestLog } from '../services/slow-requests.js';
 interface KindOptions {
   readonly runner: Pick<RequestRunner, 'checkLeader' | 'checkLearner' | 'suspectDamage'>;
   /** --max-request-bytes */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly slow: SlowRequestLog;
@@ -62,7 +62,7 @@ export const serveServerStream = <Request extends object, Response>(
 function single<Request extends object, Response>(
   kind: 'unary' | 'stream',
   method: ServerMethod<Request, Response>,
-  { runner, requestBytesMax, logger, metrics, slow, audit }: KindOptions,
+  { runner, maxRequestBytes, logger, metrics, slow, audit }: KindOptions,
   respond: (request: Request, call: ServerCall, counted: MethodMetrics) => Promise<number | undefined>,
 ): ServedMethod {
   const counted = metrics.method(method.path, kind === 'unary' ? 'unary' : 'server_stream');
@@ -76,7 +76,7 @@ function single<Request extends object, Response>(
       call.requestBytes = message.length;
       let request: Request | undefined;
       try {
-        checkSize(message, requestBytesMax);
+        checkSize(message, maxRequestBytes);
         request = decoded(method, message, call, counted);
         runner.checkLearner(servedByLearner(method.path, request));
         versions.requested(call.clientVersion);
@@ -183,9 +183,9 @@ async function* requests<Request extends object, Response>(
   }
 }
 
-function checkSize({ length }: Buffer, bytesMax: number): void {
-  if (length <= bytesMax) return;
-  throw new ClusterError('request-too-large', `requests are limited to ${bytesMax} bytes`, { length });
+function checkSize({ length }: Buffer, maxBytes: number): void {
+  if (length <= maxBytes) return;
+  throw new ClusterError('request-too-large', `requests are limited to ${maxBytes} bytes`, { length });
 }
 
 /** @throws ClusterError cancelled after it has refused an invalid message */

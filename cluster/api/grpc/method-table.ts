@@ -34,7 +34,7 @@ import { serveBidirectional, serveServerStream, serveUnary } from './method-kind
 interface MethodsOptions {
   readonly state: ApiState;
   /** --max-request-bytes */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   readonly logger: Logger;
   readonly stopping: AbortSignal;
   readonly endless: EndlessCalls;
@@ -68,7 +68,7 @@ export function servedMethods(options: MethodsOptions): ReadonlyMap<string, Serv
     }
   };
   add(kvMethods, kvHandlers(runner));
-  const rangeStream = rangeStreamHandler(runner, options.requestBytesMax);
+  const rangeStream = rangeStreamHandler(runner, options.maxRequestBytes);
   served.set(kvMethods.rangeStream.path, serveServerStream(kvMethods.rangeStream, rangeStream, kinds));
   add(authMethods, authHandlers(runner));
   add(leaseMethods, leaseHandlers(runner));
@@ -87,10 +87,10 @@ export function servedMethods(options: MethodsOptions): ReadonlyMap<string, Serv
     serveServerStream(maintenanceMethods.snapshot, snapshotHandler(runner), kinds),
   );
   add(healthMethods, { check: health.check, list: health.list });
-  const messageBytesMax = options.requestBytesMax + grpcOverheadBytes;
+  const maxMessageBytes = options.maxRequestBytes + grpcOverheadBytes;
   served.set(
     watchMethods.watch.path,
-    serveBidirectional(watchMethods.watch, watchHandler(runner, messageBytesMax), kinds),
+    serveBidirectional(watchMethods.watch, watchHandler(runner, maxMessageBytes), kinds),
   );
   served.set(healthMethods.watch.path, serveServerStream(healthMethods.watch, health.watch, kinds));
   for (const [path, method] of served) if (endlessPaths.has(path)) served.set(path, options.endless.track(method));

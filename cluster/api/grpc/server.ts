@@ -50,13 +50,13 @@ import { servedMethods, unknownMethodStatus } from './method-table.js';
 export interface GrpcServerOptions {
   readonly state: ApiState;
   /** --max-request-bytes */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   /** --election-timeout. Default: 1000. */
   readonly electionMs?: number;
   readonly logger: Logger;
   readonly access?: OriginOptions;
   /** --max-concurrent-streams */
-  readonly streamsMax?: number;
+  readonly maxStreams?: number;
   readonly streamLimits?: StreamLimits;
   /** --enable-grpc-gateway. Default: true. */
   readonly gatewayEnabled?: boolean;
@@ -65,7 +65,7 @@ export interface GrpcServerOptions {
   readonly keepalive?: { readonly intervalMs: number; readonly timeoutMs: number };
   readonly heldLimits?: Partial<UnreadResponseLimits>;
   readonly cancellationRate?: Rate;
-  readonly receivedBytesMax?: number;
+  readonly maxReceivedBytes?: number;
   /** How long a client of the JSON gateway may take to send a request body. */
   readonly bodyMs?: number;
 }
@@ -80,7 +80,7 @@ const usualKeepalive = { intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
 /** Connections are checked for terminated sessions once per keepalive timeout, but not more often than this. */
 const minCheckMs = 1000;
 /** The longest delay that Node's timers support. */
-const timerMsMax = 2 ** 31 - 1;
+const maxTimerMs = 2 ** 31 - 1;
 
 const noMessage = { code: grpcCodes.UNIMPLEMENTED, text: 'the method needs one request message, but got none' };
 const another = { code: grpcCodes.UNIMPLEMENTED, text: 'the method needs one request message, but got another' };
@@ -101,7 +101,7 @@ export class GrpcServer {
   /** Serves the HTTP pages on HTTP/1.1 connections. */
   readonly serveHttp1: HttpHandler;
   readonly #methods: ReadonlyMap<string, ServedMethod>;
-  readonly #messageBytesMax: number;
+  readonly #maxMessageBytes: number;
   readonly #connections = new Set<Connection>();
   readonly #log: RateLimitedLog;
   readonly #cancellationRate: Rate | undefined;
@@ -120,32 +120,32 @@ export class GrpcServer {
   constructor(options: GrpcServerOptions) {
     const {
       state,
-      requestBytesMax,
+      maxRequestBytes,
       electionMs = 1000,
       logger,
       access = allowAllOrigins,
       gatewayEnabled = true,
-      streamsMax = Number.POSITIVE_INFINITY,
+      maxStreams = Number.POSITIVE_INFINITY,
     } = options;
-    const sessions = sessionOptions(streamsMax);
+    const sessions = sessionOptions(maxStreams);
     this.settings = sessions.settings;
     this.#server = createServer(sessions);
     this.#held = new UnreadResponseBudget({ ...unreadResponseLimits, ...options.heldLimits }, logger);
     this.#log = new RateLimitedLog(logger);
     this.#cancellationRate = options.cancellationRate;
     this.#bodyMs = options.bodyMs ?? defaultBodyTimeoutMs;
-    this.#received = new UnfinishedRequests(options.receivedBytesMax ?? maxPartialRequestBytes);
-    this.#streams = new StreamBudget(options.streamLimits ?? streamLimits, streamsMax);
+    this.#received = new UnfinishedRequests(options.maxReceivedBytes ?? maxPartialRequestBytes);
+    this.#streams = new StreamBudget(options.streamLimits ?? streamLimits, maxStreams);
     const { slowLimits = defaultSlowThresholds } = options;
     this.#methods = servedMethods({
       state,
-      requestBytesMax,
+      maxRequestBytes,
       logger,
       slowLimits,
       stopping: this.#stopping.signal,
       endless: this.#endless,
     });
-    this.#messageBytesMax = requestBytesMax + grpcOverheadBytes;
+    this.#maxMessageBytes = maxRequestBytes + grpcOverheadBytes;
     const gateway = gatewayEnabled ? () => this.#loadedGateway() : undefined;
     this.serveHttp1 = createClientHttpHandler({ state, logger, access, gateway });
     this.#pages = createServer(this.serveHttp1);
@@ -155,7 +155,7 @@ export class GrpcServer {
     });
     const { intervalMs, timeoutMs } = options.keepalive ?? usualKeepalive;
     if (intervalMs > 0)
-      this.#pinging = setInterval(() => this.#ping(timeoutMs), Math.min(intervalMs, timerMsMax)).unref();
+      this.#pinging = setInterval(() => this.#ping(timeoutMs), Math.min(intervalMs, maxTimerMs)).unref();
     const checkMs = Math.max(minCheckMs, Math.min(timeoutMs, usualKeepalive.timeoutMs));
     this.#terminationChecks = setInterval(() => {
       for (const connection of this.#connections) {
@@ -205,7 +205,7 @@ export class GrpcServer {
   #loadedGateway(): Promise<Gateway> {
     const options = {
       methods: this.#methods,
-      messageBytesMax: this.#messageBytesMax,
+      maxMessageBytes: this.#maxMessageBytes,
       held: this.#held,
       received: this.#received,
       bodyMs: this.#bodyMs,
@@ -271,7 +271,7 @@ export class GrpcServer {
     } else if (connection.isBusy) {
       call.end(tooManyCalls);
     } else {
-      const messages = new IncomingMessages(stream, this.#messageBytesMax, connection.received, (status) => {
+      const messages = new IncomingMessages(stream, this.#maxMessageBytes, connection.received, (status) => {
         served.noteUnreadable();
         call.end(status);
       });
@@ -281,7 +281,7 @@ export class GrpcServer {
 
   #receiveOne(call: GrpcCall, stream: ServerHttp2Stream, connection: Connection, { kind, serve }: ServedOne): void {
     const messages: Buffer[] = [];
-    const reader = new FrameReader(this.#messageBytesMax, (message) => messages.push(message));
+    const reader = new FrameReader(this.#maxMessageBytes, (message) => messages.push(message));
     const part = new PartialRequest(connection.received);
     const onData = (chunk: Buffer): void => {
       if (call.over) return;
@@ -290,7 +290,7 @@ export class GrpcServer {
         if (messages.length > 1 || (messages.length === 1 && reader.isInside)) call.end(another);
         else if (messages.length === 0 && !part.add(chunk.length, stream)) call.end(requestBufferFullStatus);
       } catch (error) {
-        call.end(framingErrorStatus(error, this.#messageBytesMax));
+        call.end(framingErrorStatus(error, this.#maxMessageBytes));
       }
       // Frees the received part while the rest is discarded.
       if (call.over) stream.off('data', onData).off('end', onEnd);

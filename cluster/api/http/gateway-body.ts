@@ -18,7 +18,7 @@ export class RequestBodyError extends Error {
 const invalid = (text: string): RequestBodyError => new RequestBodyError(grpcCodes.INVALID_ARGUMENT, text);
 
 export interface BodyLimits {
-  readonly bytesMax: number;
+  readonly maxBytes: number;
   /** Counts received bytes that do not form a complete message yet. */
   readonly received: PartialRequestCounter;
   /** Timeout for streaming bodies. Runs only while the first message, or the rest of a partial one, is awaited. */
@@ -26,16 +26,16 @@ export interface BodyLimits {
 }
 
 /** Base64 takes four characters for three bytes, and the rest of the JSON is small. */
-const jsonLengthMax = (bytesMax: number): number => 2 * bytesMax;
+const maxJsonLength = (maxBytes: number): number => 2 * maxBytes;
 
 /**
- * The messages in a body as they arrive, each at most `bytesMax` long. An empty body contains none.
+ * The messages in a body as they arrive, each at most `maxBytes` long. An empty body contains none.
  * @throws RequestBodyError
  */
 export async function* readBodyMessages(
   body: HttpRequest,
   type: Type,
-  { bytesMax, received, timer }: BodyLimits,
+  { maxBytes, received, timer }: BodyLimits,
 ): AsyncGenerator<Buffer> {
   const splitter = new JsonSplitter();
   const part = new PartialRequest(received);
@@ -44,8 +44,8 @@ export async function* readBodyMessages(
   try {
     for await (const chunk of body.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       timer?.stop();
-      for (const json of splitter.push(chunk)) yield messageOf(json, type, bytesMax);
-      if (splitter.pendingLength > jsonLengthMax(bytesMax)) throw tooLarge(splitter.pendingLength, bytesMax);
+      for (const json of splitter.push(chunk)) yield messageOf(json, type, maxBytes);
+      if (splitter.pendingLength > maxJsonLength(maxBytes)) throw tooLarge(splitter.pendingLength, maxBytes);
       if (splitter.pendingLength > 0) timer?.start();
       part.forget();
       if (splitter.pendingLength > 0 && !part.add(splitter.pendingLength, body))
@@ -57,7 +57,7 @@ export async function* readBodyMessages(
   }
   if (splitter.isInside) throw invalid('unexpected EOF');
   const rest = splitter.rest();
-  if (rest.length > 0) yield messageOf(rest, type, bytesMax);
+  if (rest.length > 0) yield messageOf(rest, type, maxBytes);
 }
 
 /** The first message in a body; as in etcd, the rest is ignored. An empty body counts as an empty message. */
@@ -76,10 +76,10 @@ function decoded(json: Buffer): string {
   }
 }
 
-function messageOf(json: Buffer, type: Type, bytesMax: number): Buffer {
+function messageOf(json: Buffer, type: Type, maxBytes: number): Buffer {
   const message = jsonToProto(type, parsed(decoded(json)));
   if (!Buffer.isBuffer(message)) throw invalid(message.findings.join('; '));
-  if (message.length > bytesMax) throw tooLarge(message.length, bytesMax);
+  if (message.length > maxBytes) throw tooLarge(message.length, maxBytes);
   return message;
 }
 
@@ -93,8 +93,8 @@ function parsed(text: string): unknown {
   }
 }
 
-function tooLarge(length: number, bytesMax: number): RequestBodyError {
-  const { code, text } = tooLargeStatus(length, bytesMax);
+function tooLarge(length: number, maxBytes: number): RequestBodyError {
+  const { code, text } = tooLargeStatus(length, maxBytes);
   return new RequestBodyError(code, text);
 }
 

@@ -26,7 +26,7 @@ import {
 
 interface GatewayOptions {
   readonly methods: ReadonlyMap<string, ServedMethod>;
-  readonly messageBytesMax: number;
+  readonly maxMessageBytes: number;
   readonly held: UnreadResponseBudget;
   readonly received: UnfinishedRequests;
   /** How long a client may take to send a body, or to complete a message of a stream. */
@@ -97,7 +97,7 @@ export class Gateway {
   #limitsOf({ socket }: HttpRequest): BodyLimits {
     const received = this.#received.get(socket) ?? this.#options.received.share();
     this.#received.set(socket, received);
-    return { bytesMax: this.#options.messageBytesMax, received };
+    return { maxBytes: this.#options.maxMessageBytes, received };
   }
 
   async #work(served: ServedMethod, call: GatewayCall, request: HttpRequest, type: Type): Promise<void> {

@@ -18,11 +18,11 @@ export function processSeries(): readonly Series[] {
   return [
     ...everywhere,
     gauge('process_virtual_memory_bytes', virtualBytes),
-    gauge('process_virtual_memory_max_bytes', virtualBytesMax),
+    gauge('process_virtual_memory_max_bytes', maxVirtualBytes),
     gauge('process_open_fds', openFiles),
-    gauge('process_max_fds', filesMax),
+    gauge('process_max_fds', maxFiles),
     gauge('os_fd_used', openFiles),
-    gauge('os_fd_limit', filesMax),
+    gauge('os_fd_limit', maxFiles),
     counter('process_network_receive_bytes_total', () => networkBytes('InOctets')),
     counter('process_network_transmit_bytes_total', () => networkBytes('OutOctets')),
   ];
@@ -33,7 +33,7 @@ const startSeconds = Math.round(Date.now() / 1000 - process.uptime());
 const virtualBytes = (): number =>
   Number(/^VmSize:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]) * 1024;
 /** Go reports an unlimited value as its largest number. */
-const virtualBytesMax = (): number => processLimit('Max address space') ?? 2 ** 64;
+const maxVirtualBytes = (): number => processLimit('Max address space') ?? 2 ** 64;
 /** Includes all processes in this network namespace, because the kernel has no counters per process. */
 function networkBytes(field: 'InOctets' | 'OutOctets'): number {
   const [names = [], values = []] = readFileSync('/proc/self/net/netstat', 'utf8')
@@ -43,4 +43,4 @@ function networkBytes(field: 'InOctets' | 'OutOctets'): number {
   return Number(values[names.indexOf(field)] ?? 0);
 }
 const openFiles = (): number => readdirSync('/proc/self/fd').length;
-const filesMax = (): number => processLimit('Max open files') ?? 0;
+const maxFiles = (): number => processLimit('Max open files') ?? 0;

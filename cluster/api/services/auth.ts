@@ -8,7 +8,7 @@ import type { CallContext, Handlers } from '../context.js';
 import type { RequestRunner } from './request-runner.js';
 
 /** Maximum number of password checks when users or roles changed before the sign-in was applied. */
-const signInMax = 3;
+const maxSignIn = 3;
 
 async function signIn(runner: RequestRunner, name: string, password: string, context: CallContext) {
   const { consensus, authenticator } = runner.state;
@@ -18,7 +18,7 @@ async function signIn(runner: RequestRunner, name: string, password: string, con
     try {
       return await makeToken(runner, caller, context);
     } catch (error) {
-      if (attempt === signInMax || !hasCode(error, 'auth-old-revision')) throw error;
+      if (attempt === maxSignIn || !hasCode(error, 'auth-old-revision')) throw error;
     }
   }
 }

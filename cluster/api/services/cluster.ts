@@ -37,7 +37,7 @@ const isGatewayDiscovery = (context: CallContext): boolean => context.viaGateway
 /** Implements etcdserverpb.Cluster. */
 export function clusterHandlers(runner: RequestRunner): Handlers<typeof clusterMethods> {
   const { consensus, members, reconfiguration } = runner.state;
-  const { strict, learnersMax } = reconfiguration;
+  const { strict, maxLearners } = reconfiguration;
 
   /** As in etcd, the header contains no revision, because members are not part of the store. */
   const answer = (all: readonly Member[]) => ({
@@ -64,7 +64,7 @@ export function clusterHandlers(runner: RequestRunner): Handlers<typeof clusterM
       if (strict && !isLearner) checkMayAddVoter(members.list());
       if (strict) checkQuorumAfterAdding(runner.state);
       const id = addedMemberId(peerUrls, reconfiguration.now());
-      const all = await change({ kind: 'member-add', id, peerUrls, isLearner, learnersMax, strict }, context);
+      const all = await change({ kind: 'member-add', id, peerUrls, isLearner, maxLearners, strict }, context);
       if (!isLearner) reconfiguration.voterAdded?.(id);
       return { ...answer(all), member: memberMessage({ id, name: '', peerUrls, clientUrls: [], isLearner }) };
     },

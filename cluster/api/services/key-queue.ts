@@ -36,7 +36,7 @@ export interface KeyQueueEntry extends QueuedKey {
 }
 
 /** Limit for lock and election names, because the txn that enqueues a key contains the name five times. */
-const nameBytesMax = 256 * 1024;
+const maxNameBytes = 256 * 1024;
 
 /**
  * The queue on which locks and elections are based, compatible with etcd's client library: keys `NAME/LEASE` (hexadecimal),
@@ -55,8 +55,8 @@ export class KeyQueue {
 
   /** @throws ClusterError request-too-large */
   constructor(runner: RequestRunner, name: Uint8Array, context: CallContext) {
-    if (name.length > nameBytesMax)
-      throw new ClusterError('request-too-large', `names are limited to ${nameBytesMax} bytes`);
+    if (name.length > maxNameBytes)
+      throw new ClusterError('request-too-large', `names are limited to ${maxNameBytes} bytes`);
     this.#runner = runner;
     this.#context = context;
     this.#keys = keysWithPrefix(Buffer.concat([name, Buffer.from('/')]));
@@ -121,7 +121,7 @@ export class KeyQueue {
   }
 
   async #propose(txn: Txn) {
-    checkTxn(txn, this.#runner.state.txnOpsMax);
+    checkTxn(txn, this.#runner.state.maxTxnOps);
     return this.#runner.propose(txn, 'txn', this.#context);
   }
 

@@ -50,7 +50,7 @@ export function kvHandlers(
 
     async txn(request, context) {
       const txn = txnFromProto(request);
-      checkTxn(txn, state.txnOpsMax);
+      checkTxn(txn, state.maxTxnOps);
       if (onlyReads(txn)) return readTxn(runner, txn, context);
       const { result, header } = await write(txn, 'txn', context);
       return txnResponse(result, header);

@@ -68,7 +68,7 @@ export function randomLeaseId(): LeaseId {
 type KeepAlive = (typeof leaseMethods)['leaseKeepAlive'];
 
 /** Limit for concurrent keep-alive requests per stream. Clients renew all their leases at once on one stream. */
-const openMax = 256;
+const maxOpen = 256;
 
 /** Implements etcdserverpb.Lease/LeaseKeepAlive. A missing lease is answered with TTL 0, not with an error. */
 export function keepAliveHandler(
@@ -84,7 +84,7 @@ export function keepAliveHandler(
     return { header, ID: bigIntToLong(id), TTL: seconds ?? 0 };
   };
   return async (requests, context, replies) => {
-    const answers = mapConcurrentInOrder(requests, openMax, (request) => keepAlive(request, context));
+    const answers = mapConcurrentInOrder(requests, maxOpen, (request) => keepAlive(request, context));
     for await (const answer of answers) await replies.send(answer);
   };
 }
@@ -94,12 +94,12 @@ type Event<Request> =
   | { readonly asked?: undefined; readonly answered: true };
 
 /**
- * Answers requests in order, up to `openMax` at a time: a slow one delays the following responses, but not their
+ * Answers requests in order, up to `maxOpen` at a time: a slow one delays the following responses, but not their
  * processing. Ends after the last request; throws the first error.
  */
 export async function* mapConcurrentInOrder<Request, Answer>(
   requests: AsyncIterable<Request>,
-  openMax: number,
+  maxOpen: number,
   answer: (request: Request) => Promise<Answer>,
 ): AsyncGenerator<Answer> {
   const iterator = requests[Symbol.asyncIterator]();
@@ -109,7 +109,7 @@ export async function* mapConcurrentInOrder<Request, Answer>(
   for (;;) {
     const first = open[0];
     if (first === undefined && coming === undefined) return;
-    const event = await firstOf(open.length < openMax ? coming : undefined, first);
+    const event = await firstOf(open.length < maxOpen ? coming : undefined, first);
     if (event.asked === undefined) {
       open.shift();
       if (first !== undefined) yield await first;

@@ -18,7 +18,7 @@ type Response = ResponseOf<typeof kvMethods.rangeStream>;
 
 /** Number of keys in the first chunk, and the maximum. */
 const keysFirst = 10;
-const keysMax = 1000;
+const maxKeys = 1000;
 
 /**
  * KV.RangeStream of etcd 3.7: a range in chunks of about the maximum request size, all at the same revision. The last
@@ -96,7 +96,7 @@ async function* chunks(
 
 /** Doubles or halves the limit only when a chunk was far from the wanted size, so that it does not oscillate. */
 function nextLimit(limit: number, bytes: number, wantedBytes: number): number {
-  if (2 * bytes < wantedBytes) return Math.min(keysMax, 2 * limit);
+  if (2 * bytes < wantedBytes) return Math.min(maxKeys, 2 * limit);
   return bytes > 2 * wantedBytes ? Math.max(1, Math.floor(limit / 2)) : limit;
 }
 

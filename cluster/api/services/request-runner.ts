@@ -13,7 +13,7 @@ import type { ApiState } from '../state.js';
 type ResultOf<Kind extends ActionResult['kind']> = Extract<ActionResult, { kind: Kind }>;
 
 /** Limit for attempts to identify a caller when users or roles change before the permission check. */
-const identifiedMax = 3;
+const maxIdentified = 3;
 
 /**
  * What all handlers have in common: identifying the caller, proposing or reading, filling the header. These waits need
@@ -150,7 +150,7 @@ export class RequestRunner {
       try {
         return await work(await this.caller(context));
       } catch (error) {
-        if (attempt === identifiedMax || !hasCode(error, 'auth-old-revision')) throw error;
+        if (attempt === maxIdentified || !hasCode(error, 'auth-old-revision')) throw error;
       }
     }
   }

@@ -19,8 +19,8 @@ export function checkPut(put: Put): void {
 }
 
 /** Validates a txn without reading keys, in etcd's order. */
-export function checkTxn(txn: Txn, opsMax: number): void {
-  checkParts(txn, opsMax);
+export function checkTxn(txn: Txn, maxOps: number): void {
+  checkParts(txn, maxOps);
   checkOverlaps(txn);
 }
 

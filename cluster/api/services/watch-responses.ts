@@ -29,7 +29,7 @@ const idOf = (id: bigint): number | Long => {
 /** Converts watcher messages to etcd's WatchResponse. */
 export class WatchResponseEncoder {
   readonly #runner: RequestRunner;
-  readonly #bytesMax: number;
+  readonly #maxBytes: number;
   /** Encoded events without previous values, which are the same for all watchers. */
   readonly #encoded = new WeakMap<Event, Uint8Array>();
   /**
@@ -38,10 +38,10 @@ export class WatchResponseEncoder {
    */
   #last: Told | undefined;
 
-  /** @param bytesMax maximum size of a message to a watcher that accepts fragments */
-  constructor(runner: RequestRunner, bytesMax: number) {
+  /** @param maxBytes maximum size of a message to a watcher that accepts fragments */
+  constructor(runner: RequestRunner, maxBytes: number) {
     this.#runner = runner;
-    this.#bytesMax = bytesMax;
+    this.#maxBytes = maxBytes;
   }
 
   /** Returns undefined when the next response can follow at once, otherwise a promise that resolves when it can. */
@@ -80,7 +80,7 @@ export class WatchResponseEncoder {
       this.#last = { frame, ...answer };
       return replies.sendFrame(frame);
     }
-    const parts = fragments(encoded, this.#bytesMax);
+    const parts = fragments(encoded, this.#maxBytes);
     const frames = parts.map((part, n) => watchFrame({ fragment: n < parts.length - 1, ...head }, part));
     return sendAll(frames, replies);
   }
@@ -114,14 +114,14 @@ const areAlike = (a: Events, b: Events): boolean =>
   a.events.length === b.events.length &&
   a.events.every((event, n) => event === b.events[n]);
 
-/** Splits events into messages of at most `bytesMax`; a single larger event gets its own message. */
-function fragments(events: readonly Uint8Array[], bytesMax: number): Uint8Array[][] {
+/** Splits events into messages of at most `maxBytes`; a single larger event gets its own message. */
+function fragments(events: readonly Uint8Array[], maxBytes: number): Uint8Array[][] {
   const parts: Uint8Array[][] = [[]];
   let bytes = messageBytes;
   for (const event of events) {
     const more = eventHeadBytes + event.length;
     const part = parts.at(-1);
-    if (part === undefined || (part.length > 0 && bytes + more > bytesMax)) {
+    if (part === undefined || (part.length > 0 && bytes + more > maxBytes)) {
       parts.push([event]);
       bytes = messageBytes + more;
     } else {

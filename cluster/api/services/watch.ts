@@ -23,10 +23,10 @@ const refusals: Readonly<Record<WatchRejectionReason, string>> = {
 };
 
 /**
- * Implements etcdserverpb.Watch. @param messageBytesMax maximum size of a response to watchers that accept fragments
+ * Implements etcdserverpb.Watch. @param maxMessageBytes maximum size of a response to watchers that accept fragments
  */
-export function watchHandler(runner: RequestRunner, messageBytesMax: number): BidirectionalHandler<Request, Response> {
-  const answers = new WatchResponseEncoder(runner, messageBytesMax);
+export function watchHandler(runner: RequestRunner, maxMessageBytes: number): BidirectionalHandler<Request, Response> {
+  const answers = new WatchResponseEncoder(runner, maxMessageBytes);
 
   return async (requests, context, replies) => {
     const { watches, watchProgressMs } = runner.state;

@@ -28,7 +28,7 @@ function checkName({ values, findings }: ParsedFlags): void {
   addFinding(findings, '--name', `--name "${values.name}" must be one word without "," "=" and "/"`);
 }
 
-const electionMsMax = 50_000;
+const maxElectionMs = 50_000;
 
 function checkTimes({ values, findings }: ParsedFlags): void {
   const heartbeat = values['heartbeat-interval'];
@@ -37,8 +37,8 @@ function checkTimes({ values, findings }: ParsedFlags): void {
   if (heartbeat === 0) {
     addFinding(findings, '--heartbeat-interval', '--heartbeat-interval must be >0 (set to 0ms)');
   }
-  if (election > electionMsMax) {
-    addFinding(findings, flag, `${flag}[${election}ms] is too long, and should be set less than ${electionMsMax}ms`);
+  if (election > maxElectionMs) {
+    addFinding(findings, flag, `${flag}[${election}ms] is too long, and should be set less than ${maxElectionMs}ms`);
   }
   if (election === 0) addFinding(findings, flag, `${flag} must be >0 (set to 0ms)`);
   else if (election < 5 * heartbeat) {

@@ -1,4 +1,4 @@
-import { defaultLogBytesMax, defaultSegmentBytes, heldLogBytesMax } from '../../log/limits.js';
+import { defaultMaxLogBytes, defaultSegmentBytes, maxHeldLogBytes } from '../../log/limits.js';
 
 const defaultQuotaBytes = 2 * 1024 ** 3;
 
@@ -18,5 +18,5 @@ export function requiredDiskBytes(quotaBackendBytes = 0): number | undefined {
   if (quota === undefined) return undefined;
   // The oldest segment is partly obsolete, and writes continue until the next truncation.
   const marginBytes = 4 * defaultSegmentBytes;
-  return 2 * quota + heldLogBytesMax(defaultLogBytesMax, quota) + marginBytes;
+  return 2 * quota + maxHeldLogBytes(defaultMaxLogBytes, quota) + marginBytes;
 }

@@ -127,9 +127,9 @@ export function parseOrAddFinding<Value>(
 
 /** When a log file is rotated; 0 means no limit. */
 export interface LogRotation {
-  readonly megabytesMax: number;
-  readonly daysMax: number;
-  readonly filesMax: number;
+  readonly maxMegabytes: number;
+  readonly maxDays: number;
+  readonly maxFiles: number;
   readonly localTime: boolean;
   readonly compress: boolean;
 }
@@ -151,9 +151,9 @@ export function parseLogRotation(json: string): LogRotation {
   };
   return {
     // As in etcd's rotation (lumberjack), 0 means the default size.
-    megabytesMax: amount('maxsize') || 100,
-    daysMax: amount('maxage'),
-    filesMax: amount('maxbackups'),
+    maxMegabytes: amount('maxsize') || 100,
+    maxDays: amount('maxage'),
+    maxFiles: amount('maxbackups'),
     localTime: choice('localtime'),
     compress: choice('compress'),
   };
@@ -197,10 +197,10 @@ export function parseAutoCompaction(mode: 'periodic' | 'revision', retention: st
 
 /** The most similar name, if there is a similar one: one that starts with `written`, or differs in few letters. */
 export function closestName(written: string, names: readonly string[]): string | undefined {
-  const distanceMax = Math.max(2, Math.floor(written.length / 3));
+  const maxDistance = Math.max(2, Math.floor(written.length / 3));
   const ranked = names
     .map((name) => ({ name, distance: name.startsWith(`${written}-`) ? 1 : editDistance(written, name) }))
-    .filter(({ distance }) => distance <= distanceMax)
+    .filter(({ distance }) => distance <= maxDistance)
     .sort((left, right) => left.distance - right.distance);
   return ranked[0]?.name;
 }

@@ -69,7 +69,7 @@ function readOne(
   return value;
 }
 
-const bytesMax = 1024 ** 2;
+const maxBytes = 1024 ** 2;
 
 /**
  * Reads the file named by `--config-file` or ETCD_CONFIG_FILE, for `readMemberConfig`; undefined when there is none.
@@ -97,7 +97,7 @@ function textOf(content: Buffer): string {
 
 async function contentOf(path: string): Promise<string> {
   try {
-    const problem = fileProblem(path, bytesMax);
+    const problem = fileProblem(path, maxBytes);
     if (problem !== undefined) throw new Error(problem);
     return textOf(await readFile(path));
   } catch (cause) {

@@ -5,7 +5,7 @@ import { formatHexId, type MemberId, memberId, parseHexId } from '../../numbers.
 
 const fileName = 'data-ids.json';
 const preparingName = 'data-ids.json.new';
-const bytesMax = 4 << 20;
+const maxBytes = 4 << 20;
 
 export type DataIdMap = ReadonlyMap<MemberId, string>;
 
@@ -112,7 +112,7 @@ async function read(disk: Disk, folder: string): Promise<Content> {
   let file: DiskFile | undefined;
   try {
     file = await disk.open(path, { create: false });
-    return decode(file.readSync(0, bytesMax));
+    return decode(file.readSync(0, maxBytes));
   } catch (cause) {
     throw unreadableFileError(path, cause);
   } finally {

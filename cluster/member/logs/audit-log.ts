@@ -9,7 +9,7 @@ interface AuditLogOptions {
   readonly rotation: FileRotationOptions;
   readonly logger: Logger;
   /** Limit for waiting records while the disk fails or hangs. More are dropped and counted. */
-  readonly waitingMax?: number;
+  readonly maxWaiting?: number;
 }
 
 /** How long records are collected for one write. */
@@ -28,7 +28,7 @@ export class AuditLog implements AuditSink {
   readonly #file: RotatingFile;
   readonly #path: string;
   readonly #log: RateLimitedLog;
-  readonly #waitingMax: number;
+  readonly #maxWaiting: number;
   #waiting: AuditRecord[] = [];
   #timer: NodeJS.Timeout | undefined;
   #flushing: Promise<void> = Promise.resolve();
@@ -38,10 +38,10 @@ export class AuditLog implements AuditSink {
   #dropped = 0;
 
   /** @throws ClusterError flag-refused when the file cannot be opened */
-  constructor({ path, level, rotation, logger, waitingMax = 10_000 }: AuditLogOptions) {
+  constructor({ path, level, rotation, logger, maxWaiting = 10_000 }: AuditLogOptions) {
     this.level = level;
     this.#path = path;
-    this.#waitingMax = waitingMax;
+    this.#maxWaiting = maxWaiting;
     this.#log = new RateLimitedLog(logger, 10_000);
     try {
       this.#file = new RotatingFile(path, rotation);
@@ -60,8 +60,8 @@ export class AuditLog implements AuditSink {
   }
 
   write(record: AuditRecord): void {
-    if (this.#isFailing && this.#waiting.length >= this.#waitingMax) {
-      this.#lost(1, `${this.#waitingMax} records are waiting`);
+    if (this.#isFailing && this.#waiting.length >= this.#maxWaiting) {
+      this.#lost(1, `${this.#maxWaiting} records are waiting`);
       return;
     }
     this.#waiting.push(record);
@@ -111,13 +111,13 @@ export class AuditLog implements AuditSink {
   /** Keeps the records for another attempt. The latest ones that exceed the limit are dropped. */
   #keep(records: readonly AuditRecord[], reason: string): void {
     const all = [...records, ...this.#waiting];
-    this.#waiting = all.slice(0, this.#waitingMax);
+    this.#waiting = all.slice(0, this.#maxWaiting);
     this.#log.error(
       'CANNOT WRITE THE AUDIT LOG: records are waiting in memory',
       { path: this.#path, reason, waiting: this.#waiting.length },
       'waiting',
     );
-    if (all.length > this.#waitingMax) this.#lost(all.length - this.#waitingMax, reason);
+    if (all.length > this.#maxWaiting) this.#lost(all.length - this.#maxWaiting, reason);
     this.#flushIn(retryMs);
   }
 

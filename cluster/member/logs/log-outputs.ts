@@ -11,9 +11,9 @@ interface Output {
   close?(): Promise<void>;
 }
 
-const rotationOf = ({ megabytesMax, ...rest }: LogRotation): FileRotationOptions => ({
+const rotationOf = ({ maxMegabytes, ...rest }: LogRotation): FileRotationOptions => ({
   ...rest,
-  bytesMax: megabytesMax * 2 ** 20,
+  maxBytes: maxMegabytes * 2 ** 20,
 });
 
 /**

@@ -18,9 +18,9 @@ import { createGzip } from 'node:zlib';
 
 /** When a file is rotated, and which rotated files are kept; 0 means no limit. */
 export interface FileRotationOptions {
-  readonly bytesMax: number;
-  readonly filesMax: number;
-  readonly daysMax: number;
+  readonly maxBytes: number;
+  readonly maxFiles: number;
+  readonly maxDays: number;
   /** Uses local time instead of UTC in the names of rotated files. */
   readonly localTime: boolean;
   readonly compress: boolean;
@@ -94,8 +94,8 @@ export class RotatingFile {
   }
 
   #makeRoom(bytes: number): void {
-    const { bytesMax = 0 } = this.#rotation ?? {};
-    if (bytesMax > 0 && this.#size > 0 && this.#size + bytes > bytesMax) this.#rotate();
+    const { maxBytes = 0 } = this.#rotation ?? {};
+    if (maxBytes > 0 && this.#size > 0 && this.#size + bytes > maxBytes) this.#rotate();
   }
 
   #rotate(): void {
@@ -122,16 +122,16 @@ export class RotatingFile {
 
   async #tidy(aside: string): Promise<void> {
     if (this.#rotation?.compress) await gzipFile(aside);
-    const { filesMax = 0, daysMax = 0 } = this.#rotation ?? {};
+    const { maxFiles = 0, maxDays = 0 } = this.#rotation ?? {};
     const folder = dirname(this.#path);
     const pattern = /^-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}/;
     const all = (await readdir(folder))
       .filter((name) => name.startsWith(`${this.#stem}-`) && pattern.test(name.slice(this.#stem.length)))
       .sort()
       .reverse();
-    const tooMany = filesMax > 0 ? all.slice(filesMax) : [];
-    const oldest = new Date(this.#now().getTime() - daysMax * dayMs).toISOString().replace(/:/g, '-');
-    const tooOld = daysMax > 0 ? all.filter((name) => name.slice(this.#stem.length + 1) < oldest) : [];
+    const tooMany = maxFiles > 0 ? all.slice(maxFiles) : [];
+    const oldest = new Date(this.#now().getTime() - maxDays * dayMs).toISOString().replace(/:/g, '-');
+    const tooOld = maxDays > 0 ? all.filter((name) => name.slice(this.#stem.length + 1) < oldest) : [];
     for (const name of new Set([...tooMany, ...tooOld])) await rm(join(folder, name), { force: true });
   }
 }

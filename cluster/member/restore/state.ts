@@ -28,7 +28,7 @@ export interface RestoredState {
 export const restoredIndex = index(1);
 
 /** A commit takes several times as much memory. */
-const pendingBytesMax = 4 << 20;
+const maxPendingBytes = 4 << 20;
 const sweepBudget = 500;
 
 /**
@@ -80,7 +80,7 @@ async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: n
     });
     changes += own.length;
     reading.progress?.(changes, latest.changes);
-    if (backend.pendingBytes > pendingBytesMax) await backend.commit();
+    if (backend.pendingBytes > maxPendingBytes) await backend.commit();
     await yieldToEventLoop(reading.signal);
   }
   return changes;
@@ -131,7 +131,7 @@ async function swept(backend: Backend, { signal }: SnapshotReadOptions): Promise
   const kv = new Kv(backend.table);
   while (kv.compactionPending) {
     backend.transact(restoredIndex, () => kv.compactStep(sweepBudget));
-    if (backend.pendingBytes > pendingBytesMax) await backend.commit();
+    if (backend.pendingBytes > maxPendingBytes) await backend.commit();
     await yieldToEventLoop(signal);
   }
   await backend.commit();

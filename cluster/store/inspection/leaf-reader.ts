@@ -9,7 +9,7 @@ const bigAt = { page: 0, pages: 16, end: 24 };
 const maxValueBytesPerStep = 1 << 20;
 const windowBytes = 1 << 18;
 /** Gaps of up to this many pages between two leaves are included in a single read. */
-const gapMax = 8;
+const maxGap = 8;
 
 /** The flags that LMDB expects on a tree and its rows. With other flags it would misread the data. */
 const kinds = {
@@ -95,7 +95,7 @@ export class LeafReader {
     const start = leaves[position]?.page ?? 0;
     let end = start + 1;
     for (const { page } of leaves.slice(position + 1)) {
-      if (page >= end + gapMax || (page + 1 - start) * pageSize > windowBytes) break;
+      if (page >= end + maxGap || (page + 1 - start) * pageSize > windowBytes) break;
       end = page + 1;
     }
     this.#file.read(start, this.#window.subarray(0, (end - start) * pageSize));

@@ -70,13 +70,13 @@ export function readChangeId(bytes: Uint8Array, at = 0): ChangeId {
 
 // head: flags, mod, [revisions since create, version, depth, root as revisions before mod and number], [lease]
 
-const headBytesMax = 1 + 7 * maxVarintBytes + leaseBytes;
+const maxHeadBytes = 1 + 7 * maxVarintBytes + leaseBytes;
 
 export function encodeKeyHead(head: KeyHead): Buffer {
   const { mod, create, version, depth, root, lease } = head;
   const leased = lease !== noLease;
   const first = head.live && version === 1 && depth === 0 && create === mod.main && sameChangeId(root, mod);
-  const bytes = Buffer.allocUnsafe(headBytesMax);
+  const bytes = Buffer.allocUnsafe(maxHeadBytes);
   bytes[0] = flag.always | (head.live ? 0 : flag.dead) | (leased ? flag.lease : 0) | (first ? flag.first : 0);
   let at = putChangeId(bytes, mod, 1);
   if (!first) {
@@ -123,13 +123,13 @@ const leaseOf = (row: Uint8Array, at: number): LeaseId =>
 
 // record: flags, create, version, length of the key, [before, depth, root], [lease], key, value
 
-const fieldsBytesMax = 1 + 8 * maxVarintBytes + leaseBytes;
+const maxFieldsBytes = 1 + 8 * maxVarintBytes + leaseBytes;
 
 export function encodeRecord(record: RevisionRecord): Buffer {
   const { key, value, before, root, lease } = record;
   const linked = before !== undefined && root !== undefined;
   const leased = lease !== noLease;
-  const bytes = Buffer.allocUnsafe(fieldsBytesMax + key.length + value.length);
+  const bytes = Buffer.allocUnsafe(maxFieldsBytes + key.length + value.length);
   bytes[0] = flag.always | (record.tombstone ? flag.dead : 0) | (leased ? flag.lease : 0) | (linked ? flag.before : 0);
   let at = writeVarint(bytes, record.create, 1);
   at = writeVarint(bytes, record.version, at);

@@ -72,14 +72,14 @@ export class Revisions {
     for (const [changeId, record] of this.#history.between(after, to)) {
       changes.push({ changeId, record });
       bytes += record.key.length + record.value.length;
-      if (changes.length >= portionMax || bytes >= portionBytesMax) break;
+      if (changes.length >= maxPortion || bytes >= maxPortionBytes) break;
     }
     return changes;
   }
 }
 
-const portionMax = 250;
-const portionBytesMax = 256 * 1024;
+const maxPortion = 250;
+const maxPortionBytes = 256 * 1024;
 
 const beforeAll: ChangeId = { main: 0 as Revision, sub: 0xfffffffe };
 

@@ -58,10 +58,10 @@ function intervalOf({ key, end }: KeyRange): Interval {
   return { from, to: end === undefined || end.length === 0 ? `${from}\0` : keyToLatin1(end) };
 }
 
-const shownMax = 64;
+const maxShown = 64;
 
 const duplicate = (key: string, what: string): ClusterError => {
-  const shown = Buffer.from(key.slice(0, shownMax), 'latin1').toString();
+  const shown = Buffer.from(key.slice(0, maxShown), 'latin1').toString();
   return new ClusterError('duplicate-key', `key ${JSON.stringify(shown)} is ${what} in one transaction`, {
     key: shown,
   });

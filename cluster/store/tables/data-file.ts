@@ -45,7 +45,7 @@ const binary = {
     readKey: (target: Buffer, start: number, end: number): Buffer => pooled(target, start, end),
   },
 };
-const tablesMax = 64;
+const maxTables = 64;
 
 /**
  * Reserved address space, not memory; LMDB maps more when the file grows. It keeps every outgrown map until the file is
@@ -61,7 +61,7 @@ export function openLmdb(
     const root: LmdbRoot = open<Buffer, Uint8Array>({
       path,
       noSubdir: true,
-      maxDbs: tablesMax,
+      maxDbs: maxTables,
       mapSize: mapBytes,
       // A commit resolves when it is durable. By default, lmdb-js overlaps commits with syncs and relies on a boot id
       // instead.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Database, Transaction } from 'lmdb';
 import { asBuffer, compareLatin1, keyFromLatin1, keyToLatin1 } from '../../bytes.js';
-import { type RangeOptions, type Table, tableKeyBytesMax } from '../../tables.js';
+import { maxTableKeyBytes, type RangeOptions, type Table } from '../../tables.js';
 import { hashOfRow } from '../inspection/row-hash.js';
 import { firstKey, Overlay, rowRange, type Write } from './overlay.js';
 
@@ -60,7 +60,7 @@ export class LayeredTable implements Table {
   }
 
   put(key: Uint8Array, value: Uint8Array, previous?: Uint8Array | null): void {
-    if (key.length === 0 || key.length > tableKeyBytesMax) assert.fail(`a table key of ${key.length} bytes`);
+    if (key.length === 0 || key.length > maxTableKeyBytes) assert.fail(`a table key of ${key.length} bytes`);
     this.#write(key, value, previous);
   }
 

@@ -3,7 +3,7 @@ import { PinnedState } from './copies.js';
 import type { LmdbRoot } from './data-file.js';
 
 /** The share by which the data file may grow before a snapshot moves to a copy. */
-const growthMax = 1 / 32;
+const maxGrowth = 1 / 32;
 
 /**
  * A snapshot that is read from the data file itself, which saves copying it. LMDB reuses no page meanwhile, so the file
@@ -30,16 +30,16 @@ export class LiveSnapshot implements ByteSource {
     }
   }
 
-  read(position: number, bytesMax: number): Buffer {
+  read(position: number, maxBytes: number): Buffer {
     if (this.#failure !== undefined) throw this.#failure;
-    const bytes = this.#file.read(position, Math.min(bytesMax, this.size - position));
+    const bytes = this.#file.read(position, Math.min(maxBytes, this.size - position));
     this.#pinned.metaPages.subarray(position).copy(bytes);
     return bytes;
   }
 
   /** Call after each commit. */
   noticeFileSize(bytes: number): void {
-    if (bytes > this.size * (1 + growthMax)) void this.moveToCopy();
+    if (bytes > this.size * (1 + maxGrowth)) void this.moveToCopy();
   }
 
   /** Resolves when the data file is no longer used. Reading continues meanwhile, and reports a failed copy. */

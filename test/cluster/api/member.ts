@@ -31,7 +31,7 @@ import { WatchHub } from '../../../cluster/watch/index.js';
 import type { TestAuthority } from '../../support/certificates.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
-const requestBytesMax = 1.5 * 1024 * 1024;
+const maxRequestBytes = 1.5 * 1024 * 1024;
 const self = memberId(0xfedcba9876543210n);
 
 /** A log of one member that commits at once: every entry goes through the real applier, encoded and decoded. */
@@ -176,7 +176,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
     members,
     reconfiguration: {
       strict: true,
-      learnersMax: 1,
+      maxLearners: 1,
       now: () => Math.floor(Date.now() / 1000),
       connectedMs: () => 0,
       checkLearnerIsReady: async () => {},
@@ -197,7 +197,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
       quota: undefined,
       openReads: () => 0,
     },
-    txnOpsMax: 128,
+    maxTxnOps: 128,
     features: [{ name: 'InitialCorruptCheck', stage: 'ALPHA', enabled: false }],
     watches,
     watchProgressMs: 600_000,
@@ -228,7 +228,7 @@ export async function startMember(
   { electionMs = 1000 } = {},
 ): Promise<TestMember> {
   const { state, kv, log, leaseTime } = buildState(t, authority !== undefined);
-  const front = new GrpcServer({ state, requestBytesMax, electionMs, logger: silentLogger });
+  const front = new GrpcServer({ state, maxRequestBytes, electionMs, logger: silentLogger });
   const endpoint = await listen(t, authority, (socket) => front.serve(socket));
   t.teardown(() => front.close(0));
   const client = (options: Partial<ConnectOptions> = {}): EtcdClient => {

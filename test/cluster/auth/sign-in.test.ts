@@ -12,7 +12,7 @@ const signal = new AbortController().signal;
 function fixture({ clientCertAuth = true } = {}) {
   const clock = { ms: 0 };
   const applied = { index: 10, whenCaughtUp: () => {} };
-  const tokens = new SimpleTokenStore({ now: () => clock.ms, ttlMs: 1000, tokensMax: 3 });
+  const tokens = new SimpleTokenStore({ now: () => clock.ms, ttlMs: 1000, maxTokens: 3 });
   const auth = new Auth(memoryTables(), tokens);
   const passwords = new PasswordHasher(4);
   const linearize = async () => applied.whenCaughtUp();

@@ -62,8 +62,8 @@ test(told, ['--watch-progress-notify-interval=5s'], { watchProgressMs: 5000 });
 test(told, ['--watch-progress-notify-interval=1ms'], { watchProgressMs: 100 });
 test(told, ['--watch-progress-notify-interval=0s'], { watchProgressMs: 600_000 });
 test(told, ['--max-txn-ops=0', '--max-concurrent-streams=0', '--auto-compaction-retention='], {
-  txnOpsMax: 0,
-  streamsMax: 4_294_967_295,
+  maxTxnOps: 0,
+  maxStreams: 4_294_967_295,
   autoCompaction: { kind: 'off' },
 });
 test(
@@ -79,7 +79,7 @@ test(
   '--experimental-initial-corrupt-check is deprecated, use --feature-gates=InitialCorruptCheck=true',
 );
 test(told, ['--debug', '--log-level=debug'], { logLevel: 'debug' }, '--debug is deprecated, use --log-level=debug');
-test(told, ['--max-learners=2', '--wal-dir=/fast/wal'], { learnersMax: 2, walDir: '/fast/wal' });
+test(told, ['--max-learners=2', '--wal-dir=/fast/wal'], { maxLearners: 2, walDir: '/fast/wal' });
 test(told, ['--grpc-keepalive-interval=1m', '--grpc-keepalive-timeout=3s'], {
   keepalive: { minTimeMs: 5000, intervalMs: 60_000, timeoutMs: 3000 },
 });
@@ -91,7 +91,7 @@ test(told, ['--metrics=extensive', '--enable-grpc-gateway=false'], { metrics: 'e
 test(told, ['--snapshot-count=0', '--snapshot-catchup-entries=17'], { snapshotEntries: 10_000, catchUpEntries: 17 });
 test(told, ['--log-format=console', '--log-outputs=/var/log/q.log', '--enable-log-rotation'], {
   logFormat: 'console',
-  logRotation: { megabytesMax: 100, daysMax: 0, filesMax: 0, localTime: false, compress: false },
+  logRotation: { maxMegabytes: 100, maxDays: 0, maxFiles: 0, localTime: false, compress: false },
 });
 test(told, ['--corrupt-check-time=240m', '--compact-hash-check-time=2m'], {
   corruptCheckMs: 14_400_000,

@@ -23,7 +23,7 @@ test('a proposal resolves once it is applied, and a read sees it', async (t) => 
 });
 
 test('proposals above the limit are refused, and accepted again when others have finished', async (t) => {
-  const rig = await lonelyRig(t, { waitingMax: 2 });
+  const rig = await lonelyRig(t, { maxWaiting: 2 });
   const waiting = [codeOf(propose(rig)), codeOf(propose(rig))];
   t.is(await codeOf(propose(rig)), 'too-many-requests');
   await rig.pass(requestTimeoutMs + sweepMs);
@@ -34,7 +34,7 @@ test('proposals above the limit are refused, and accepted again when others have
 });
 
 test('reads above the limit are refused', async (t) => {
-  const rig = await lonelyRig(t, { waitingMax: 2 });
+  const rig = await lonelyRig(t, { maxWaiting: 2 });
   const waiting = [codeOf(rig.consensus.linearize()), codeOf(rig.consensus.linearize())];
   t.is(await codeOf(rig.consensus.linearize()), 'too-many-requests');
   await rig.pass(requestTimeoutMs + sweepMs);
@@ -144,7 +144,7 @@ test('a write that is in the log reports its outcome, even after its call has en
 });
 
 test('writes whose calls have ended make room for others, also without a leader', async (t) => {
-  const rig = await lonelyRig(t, { waitingMax: 1 });
+  const rig = await lonelyRig(t, { maxWaiting: 1 });
   void codeOf(rig.consensus.propose(put('k', 'v'), undefined, { isWaiting: false }));
   await rig.pass(150);
   const next = codeOf(propose(rig));
@@ -295,7 +295,7 @@ test('a first leader that has waited long for its peers does not warn of late he
 });
 
 test('proposals are refused at once while too many bytes are waiting', async (t) => {
-  const rig = await lonelyRig(t, { waitingBytesMax: 1000 });
+  const rig = await lonelyRig(t, { maxWaitingBytes: 1000 });
   for (let round = 0; round < 2; round++) {
     const large = codeOf(propose(rig, 'v'.repeat(1000)));
     const refused = codeOf(propose(rig));

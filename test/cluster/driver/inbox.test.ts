@@ -13,7 +13,7 @@ const proposal = (n: number): Message => ({
 });
 
 test('deferred entries keep their order and their limit, while heartbeats pass', (t) => {
-  const inbox = new Inbox({ inboxMax: 10, inboxBytesMax: 200 });
+  const inbox = new Inbox({ maxInbox: 10, maxInboxBytes: 200 });
   for (const n of [1, 2, 3]) {
     inbox.add(proposal(n));
     inbox.add(heartbeat);

@@ -37,7 +37,7 @@ export async function startReplicas(t: ExecutionContext, size: number): Promise<
   const folder = temporaryFolder(t);
   const schedule = new Schedule();
   const network = new SimulatedNetwork(schedule);
-  network.hazards = { ...network.hazards, delayMsMax: 1 };
+  network.hazards = { ...network.hazards, maxDelayMs: 1 };
   const servers = Array.from({ length: size }, (_, at) => ({ name: `m${at}`, peerUrls: [`http://m${at}:2380`] }));
   const members = initialMembers(servers, 'replicas');
   const clusterId = initialClusterId(members.map(({ id }) => id));

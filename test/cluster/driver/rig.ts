@@ -53,8 +53,8 @@ export interface Rig {
 export const defaults: ConsensusLimits = {
   electionMs: electionTicks * tickMs,
   requestTimeoutMs: 1000,
-  waitingMax: 100,
-  waitingBytesMax: 64 << 20,
+  maxWaiting: 100,
+  maxWaitingBytes: 64 << 20,
   sweepMs: 50,
 };
 
@@ -117,8 +117,8 @@ export async function buildRig(
     electionTicks,
     heartbeatTicks: 1,
     random,
-    appendBytesMax: 1 << 20,
-    inFlightMax: 256,
+    maxAppendBytes: 1 << 20,
+    maxInFlight: 256,
   });
   const driver: Driver = new Driver(
     {
@@ -147,14 +147,14 @@ export async function buildRig(
     {
       tickMs,
       commitMs: 100,
-      pendingBytesMax: 1 << 20,
+      maxPendingBytes: 1 << 20,
       pauseApplyBytes: 4 << 20,
       snapshotEntries: 1000,
       catchUpEntries: 1000,
-      logBytesMax: 256 << 20,
+      maxLogBytes: 256 << 20,
       windowBytes: 8 << 20,
-      inboxMax: 100,
-      inboxBytesMax: 64 << 20,
+      maxInbox: 100,
+      maxInboxBytes: 64 << 20,
       slowApplyMs: 100,
     },
   );

@@ -262,7 +262,7 @@ test('an HTTP/1.1 request with endless headers is disconnected', async (t) => {
 
 test('the number of unfinished handshakes is limited, and they do not block other clients', async (t) => {
   const { files } = identity(t);
-  const { port, logger } = await listenOn(t, files, { pendingMax: 2 });
+  const { port, logger } = await listenOn(t, files, { maxPending: 2 });
   const url = `https://127.0.0.1:${port}`;
   const tls = contentsOf(files);
   for (let served = 0; served < 3; served++) await overHttp2(url, tls);
@@ -280,7 +280,7 @@ test('the number of unfinished handshakes is limited, and they do not block othe
 });
 
 test('connections above the limit are closed immediately, and accepted again when others have ended', async (t) => {
-  const { port, logger } = await listenOn(t, undefined, { connectionsMax: 2 });
+  const { port, logger } = await listenOn(t, undefined, { maxConnections: 2 });
   const url = `http://127.0.0.1:${port}`;
   const open = [1, 2].map(() =>
     connectPlain(port, '127.0.0.1')

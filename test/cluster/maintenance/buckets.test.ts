@@ -13,7 +13,7 @@ test("a snapshot has members in etcd's format, including removed ones", async (t
     { id: memberId(2n), name: 'm2', peerUrls: urls(3), clientUrls: [], isLearner: false },
   ]);
   members.change(
-    { kind: 'member-add', id: memberId(7n), peerUrls: urls(4), isLearner: true, learnersMax: 1, strict: false },
+    { kind: 'member-add', id: memberId(7n), peerUrls: urls(4), isLearner: true, maxLearners: 1, strict: false },
     index(5),
   );
   members.change({ kind: 'member-remove', id: memberId(2n), strict: false }, index(6));

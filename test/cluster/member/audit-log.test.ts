@@ -12,7 +12,7 @@ import { temporaryFolder } from '../../support/folders.js';
 import { onLinux } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 
-const rotation = { bytesMax: 0, filesMax: 0, daysMax: 0, localTime: false, compress: false };
+const rotation = { maxBytes: 0, maxFiles: 0, maxDays: 0, localTime: false, compress: false };
 const record: AuditRecord = {
   time: '2026-11-26T07:00:00.000Z',
   user: 'ada',
@@ -49,7 +49,7 @@ test('no record is dropped while the disk works, however many arrive in a turn',
 onLinux.test('the limit applies while a write hangs, and no longer after it', async (t) => {
   const path = join(temporaryFolder(t), 'audit.log');
   execFileSync('mkfifo', [path]);
-  const log = new AuditLog({ path, level: 'changes', rotation, logger: silentLogger, waitingMax: 10 });
+  const log = new AuditLog({ path, level: 'changes', rotation, logger: silentLogger, maxWaiting: 10 });
   let count = 0;
   const write = (records: number): void => {
     for (let n = 0; n < records; n++) log.write(record);
@@ -72,7 +72,7 @@ onLinux.test('records wait if they cannot be written, and above a limit are drop
   const said: [string, LogFields | undefined][] = [];
   const logger = { ...silentLogger, error: (message: string, fields?: LogFields) => said.push([message, fields]) };
   // Takes nothing, as a disk that is full.
-  const log = new AuditLog({ path: '/dev/full', level: 'changes', rotation, logger, waitingMax: 10 });
+  const log = new AuditLog({ path: '/dev/full', level: 'changes', rotation, logger, maxWaiting: 10 });
   for (let n = 0; n < 25; n++) log.write(record);
   await until('the write has failed', () => log.dropped > 0);
   t.is(log.dropped, 15);

@@ -150,7 +150,7 @@ for (const { leases, keysEach } of [
   });
 
 test('the log is truncated as fast as it grows', async (t) => {
-  const { consensus, log, pass } = await leaderRig(t, { waitingMax: 5000 });
+  const { consensus, log, pass } = await leaderRig(t, { maxWaiting: 5000 });
   for (let round = 0; round < 4; round++) {
     const outcomes = Promise.all(times(3000, () => consensus.propose(put('k', 'v'), undefined)));
     await pass(2 * roundMs);

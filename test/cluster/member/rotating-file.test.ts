@@ -7,7 +7,7 @@ import test from 'ava';
 import { type FileRotationOptions, RotatingFile } from '../../../cluster/member/logs/rotating-file.js';
 import { temporaryFolder } from '../../support/folders.js';
 
-const rotation: FileRotationOptions = { bytesMax: 20, filesMax: 2, daysMax: 0, localTime: false, compress: false };
+const rotation: FileRotationOptions = { maxBytes: 20, maxFiles: 2, maxDays: 0, localTime: false, compress: false };
 const line = (text: string): Buffer => Buffer.from(`${text}\n`);
 
 /** A clock that moves on by a second with every look at it. */
@@ -54,7 +54,7 @@ test('files older than the limit are removed, other files are not', async (t) =>
   for (const name of [...foreign, 'm-2026-11-19T00-00-00.000.log', 'm-2026-11-25T00-00-00.000.log']) {
     await writeFile(join(folder, name), 'x\n');
   }
-  const file = new RotatingFile(join(folder, 'm.log'), { ...rotation, filesMax: 0, daysMax: 3 }, clock());
+  const file = new RotatingFile(join(folder, 'm.log'), { ...rotation, maxFiles: 0, maxDays: 3 }, clock());
   file.append(line('a'.repeat(19)));
   file.append(line('b'));
   await file.close();

@@ -33,7 +33,7 @@ const add = (more: Partial<Extract<MemberChange, { kind: 'member-add' }>> = {}):
   id,
   peerUrls: ['https://m9:2380'],
   isLearner: false,
-  learnersMax: 1,
+  maxLearners: 1,
   strict: true,
   ...more,
 });

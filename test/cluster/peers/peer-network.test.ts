@@ -193,7 +193,7 @@ test('certificates and the CA are replaced without a restart or lost messages', 
 test('messages for an unreachable peer are limited: the latest are delivered, and raft is told once', async (t) => {
   const away = await openMember(t, { id: 2n });
   await away.close();
-  const one = await openMember(t, { id: 1n, limits: { queueDisconnected: { messagesMax: 10, bytesMax: 1000 } } });
+  const one = await openMember(t, { id: 1n, limits: { queueDisconnected: { maxMessages: 10, maxBytes: 1000 } } });
   one.network.setPeers([away.peer]);
   for (let context = 1; context <= 500; context++) one.network.send([heartbeat(one, away, context)]);
   await until('being told', () => one.unreachable.length > 0);

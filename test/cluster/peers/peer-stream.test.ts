@@ -4,7 +4,7 @@ import { defaultLimits } from '../../../cluster/peers/limits.js';
 import { type ConnectionSide, PeerStream } from '../../../cluster/peers/peer-stream.js';
 import { freePort } from '../../support/ports.js';
 
-const limits = { ...defaultLimits, pingMs: 100, pingsMissedMax: 5 };
+const limits = { ...defaultLimits, pingMs: 100, maxPingsMissed: 5 };
 /** How long somebody may be silent under them, generously. */
 const patienceMs = 2000;
 

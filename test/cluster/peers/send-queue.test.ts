@@ -31,7 +31,7 @@ test('messages are sent in order, in chunks of about the requested size', (t) =>
   t.is(
     queue.push(
       [1, 2, 3, 4].map((at) => append(at, 1000)),
-      { messagesMax: 10, bytesMax: 10_000 },
+      { maxMessages: 10, maxBytes: 10_000 },
     ),
     0,
   );
@@ -43,7 +43,7 @@ test('messages are sent in order, in chunks of about the requested size', (t) =>
 
 test('above the maximum number of messages the oldest appends are dropped first, then the oldest messages', (t) => {
   const queue = new SendQueue();
-  const limits = { messagesMax: 3, bytesMax: 10_000 };
+  const limits = { maxMessages: 3, maxBytes: 10_000 };
   t.is(queue.push([heartbeat(1), append(1, 10), append(2, 10), heartbeat(2)], limits), 1);
   t.is(queue.push([heartbeat(3)], limits), 1);
   t.is(queue.push([heartbeat(4)], limits), 1);
@@ -52,7 +52,7 @@ test('above the maximum number of messages the oldest appends are dropped first,
 
 test('above the maximum size large appends are dropped', (t) => {
   const queue = new SendQueue();
-  const limits = { messagesMax: 100, bytesMax: 2500 };
+  const limits = { maxMessages: 100, maxBytes: 2500 };
   t.is(queue.push([append(1, 1000), heartbeat(1), append(2, 1000)], limits), 0);
   t.is(queue.push([append(3, 1000)], limits), 1);
   t.is(shown(queue.take(10_000)), 'h1 a2 a3');
@@ -60,7 +60,7 @@ test('above the maximum size large appends are dropped', (t) => {
 
 test('one message that exceeds the maximum size is kept, but not two', (t) => {
   const queue = new SendQueue();
-  const limits = { messagesMax: 100, bytesMax: 2500 };
+  const limits = { maxMessages: 100, maxBytes: 2500 };
   t.is(queue.push([append(1, 5000), heartbeat(1)], limits), 0);
   t.is(queue.push([append(2, 5000)], limits), 1);
   t.is(shown(queue.take(10_000)), 'h1 a2');

@@ -96,14 +96,14 @@ test('pings of a client that reads nothing are not answered if the answers would
 });
 
 test('a peer that does not answer pings is disconnected', async (t) => {
-  const [one, two] = await pair(t, { pingMs: 20, pingsMissedMax: 3 });
+  const [one, two] = await pair(t, { pingMs: 20, maxPingsMissed: 3 });
   const { status, socket } = await ask(t, one, two, messagesPath);
   t.is(status, 101);
   await closed(socket);
 });
 
 test('a peer that does not read is disconnected, and its waiting messages are dropped', async (t) => {
-  const [one, two] = await pair(t, { pingMs: 50, pingsMissedMax: 3 });
+  const [one, two] = await pair(t, { pingMs: 50, maxPingsMissed: 3 });
   const answerBytes = 32 * 1024 ** 2;
   two.network.onRequest('large', async () => new Uint8Array(answerBytes));
   const { status, socket } = await ask(t, one, two, '/quorate.Peer/Questions');

@@ -137,7 +137,7 @@ test('a new leader proposes no change before it has applied an entry of its own 
 });
 
 test('a member with a committed change that it has not applied does not campaign', (t) => {
-  const cluster = new SimulatedCluster(3, { strangers: 1, unappliedBytesMax: 1 });
+  const cluster = new SimulatedCluster(3, { strangers: 1, maxUnappliedBytes: 1 });
   cluster.elect(1);
   cluster.member(1).raft.proposeMembership(bytes('+4'));
   cluster.run(2);
@@ -146,7 +146,7 @@ test('a member with a committed change that it has not applied does not campaign
     const { log } = cluster.member(2);
     const hardState = { term: raft.term, vote: noMember, commit: raft.commit };
     const membership: Membership = { voters: ids(1, 2, 3), outgoing: [], learners: [] };
-    const options = { electionTicks: 10, heartbeatTicks: 1, random: () => 0, appendBytesMax: 1024, inFlightMax: 4 };
+    const options = { electionTicks: 10, heartbeatTicks: 1, random: () => 0, maxAppendBytes: 1024, maxInFlight: 4 };
     return new Raft({ ...options, id: raft.id, log, hardState, membership, applied: index(applied) });
   };
   const early = asRestarted(0);
@@ -165,7 +165,7 @@ test('a later change in the log proves that the previous one was committed, if t
     ({ index: index(at), term: term(1), kind, data: bytes('+4') }) as const;
   log.append([entry(1, 'membership'), entry(2, 'command'), entry(3, 'membership'), entry(4, 'command')]);
   const hardState = { term: term(1), vote: noMember, commit: index(0) };
-  const options = { electionTicks: 10, heartbeatTicks: 1, random: () => 0, appendBytesMax: 1024, inFlightMax: 4 };
+  const options = { electionTicks: 10, heartbeatTicks: 1, random: () => 0, maxAppendBytes: 1024, maxInFlight: 4 };
   const raft = new Raft({ ...options, id: memberId(1n), log, hardState, membership, applied: index(0) });
   t.is(Number(raft.commit), 1);
   raft.campaign();

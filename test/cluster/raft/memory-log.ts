@@ -32,13 +32,13 @@ export class MemoryLog implements LogView {
     return at === this.#mark.index ? this.#mark.term : this.#entries[at - this.#mark.index - 1]?.term;
   }
 
-  entries(from: Index, to: Index, bytesMax: number): readonly Entry[] | undefined {
+  entries(from: Index, to: Index, maxBytes: number): readonly Entry[] | undefined {
     if (from <= this.#mark.index) return undefined;
     const found: Entry[] = [];
     let bytes = 0;
     for (const entry of this.#entries.slice(from - this.firstIndex(), to - this.firstIndex())) {
       bytes += entry.data.length;
-      if (bytes > bytesMax && found.length > 0) break;
+      if (bytes > maxBytes && found.length > 0) break;
       found.push(entry);
     }
     return found;

@@ -90,7 +90,7 @@ test('an entry of an earlier term is only committed with one of the current term
 });
 
 test('proposals of one turn share an append, and the number of unacknowledged appends is limited', (t) => {
-  const cluster = new SimulatedCluster(3, { inFlightMax: 2 });
+  const cluster = new SimulatedCluster(3, { maxInFlight: 2 });
   cluster.elect(1);
   const leader = cluster.member(1);
   for (const value of ['a', 'b', 'c']) t.is(leader.raft.propose([bytes(value), bytes(value)]), 'accepted');
@@ -119,7 +119,7 @@ test('proposals of one turn share an append, and the number of unacknowledged ap
 });
 
 test('an append is limited in bytes, but contains at least one entry', (t) => {
-  const cluster = new SimulatedCluster(2, { appendBytesMax: 10, inFlightMax: 100 });
+  const cluster = new SimulatedCluster(2, { maxAppendBytes: 10, maxInFlight: 100 });
   cluster.elect(1);
   cluster.member(1).raft.propose(['1234', '1234', '1234', 'much more than ten', '1'].map(bytes));
   cluster.member(1).settle();
@@ -290,7 +290,7 @@ test('a write that was overwritten before it became durable does not count', (t)
 });
 
 test('the number of entries to apply is limited, and they arrive in order', (t) => {
-  const cluster = new SimulatedCluster(1, { unappliedBytesMax: 10 });
+  const cluster = new SimulatedCluster(1, { maxUnappliedBytes: 10 });
   cluster.elect(1);
   const { raft, log } = cluster.member(1);
   raft.propose(['1234', '1234', '1234', 'much more than ten', '1'].map(bytes));
@@ -309,7 +309,7 @@ test('the number of entries to apply is limited, and they arrive in order', (t) 
 });
 
 test('a proposal is sent to the leader, or returned with the reason', (t) => {
-  const cluster = new SimulatedCluster(3, { uncommittedBytesMax: 10 });
+  const cluster = new SimulatedCluster(3, { maxUncommittedBytes: 10 });
   t.is(cluster.member(2).raft.propose([bytes('a')]), 'no-leader');
   cluster.elect(1);
   t.is(cluster.member(2).raft.propose([bytes('a'), bytes('b')]), 'forwarded');
@@ -341,7 +341,7 @@ test('a membership change reaches the leader from any member, and keeps its kind
 });
 
 test('heartbeat replies do not widen a window that is full of bytes, and lost appends are still repeated', (t) => {
-  const cluster = new SimulatedCluster(2, { appendBytesMax: 4, inFlightMax: 100, inFlightBytesMax: 8 });
+  const cluster = new SimulatedCluster(2, { maxAppendBytes: 4, maxInFlight: 100, maxInFlightBytes: 8 });
   cluster.elect(1);
   const leader = cluster.member(1);
   const sent = () => appendsTo(cluster, two).map(({ entries }) => entries.length);
@@ -357,7 +357,7 @@ test('heartbeat replies do not widen a window that is full of bytes, and lost ap
 });
 
 test('a leader that refuses its own proposals still has limited room for forwarded ones', (t) => {
-  const cluster = new SimulatedCluster(3, { uncommittedBytesMax: 4 });
+  const cluster = new SimulatedCluster(3, { maxUncommittedBytes: 4 });
   cluster.elect(1);
   const { raft } = cluster.member(1);
   const data = [bytes('1234')];

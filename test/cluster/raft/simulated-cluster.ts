@@ -21,8 +21,8 @@ const defaults: SimulatedOptions = {
   electionTicks: 10,
   heartbeatTicks: 1,
   random: () => 0,
-  appendBytesMax: 1024,
-  inFlightMax: 4,
+  maxAppendBytes: 1024,
+  maxInFlight: 4,
 };
 
 /** Members 1, 2, 3… (the learners last) and the messages between them, which move when a test says so. */

@@ -16,11 +16,11 @@ export interface SimulatedOptions {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   readonly random: () => number;
-  readonly appendBytesMax: number;
-  readonly inFlightMax: number;
-  readonly inFlightBytesMax?: number;
-  readonly uncommittedBytesMax?: number;
-  readonly unappliedBytesMax?: number;
+  readonly maxAppendBytes: number;
+  readonly maxInFlight: number;
+  readonly maxInFlightBytes?: number;
+  readonly maxUncommittedBytes?: number;
+  readonly maxUnappliedBytes?: number;
   /** What was applied survives a crash only up to the last `saveState`. */
   readonly lazyState?: boolean;
 }

@@ -54,7 +54,7 @@ test('a transfer to a member that does not respond is cancelled after an electio
 });
 
 test('a limited amount of forwarded proposals is held during a transfer, and appended once if it fails', (t) => {
-  const cluster = new SimulatedCluster(3, { uncommittedBytesMax: 4 });
+  const cluster = new SimulatedCluster(3, { maxUncommittedBytes: 4 });
   cluster.elect(1);
   cluster.isolate(3);
   const { raft } = cluster.member(1);

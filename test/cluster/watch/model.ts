@@ -66,7 +66,7 @@ export class WatchModel {
       history: this.#kv,
       grants: { version: 0, mayRead: () => true, accessOf: () => ({}) },
       clock: { immediate: later, paced: later },
-      limits: { unsent: { bytesMax: 800, itemsMax: 6 }, slice: { changesMax: 5, bytesMax: 400 } },
+      limits: { unsent: { maxBytes: 800, maxItems: 6 }, slice: { maxChanges: 5, maxBytes: 400 } },
     });
   }
 

@@ -12,7 +12,7 @@ import { until } from '../../support/wait.js';
 
 // What `quorate program` writes, in the hands of the programs that install it.
 
-const imageBytesMax = 120_000_000;
+const maxImageBytes = 120_000_000;
 
 async function written(t: ExecutionContext, name: string): Promise<string> {
   const path = join(temporaryFolder(t), name);
@@ -61,7 +61,7 @@ asRoot('podman', 'runc').test(
     const image = `localhost/quorate:${version()}`;
     t.true(stdout.includes(image), stdout);
     const [described] = JSON.parse((await podman('image', 'inspect', image)).stdout);
-    t.true(described.Size < imageBytesMax, `${described.Size} bytes`);
+    t.true(described.Size < maxImageBytes, `${described.Size} bytes`);
     t.notRegex(described.Config.User, /^(0|root)?(:|$)/);
 
     const host = Object.values(networkInterfaces())

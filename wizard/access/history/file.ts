@@ -52,7 +52,7 @@ export class HistoryFile {
   }
 
   async read(): Promise<AccessHistory> {
-    return (await this.exists()) ? parseHistory(await readText(this.#path, { bytesMax: maxBytes }), this.#path) : [];
+    return (await this.exists()) ? parseHistory(await readText(this.#path, { maxBytes }), this.#path) : [];
   }
 
   /**

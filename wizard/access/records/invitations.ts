@@ -117,7 +117,7 @@ export const maxCodeTries = 10;
 export const invitationDigest = (id: string): string => hash('sha256', id).slice(0, 16);
 
 /** Limits retries after a transaction conflict, which is rare. */
-const triesMax = 10;
+const maxTries = 10;
 
 export class PortalRecords {
   readonly #store: EncryptedStore;
@@ -145,7 +145,7 @@ export class PortalRecords {
   ): Promise<Invitation> {
     const store = this.#store;
     const key = invitationKey(id);
-    for (let tries = 0; tries < triesMax; tries += 1) {
+    for (let tries = 0; tries < maxTries; tries += 1) {
       const found = await store.get(key, invitationSchema);
       const { next, issued } = await change(found?.value);
       const against = { target: 'mod', number: found?.modRevision ?? 0 } as const;
@@ -236,7 +236,7 @@ export class PortalRecords {
    */
   async addRevocations(added: Revocations, now: Date): Promise<Revocations> {
     const store = this.#store;
-    for (let tries = 0; tries < triesMax; tries += 1) {
+    for (let tries = 0; tries < maxTries; tries += 1) {
       const found = await store.get(revocationsKey, revocationsSchema);
       const known = found?.value ?? noRevocations;
       const merged = mergeRevocations([known, added], now);

@@ -27,15 +27,15 @@ import { describeMatch, printChangeHints, printChanges, printChangeWarnings } fr
 import { readWorkspace } from './plan-file.js';
 
 const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };
-const diffLinesMax = 40;
+const maxDiffLines = 40;
 
 function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
   const lines = formatApplySteps(steps);
   for (const [position, { diff = [] }] of steps.entries()) {
     terminal.result(lines[position] ?? '');
-    for (const line of diff.slice(0, diffLinesMax))
+    for (const line of diff.slice(0, maxDiffLines))
       terminal.result(`         ${terminal.paint(diffColors[line[0] ?? ''] ?? 'reset', line)}`);
-    if (diff.length > diffLinesMax) terminal.result(`         … ${diff.length - diffLinesMax} more lines`);
+    if (diff.length > maxDiffLines) terminal.result(`         … ${diff.length - maxDiffLines} more lines`);
   }
 }
 

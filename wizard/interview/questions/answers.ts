@@ -21,7 +21,7 @@ import { applyAnswerEdits, editsFromAnswers, expandHome } from './answer-edits.j
 
 // Converts answers to a plan, using the plan's own parser.
 
-const usersMax = 100;
+const maxUsers = 100;
 
 /** The answer that means "no user". */
 export const noUserAnswer = '-';
@@ -90,7 +90,7 @@ interface UserAnswers {
 
 /** The users named so far, in order. */
 export function answeredUsers(answers: Answers): readonly UserAnswers[] {
-  const named = indexesUpTo(usersMax).map((index) => ({
+  const named = indexesUpTo(maxUsers).map((index) => ({
     index,
     name: textAnswer(answers, `user${index}Name`, noUserAnswer),
   }));

@@ -30,7 +30,7 @@ const runModeNames: Readonly<Record<RunMode, string>> = {
 };
 
 /** The most users that the summary lists. More would scroll the following prompt off the screen. */
-const usersShownMax = 5;
+const maxUsersShown = 5;
 
 function permissionsOf({ access }: Plan, { roles }: User): string {
   if (roles.includes(rootUserAndRole)) return 'everything';
@@ -60,14 +60,14 @@ function backupFacts(plan: Plan): readonly Fact[] {
 /** Summarizes a new cluster in a few lines, for the user to confirm. */
 export function summarizePlan(plan: Plan): readonly Fact[] {
   const { cluster, members, access } = plan;
-  const more = access.users.length - usersShownMax;
+  const more = access.users.length - maxUsersShown;
   const tolerated = members.length - quorumSize(members.length);
   const size = `${pluralize(members.length, 'member')} ${runModeNames[cluster.run]}`;
   const tolerance = runtimeFor(plan).layout.sharesAddresses
     ? ''
     : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
   const users = access.users
-    .slice(0, usersShownMax)
+    .slice(0, maxUsersShown)
     .map((user) => `${user.name}: ${permissionsOf(plan, user)}${endOf(user)}`);
   return [
     ['Cluster', `${cluster.name}: ${engineLabels[cluster.engine]}, ${size}${tolerance}`],

@@ -94,14 +94,14 @@ export async function certificatesOutsideKit(
   return withoutMemberCertificates(others, await findMemberCertificates({ plan: user.plan, dir, signal }, others));
 }
 
-const shownMax = 10;
+const maxShown = 10;
 
 export function describeCertificatesOutsideKit(name: string, others: readonly LedgerEntry[]): readonly string[] {
   if (others.length === 0) return [];
-  const shown = others.slice(0, shownMax);
+  const shown = others.slice(0, maxShown);
   return [
     `older certificates of ${name} are still valid; ${command('cert revoke SERIAL')} revokes one:`,
     ...shown.map(({ serial, profile, notAfter }) => `  ${serial} ${profile}, expires ${notAfter}`),
-    ...(others.length > shownMax ? [`  and more: ${command('cert list --subject', name)}`] : []),
+    ...(others.length > maxShown ? [`  and more: ${command('cert list --subject', name)}`] : []),
   ];
 }

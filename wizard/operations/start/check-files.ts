@@ -30,7 +30,7 @@ const faultsOf = async ({ certificate, key = '', ca }: BundlePaths, now: Date): 
 /** The faults that `apply` can't fix. Their own hints replace the advice to run it. */
 const beyondApply = new Set<Finding['code']>(['authority-expired', 'not-yet-valid', 'key-unreadable']);
 
-const faultsShownMax = 5;
+const maxFaultsShown = 5;
 
 function notApplied(dir: string): WizardError {
   const hint = `${command('apply')} creates them`;
@@ -47,8 +47,8 @@ export async function checkTlsFilesBeforeStart(plan: Plan, dir: string, now: Dat
   const faults = [...new Map(found.map((fault) => [faultText(fault), fault])).values()];
   if (faults.length > 0) {
     if (!(await pathExists(join(dir, membersFolder)))) throw notApplied(dir);
-    const more = faults.length - faultsShownMax;
-    const what = [...faults.slice(0, faultsShownMax).map(faultText), ...(more > 0 ? [`and ${more} more`] : [])].join(
+    const more = faults.length - maxFaultsShown;
+    const what = [...faults.slice(0, maxFaultsShown).map(faultText), ...(more > 0 ? [`and ${more} more`] : [])].join(
       '\n  ',
     );
     const own = faults.find(({ code }) => beyondApply.has(code))?.hint;

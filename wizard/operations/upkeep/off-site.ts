@@ -20,7 +20,7 @@ export interface OffSiteCopyOptions {
   readonly withinMs: number;
 }
 
-const saidMax = 2_000;
+const maxSaid = 2_000;
 
 /**
  * Runs the plan's backup command with a file as its standard input, as the owner of `dir`. It throws `files-refused` if
@@ -75,7 +75,7 @@ function run(
     });
     let said = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-      said = `${said}${text}`.slice(-saidMax);
+      said = `${said}${text}`.slice(-maxSaid);
     });
     const end = (): void => {
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');

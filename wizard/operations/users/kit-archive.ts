@@ -16,9 +16,9 @@ import { userNameRule } from '../../plan/rules.js';
 
 /** The scrypt work factor. It is low, because the generated passphrase is long enough to resist guessing. */
 const workFactor = 14;
-const bytesMax = 1024 * 1024;
+const maxBytes = 1024 * 1024;
 
-const textBytesMax = 64 * 1024;
+const maxTextBytes = 64 * 1024;
 
 /** Every file that the kit of this user may have. */
 function packedPaths(name: string): readonly string[] {
@@ -37,7 +37,7 @@ const shape = z
   .strictObject({
     kit: z.literal(1),
     name: z.string().refine((name) => userNameRule(name) === undefined),
-    files: z.record(z.string(), z.string().max(textBytesMax)),
+    files: z.record(z.string(), z.string().max(maxTextBytes)),
   })
   .refine(({ name, files }) => {
     const known = packedPaths(name).map((path) => basename(path));
@@ -103,7 +103,7 @@ export async function packKit(archive: KitArchive, passphrase: string): Promise<
  * data is not a packed kit.
  */
 export async function unpackKit(bytes: Uint8Array, passphrase: string, where: string): Promise<KitArchive> {
-  if (bytes.length > bytesMax || !Buffer.from(bytes.subarray(0, 21)).equals(Buffer.from('age-encryption.org/v1')))
+  if (bytes.length > maxBytes || !Buffer.from(bytes.subarray(0, 21)).equals(Buffer.from('age-encryption.org/v1')))
     throw noArchive(where);
   const decrypter = new Decrypter();
   decrypter.addPassphrase(passphrase);

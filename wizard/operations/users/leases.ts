@@ -4,7 +4,7 @@ import type { EffectivePermissions } from '../../client/permissions.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 
 /** The most leases to check, since each takes a request. */
-const leasesMax = 1_000;
+const maxLeases = 1_000;
 
 /** Matching leases, and the number of leases that were not checked. */
 export interface LeaseSearchResult {
@@ -21,11 +21,11 @@ export async function findWritableLeases(
   signal: AbortSignal,
 ): Promise<LeaseSearchResult> {
   const ids = await client.leases({ signal });
-  const looked = await mapConcurrent(ids.slice(0, leasesMax), (id) => client.lease(id, { signal }));
+  const looked = await mapConcurrent(ids.slice(0, maxLeases), (id) => client.lease(id, { signal }));
   const leases = looked
     .filter((lease) => lease !== undefined)
     .filter(({ keys }) => keys.some((key) => isWithin(key, write)));
-  return { leases, unseen: Math.max(0, ids.length - leasesMax) };
+  return { leases, unseen: Math.max(0, ids.length - maxLeases) };
 }
 
 function isWithin(key: Uint8Array, write: EffectivePermissions['write']): boolean {

@@ -84,13 +84,13 @@ test.serial("at the member's limit a connection still gets a few streams, and mo
 });
 
 test.serial('streams leave one call of --max-concurrent-streams free', async (t) => {
-  const client = await (await start(t, { streamsMax: 10 })).connect();
+  const client = await (await start(t, { maxStreams: 10 })).connect();
   t.is(countOk(await openWatches(client, 10)), 9);
   t.is(await client.put('k'), 'OK');
 });
 
 test.serial('other refusals at a limit are logged too, but not ordinary errors', async (t) => {
-  const { connect, warningsOf } = await start(t, { requestBytesMax: 1000 });
+  const { connect, warningsOf } = await start(t, { maxRequestBytes: 1000 });
   const client = await connect();
   await client.put('');
   await client.put('k', 2000);

@@ -35,7 +35,7 @@ for (const [what, path] of [
   ['messages of streams', watchMethods.watch.path],
 ] as const) {
   test(`a client with many unfinished ${what} is refused at a limit; others continue, and so does it after cancelling some`, async (t) => {
-    const front = await startFront(t, { receivedBytesMax: 1024 ** 2 });
+    const front = await startFront(t, { maxReceivedBytes: 1024 ** 2 });
     const [hog, bystander] = [sessionOf(t, front), sessionOf(t, front)];
     const large = putOf(700_000);
     const begun = [1, 2].map(() => unfinished(hog, path, large));

@@ -104,10 +104,10 @@ test('twelve TLS connections that read nothing are limited individually, and do 
   });
   // Sockets take some megabytes before they are full, and then each connection holds two answers.
   const takes = 8 * mebibyte;
-  const readsMax = hogs * (2 + takes / largeBytes);
+  const maxReads = hogs * (2 + takes / largeBytes);
   await until('the connections are read for', () => reads(front) - before >= 2 * hogs);
   for (let times = 0; times < 20; times++) t.truthy(await bystander.put('small', String(times)));
-  t.true(reads(front) - before <= readsMax, `${reads(front) - before} reads`);
+  t.true(reads(front) - before <= maxReads, `${reads(front) - before} reads`);
   t.true(reads(front) - before < 20 * hogs, 'some are still to be read for');
 });
 

@@ -23,7 +23,7 @@ import { heldAnswers } from '../flow/readers.js';
 import { framed } from '../raw-calls.js';
 
 const method = watchMethods.watch;
-const bytesMax = 1024 * 1024;
+const maxBytes = 1024 * 1024;
 type Request = RequestOf<typeof method>;
 type Response = ResponseOf<typeof method>;
 type Handler = (requests: AsyncIterable<Request>, context: CallContext) => AsyncIterable<Response>;
@@ -45,7 +45,7 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
   };
   const served = serveBidirectional(method, telling, {
     runner: { checkLeader: () => {}, checkLearner: () => {}, suspectDamage: () => {} },
-    requestBytesMax: bytesMax,
+    maxRequestBytes: maxBytes,
     logger,
     metrics: new Metrics(),
     slow: new SlowRequestLog(logger, defaultSlowThresholds),
@@ -69,7 +69,7 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
     );
     latest = { call, session };
     void served.serve(
-      new IncomingMessages(stream, bytesMax, new UnfinishedRequests(1024 ** 2).share(), (refusal) => call.end(refusal)),
+      new IncomingMessages(stream, maxBytes, new UnfinishedRequests(1024 ** 2).share(), (refusal) => call.end(refusal)),
       call,
     );
   });
@@ -233,7 +233,7 @@ test('a client can only send as far ahead of the handler as its window allows', 
 const wrong: readonly (readonly [what: string, bytes: Buffer, end: string])[] = [
   [
     'a message that is too large',
-    method.requestSerialize({ createRequest: { key: Buffer.alloc(bytesMax) } } as never),
+    method.requestSerialize({ createRequest: { key: Buffer.alloc(maxBytes) } } as never),
     'RESOURCE_EXHAUSTED grpc: received message larger than max (1048584 vs. 1048576)',
   ],
   ['bytes that are no message', Buffer.of(255), 'INTERNAL grpc: error unmarshalling request: unexpected EOF'],

@@ -3,8 +3,8 @@ import { connect, type Settings } from 'node:http2';
 import test, { type ExecutionContext } from 'ava';
 import { startFront } from '../http/front.js';
 
-async function toldStreams(t: ExecutionContext, streamsMax?: number): Promise<number | undefined> {
-  const { url } = await startFront(t, streamsMax === undefined ? {} : { streamsMax });
+async function toldStreams(t: ExecutionContext, maxStreams?: number): Promise<number | undefined> {
+  const { url } = await startFront(t, maxStreams === undefined ? {} : { maxStreams });
   const session = connect(url);
   t.teardown(() => session.destroy());
   const [settings] = (await once(session, 'remoteSettings')) as [Settings];

@@ -21,10 +21,10 @@ export interface FrontOptions {
   readonly access?: Partial<OriginOptions>;
   readonly logger?: Logger;
   readonly gatewayEnabled?: boolean;
-  readonly requestBytesMax?: number;
-  readonly streamsMax?: number;
+  readonly maxRequestBytes?: number;
+  readonly maxStreams?: number;
   readonly streamLimits?: NonNullable<GrpcServerOptions['streamLimits']>;
-  readonly receivedBytesMax?: number;
+  readonly maxReceivedBytes?: number;
   readonly bodyMs?: number;
   readonly keepalive?: NonNullable<GrpcServerOptions['keepalive']>;
   readonly cancellationRate?: NonNullable<GrpcServerOptions['cancellationRate']>;
@@ -57,7 +57,7 @@ export async function startFront(t: ExecutionContext, options: FrontOptions = {}
   const front = new GrpcServer({
     state: member.state,
     logger: silentLogger,
-    requestBytesMax: 1024 ** 2,
+    maxRequestBytes: 1024 ** 2,
     ...options,
     access: { ...allowAllOrigins, clientCertAuth: options.authority !== undefined, ...options.access },
   });

@@ -137,7 +137,7 @@ test('transactions with too many levels are refused without being parsed', async
 });
 
 test('a request that is too large is refused as with gRPC, and the connection stays usable', async (t) => {
-  const { url, kv } = await startFront(t, { requestBytesMax: 100_000 });
+  const { url, kv } = await startFront(t, { maxRequestBytes: 100_000 });
   const little = await post(`${url}/v3/kv/put`, { key, value: base64('v'.repeat(110_000)) });
   t.is(little.status, 400);
   t.deepEqual(little.body, {

@@ -3,20 +3,20 @@ import { checkTxn } from '../../../../cluster/api/services/validation.js';
 import type { Operation } from '../../../../cluster/operations/kv.js';
 import { del, fromKey, get, put, txn } from '../../store/operations.js';
 
-const opsMax = 128;
+const maxOps = 128;
 const many = (count: number): Operation[] => Array.from({ length: count }, (_, n) => put(`k${n}`, ''));
 
 const accepts = test.macro({
   title: (what = '') => `a txn may hold ${what}`,
   exec: (t, success: Operation[], failure: Operation[] = []) =>
-    t.notThrows(() => checkTxn(txn([], success, failure), opsMax)),
+    t.notThrows(() => checkTxn(txn([], success, failure), maxOps)),
 });
 const refuses = test.macro({
   title: (what = '') => `a txn may not hold ${what}`,
   exec(t, code: string, ops: Operation[]) {
-    t.throws(() => checkTxn(txn([], ops), opsMax), { code });
-    t.throws(() => checkTxn(txn([], [], ops), opsMax), { code });
-    t.throws(() => checkTxn(txn([], [txn([], [], ops)]), opsMax), { code });
+    t.throws(() => checkTxn(txn([], ops), maxOps), { code });
+    t.throws(() => checkTxn(txn([], [], ops), maxOps), { code });
+    t.throws(() => checkTxn(txn([], [txn([], [], ops)]), maxOps), { code });
   },
 });
 
@@ -30,8 +30,8 @@ test('a put right at the end of a deletion', accepts, [del('a', 'c'), put('c', '
 // etcd accepts these, whatever they are good for.
 test('a put inside a deletion without end', accepts, [put('z', ''), del('a', fromKey)]);
 test('a nested put that a later nested txn deletes', accepts, [txn([], [put('a', '')]), txn([], [del('a')])]);
-test('128 operations', accepts, many(opsMax));
-test('nested operations within the limit', accepts, [txn([], many(opsMax - 1))]);
+test('128 operations', accepts, many(maxOps));
+test('nested operations within the limit', accepts, [txn([], many(maxOps - 1))]);
 
 test('a key put twice', refuses, 'duplicate-key', [put('a', ''), put('a', '1')]);
 test('a key put again by a nested txn', refuses, 'duplicate-key', [put('a', ''), txn([], [], [put('a', '')])]);
@@ -50,8 +50,8 @@ test('a put inside several adjacent deletions', refuses, 'duplicate-key', [
   del('c', 'e'),
   put('d', ''),
 ]);
-test('129 operations', refuses, 'too-many-ops', many(opsMax + 1));
-test('nested operations above the limit', refuses, 'too-many-ops', [txn([], many(opsMax))]);
+test('129 operations', refuses, 'too-many-ops', many(maxOps + 1));
+test('nested operations above the limit', refuses, 'too-many-ops', [txn([], many(maxOps))]);
 
 test('a txn with the maximum number of nested operations is checked quickly', (t) => {
   const name = (...path: number[]): string => path.map((n) => String.fromCharCode(n + 40)).join('');
@@ -62,5 +62,5 @@ test('a txn with the maximum number of nested operations is checked quickly', (t
     [],
     Array.from({ length: 42 }, (_, a) => txn([], middle(a))),
   );
-  t.notThrows(() => checkTxn(big, opsMax));
+  t.notThrows(() => checkTxn(big, maxOps));
 });

@@ -1,4 +1,4 @@
-import { type CrlState, type LedgerEntry, leafDaysMax, type RevocationReason, revocationReasons } from '#pki';
+import { type CrlState, type LedgerEntry, maxLeafDays, type RevocationReason, revocationReasons } from '#pki';
 import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import { inspectCrlCopies, type MemberCrlCopy, updateCrl } from '../../../certificates/revoking.js';
 import { withDirLedgers } from '../../../dir/authority.js';
@@ -108,7 +108,7 @@ async function notesOf(
 function parseDays({ days, renew }: Options<'cert crl'>): number | undefined {
   const hint = command('cert crl --renew --days 30');
   if (days !== undefined && renew !== true) throw usageError('--days needs --renew', hint);
-  const finding = validateNumberFlag('--days', days, 1, leafDaysMax);
+  const finding = validateNumberFlag('--days', days, 1, maxLeafDays);
   if (finding !== undefined) throw usageError(finding.what, hint);
   return days === undefined ? undefined : Number(days);
 }

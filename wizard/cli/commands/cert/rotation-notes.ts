@@ -21,10 +21,10 @@ import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../ki
 type Place = Pick<Context, 'dir' | 'now'>;
 
 /** The maximum number of entries printed. */
-const shownMax = 10;
+const maxShown = 10;
 
 const abridged = (items: readonly string[]): string =>
-  items.slice(0, shownMax).join(', ') + (items.length > shownMax ? ` and ${items.length - shownMax} more` : '');
+  items.slice(0, maxShown).join(', ') + (items.length > maxShown ? ` and ${items.length - maxShown} more` : '');
 
 /** What clients have to do before `--finish`. */
 export async function clientRotationInstructions(plan: Plan, place: Place): Promise<string[]> {

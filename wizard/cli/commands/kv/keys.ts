@@ -106,12 +106,12 @@ function revisionOf({ rev }: Options<'kv get' | 'kv watch'>): Revision | undefin
  * The most bytes to read from stdin. It is far above the store's default limit of 1.5 MiB, so that the store itself
  * reports oversized values.
  */
-const valueBytesMax = 64 * 1024 * 1024;
+const maxValueBytes = 64 * 1024 * 1024;
 
 async function readValue({ terminal }: Context): Promise<Buffer> {
   if (terminal.interactive) terminal.say('type the value; Ctrl-D on a line of its own ends it');
-  return readAtMost(process.stdin, valueBytesMax, () =>
-    usageError(`the value on stdin is larger than ${valueBytesMax} bytes`),
+  return readAtMost(process.stdin, maxValueBytes, () =>
+    usageError(`the value on stdin is larger than ${maxValueBytes} bytes`),
   );
 }
 

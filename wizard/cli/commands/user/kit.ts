@@ -24,7 +24,7 @@ import type { Context } from '../../command.js';
 import { readSecret } from '../../secret-input.js';
 import { connectWithKit, printKitChecks } from '../kit-checks.js';
 
-const archiveBytesMax = 1024 * 1024;
+const maxArchiveBytes = 1024 * 1024;
 
 /** Runs `quorate user kit`. Exits with 1 if a test fails. */
 export async function userKitCommand(context: Context, given: Options<'user kit'>): Promise<ExitCode> {
@@ -51,7 +51,7 @@ async function kitPathOf({ dir }: Context, named: string): Promise<string> {
 }
 
 async function unpacked({ terminal }: Context, file: string, given: Options<'user kit'>): Promise<string> {
-  const bytes = await readBytes(file, archiveBytesMax);
+  const bytes = await readBytes(file, maxArchiveBytes);
   const passphrase = await readSecret(
     {
       what: 'passphrase of the kit',

@@ -18,7 +18,7 @@ import type { Context } from '../../command.js';
 import { readWorkspace } from '../plan-file.js';
 
 const expiringDays = 30;
-const daysMax = 36_500;
+const maxDays = 36_500;
 
 export async function userListCommand(context: Context, given: Options<'user list'>): Promise<void> {
   const { terminal } = context;
@@ -220,7 +220,7 @@ const daysWords = (left: number): string => (left < 0 ? 'expired' : `${pluralize
 function expiringOf({ expiring }: Options<'user list'>, now: Date): string | undefined {
   if (expiring === undefined) return undefined;
   const days = expiring === true ? expiringDays : Number(expiring);
-  if (!Number.isInteger(days) || days < 0 || days > daysMax)
-    throw usageError(`--expiring ${String(expiring)}: must be a whole number from 0 to ${daysMax}`);
+  if (!Number.isInteger(days) || days < 0 || days > maxDays)
+    throw usageError(`--expiring ${String(expiring)}: must be a whole number from 0 to ${maxDays}`);
   return new Date(now.getTime() + days * dayMs).toISOString();
 }
