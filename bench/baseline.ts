@@ -14,7 +14,9 @@ import { accessFor, type Load, largePutLoads, loads } from './serving.js';
 const watchSamples = 150;
 const watchTimeoutMs = 10_000;
 
-/** From sending the last of several puts until its event arrives from a follower. No later append carries its commit. */
+/**
+ * From sending the last of several puts until its event arrives from a follower. No later append carries its commit.
+ */
 const watchOnFollower = (cluster: Cluster): Promise<Round> =>
   withMembers(cluster, async ([leader, follower]) => {
     const createRequest = { key: Buffer.from('watched') };

@@ -19,7 +19,7 @@ export interface Request {
 const windowBytes = 8 << 20;
 const maxAnswerBytes = 512 << 20;
 
-/** @param method such as `KV/Put` */
+/** @param method - such as `KV/Put` */
 export function requestOf(method: string, message: { finish(): Uint8Array }): Request {
   const bytes = message.finish();
   const frame = Buffer.alloc(5 + bytes.length);

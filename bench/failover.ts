@@ -9,7 +9,9 @@ const timeoutMs = 30_000;
 /** For the restarted member's connections, and its comparison of the data. */
 const settleMs = 2000;
 
-/** Kills the leader, and sends puts to the others without waiting for answers, so that no client's timeout is measured. */
+/**
+ * Kills the leader, and sends puts to the others without waiting for answers, so that no client's timeout is measured.
+ */
 async function killLeader(cluster: Cluster): Promise<Round> {
   await delay(settleMs);
   const leader = await leaderOf(cluster);

@@ -25,7 +25,10 @@ const validDays = 7;
 
 const command = (dir: string, ...args: readonly string[]) => run(process.execPath, [quorate, ...args, '--dir', dir]);
 
-/** The portal issues the certificates that are still valid, all today: its CA is new. The expired ones are only rows of the ledger, with one of them as content. */
+/**
+ * The portal issues the certificates that are still valid, all today: its CA is new. The expired ones are only rows of
+ * the ledger, with one of them as content.
+ */
 async function recordYear(dir: string, names: readonly string[]): Promise<void> {
   const now = new Date();
   const portal = await Portal.open({

@@ -51,7 +51,10 @@ interface Page {
   readonly metadata: { readonly continue?: string; readonly resourceVersion: string };
 }
 
-/** Lists in pages, as kubectl does. @returns the list's resource version */
+/**
+ * Lists in pages, as kubectl does.
+ * @returns the list's resource version
+ */
 async function listAll(server: ApiServer, expected: number): Promise<string> {
   for (let [next, count] = ['', 0]; ; ) {
     const response = await send(server, `${maps}?limit=500&continue=${next}`, { as: 'PartialObjectMetadataList' });

@@ -86,7 +86,7 @@ async function listBesideSmallCalls([{ session, pid }]: Members): Promise<Round>
   };
 }
 
-/** @param beginFresh creates new clusters, so that each peak of memory belongs to one load */
+/** @param beginFresh - creates new clusters, so that each peak of memory belongs to one load */
 export async function measureLists(
   beginFresh: () => Promise<readonly Cluster[]>,
   megabytes: number,

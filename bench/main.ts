@@ -45,7 +45,10 @@ const { values: options } = parseArgs({
   options: {
     /** By default without the sections that take long. */
     sections: { type: 'string', default: 'crowd,delivery,serving,values,failover' },
-    /** For `serving`, `baseline`, `sustained`, `returning`, `outages` and `cliffs`: only the loads or dimensions whose name starts with one of these words. */
+    /**
+     * For `serving`, `baseline`, `sustained`, `returning`, `outages` and `cliffs`: only the loads or dimensions whose
+     * name starts with one of these words.
+     */
     loads: { type: 'string', default: '' },
     rounds: { type: 'string', default: '5' },
     seconds: { type: 'string', default: '4' },
@@ -57,7 +60,10 @@ const { values: options } = parseArgs({
     minutes: { type: 'string' },
     /** For the section `history`. */
     users: { type: 'string', default: '1000' },
-    /** For the sections `baseline`, `onboarding`, `restarts`, `stopping`, `outages` and `memory`: the dist/bundle/main.js of another build to compare with. */
+    /**
+     * For the sections `baseline`, `onboarding`, `restarts`, `stopping`, `outages` and `memory`: the
+     * dist/bundle/main.js of another build to compare with.
+     */
     baseline: { type: 'string' },
     /** Sections that start a cluster of each engine start only this one. */
     engine: { type: 'string' },

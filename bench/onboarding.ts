@@ -14,7 +14,10 @@ async function timeCommands(program: string, { dir }: Cluster, name: string): Pr
   };
 }
 
-/** Both builds work on the same clusters, in turn. @param baseline the `main.js` of the other build */
+/**
+ * Both builds work on the same clusters, in turn.
+ * @param baseline - the `main.js` of the other build
+ */
 export async function measureOnboarding(
   clusters: readonly Cluster[],
   rounds: number,

@@ -1,4 +1,5 @@
-// Measures parts that a slower algorithm or a buffered copy would spoil: `node --expose-gc dist/bench/parts.js`. Prints one figure per line.
+// Measures parts that a slower algorithm or a buffered copy would spoil: `node --expose-gc dist/bench/parts.js`. Prints
+// one figure per line.
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -30,7 +30,7 @@ ${lines(users, (n) => `    - { name: u${n}, roles: [r${n % roles}, r${(7 * n + 1
 `;
 }
 
-/** @param codes accepted exit codes */
+/** @param codes - accepted exit codes */
 const runIn = async (dir: string, args: readonly string[], codes: readonly number[] = [0]): Promise<number> =>
   secondsOf(async () => {
     const child = spawn(process.execPath, [quorate, ...args, '--dir', dir], { stdio: ['ignore', 'pipe', 'pipe'] });

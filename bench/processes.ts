@@ -13,7 +13,10 @@ export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
 /** Clock ticks per second in /proc/PID/stat: 100 on every Linux that Node supports. */
 const ticksPerSecond = 100;
 
-/** The sum of a user time in /proc/PID/stat and the system time after it. @param at counted from the state */
+/**
+ * The sum of a user time in /proc/PID/stat and the system time after it.
+ * @param at - counted from the state
+ */
 function statSeconds(pid: number, at: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

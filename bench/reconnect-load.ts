@@ -1,5 +1,5 @@
-// node reconnect-load.js ACCESS COUNT: opens that many connections at once, each with a handshake of its own, and reads a
-// key on each. A client that fails tries again. Prints the seconds until all were served, and the number of retries.
+// node reconnect-load.js ACCESS COUNT: opens that many connections at once, each with a handshake of its own, and reads
+// a key on each. A client that fails tries again. Prints the seconds until all were served, and the number of retries.
 
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';

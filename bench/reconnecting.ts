@@ -21,7 +21,7 @@ export const reconnectClients = (cluster: Cluster, to: 'all members' | 'the lead
     return { seconds, 'CPU ms per client': cpuMs, retries, 'longest pause ms': maxGapMs, 'failed puts': failed };
   });
 
-/** @param beginFresh replaces the running clusters by ones with this key type */
+/** @param beginFresh - replaces the running clusters by ones with this key type */
 export async function measureReconnecting(
   beginFresh: (keyType: KeyType) => Promise<readonly Cluster[]>,
   rounds: number,

@@ -16,7 +16,7 @@ export type Measured = Readonly<Record<string, Record<EngineName, Round[]>>>;
 
 /**
  * Measures each load on each engine in turn, round by round.
- * @param subjects the clusters, or a function that begins new ones for each round
+ * @param subjects - the clusters, or a function that begins new ones for each round
  */
 export async function measure<Subject extends { readonly engine: EngineName }>(
   subjects: readonly Subject[] | ((round: number) => Promise<readonly Subject[]>),
@@ -51,7 +51,9 @@ export async function measureEachAfresh<Load>(
   return sectionOf(measured);
 }
 
-/** Leaves the row of an engine empty that does not serve a load, so that the benchmark continues. It fails at its end. */
+/**
+ * Leaves the row of an engine empty that does not serve a load, so that the benchmark continues. It fails at its end.
+ */
 function withoutFigures(error: unknown): Round {
   say(String(error));
   process.exitCode = 1;

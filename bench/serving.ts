@@ -51,7 +51,10 @@ async function serve(cluster: Cluster, load: Load, seconds: number): Promise<Rou
   };
 }
 
-/** Sends the same requests to both engines. @param names of the loads */
+/**
+ * Sends the same requests to both engines.
+ * @param names - of the loads
+ */
 export const measureServing = (
   clusters: readonly Cluster[],
   names: readonly string[],
@@ -64,7 +67,10 @@ export const measureServing = (
     Object.fromEntries(names.map((name) => [name, (cluster: Cluster) => serve(cluster, loads[name] as Load, seconds)])),
   );
 
-/** Each round needs new clusters, because it writes hundreds of MB. A round of small puts comes first, in which V8 compiles the code. */
+/**
+ * Each round needs new clusters, because it writes hundreds of MB. A round of small puts comes first, in which V8
+ * compiles the code.
+ */
 export const measureLargePuts = (
   begin: (round: number) => Promise<readonly Cluster[]>,
   rounds: number,

@@ -1,5 +1,5 @@
-// An HTTP/2 connection for unary gRPC calls. It shares the processors with the servers, and takes a fraction of the CPU time of
-// node:http2: it sends prepared headers, and decodes none.
+// An HTTP/2 connection for unary gRPC calls. It shares the processors with the servers, and takes a fraction of the CPU
+// time of node:http2: it sends prepared headers, and decodes none.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type TLSSocket } from 'node:tls';

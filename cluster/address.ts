@@ -16,7 +16,7 @@ const refuse = (message: string, url: string, hint?: string): never => {
 
 /**
  * Parses a URL as etcd's flags do: scheme, host and port only.
- * @throws ClusterError invalid-argument, with etcd's message where there is one
+ * @throws {@link ClusterError} `invalid-argument`, with etcd's message where there is one
  */
 export function parseAddress(text: string): Address {
   const match = /^([a-z]+):\/\/(.*?)\/?$/i.exec(text.trim());
@@ -57,7 +57,9 @@ const hostPort = (host: string, port: number): string => `${host.includes(':') ?
 
 type Remote = Pick<Socket, 'remoteAddress' | 'remotePort'>;
 
-/** The other end's IP address. A socket for both IP versions has IPv4 addresses as `::ffff:10.0.0.1` (RFC 4291 2.5.5.2). */
+/**
+ * The other end's IP address. A socket for both IP versions has IPv4 addresses as `::ffff:10.0.0.1` (RFC 4291 2.5.5.2).
+ */
 export const remoteAddressOf = ({ remoteAddress }: Remote): string =>
   remoteAddress?.replace(/^::ffff:(?=[\d.]+$)/, '') ?? 'unknown';
 

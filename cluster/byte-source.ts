@@ -14,7 +14,7 @@ export class FileSource implements ByteSource {
   readonly #path: string;
   #descriptor: number | undefined;
 
-  /** @throws ClusterError snapshot-damaged, as does `read` */
+  /** @throws {@link ClusterError} `snapshot-damaged`, as does `read` */
   constructor(path: string) {
     this.#path = path;
     try {

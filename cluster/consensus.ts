@@ -15,7 +15,7 @@ export interface Consensus {
    *
    * Once the requester has stopped waiting, the action is neither sent nor repeated, and `cancelled` means that it will
    * never be applied. An action that was already sent still reports its outcome, so that a handler can undo it.
-   * @param requester omitted for the member's own actions
+   * @param requester - omitted for the member's own actions
    */
   propose(action: Action, caller: Caller | undefined, requester?: Requester): Promise<ActionOutcome>;
   /** Resolves once everything committed before the call is applied here (read index, thesis 6.4). */

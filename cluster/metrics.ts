@@ -97,7 +97,7 @@ export class MethodMetrics {
     this.sentBytes += bytes;
   }
 
-  /** @param code gRPC status code */
+  /** @param code - gRPC status code */
   callEnded(code: number, tookMs: number): void {
     this.handled[code] = (this.handled[code] ?? 0) + 1;
     this.seconds?.observe(tookMs / 1000);

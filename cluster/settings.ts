@@ -1,4 +1,5 @@
-// The public interface of cluster/ for checking the settings of members (`#cluster/settings`). It does not load the server.
+// The public interface of cluster/ for checking the settings of members (`#cluster/settings`). It does not load the
+// server.
 
 export { requiredDiskBytes } from './config/checks/disk-space.js';
 export { checkSettings, describeSetting } from './config/checks/settings.js';

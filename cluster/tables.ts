@@ -12,9 +12,9 @@ export interface RangeOptions {
 /** An ordered table. Keys have 1 to `maxTableKeyBytes` bytes and are compared as bytes. */
 export interface Table {
   get(key: Uint8Array): Uint8Array | undefined;
-  /** @param previous the current value, or null if there is none. Saves a lookup; a wrong one breaks the checksum. */
+  /** @param previous - the current value, or null if there is none. Saves a lookup; a wrong one breaks the checksum. */
   put(key: Uint8Array, value: Uint8Array, previous?: Uint8Array | null): void;
-  /** @param previous as for `put` */
+  /** @param previous - as for `put` */
   delete(key: Uint8Array, previous?: Uint8Array): void;
   /** Lazy and in order. Sees all earlier writes. The table must not change during the iteration. */
   range(options?: RangeOptions): Iterable<readonly [key: Uint8Array, value: Uint8Array]>;

@@ -23,7 +23,7 @@ export class TurnBudget {
   #creditMs = 0;
   #stepBeganAt: number | undefined;
 
-  /** @param now a monotonic clock in milliseconds */
+  /** @param now - a monotonic clock in milliseconds */
   constructor(now = (): number => performance.now()) {
     this.#now = now;
   }

@@ -15,10 +15,10 @@ const chargeFactor = 3;
 const minPayment = 100;
 
 /**
- * Makes writes pay for a job that they create work for. The job's own steps have a fixed size, to keep latency low, while
- * a turn of the event loop may apply any number of writes. So each write also adds to the job's debt, and what the steps
- * have not paid is due at the end of the turn, outside the turn budget. The backlog then shrinks at any rate of writes,
- * and the writers wait for that work.
+ * Makes writes pay for a job that they create work for. The job's own steps have a fixed size, to keep latency low,
+ * while a turn of the event loop may apply any number of writes. So each write also adds to the job's debt, and what
+ * the steps have not paid is due at the end of the turn, outside the turn budget. The backlog then shrinks at any rate
+ * of writes, and the writers wait for that work.
  */
 export class WriteDebt {
   readonly #clock: Pick<Clock, 'immediate'>;
@@ -27,7 +27,7 @@ export class WriteDebt {
   #owed = 0;
   #isDue = false;
 
-  /** @param pay does this much of the job, or all that it can do now, and returns how much that was */
+  /** @param pay - does this much of the job, or all that it can do now, and returns how much that was */
   constructor(clock: Pick<Clock, 'immediate'>, pay: (work: number) => number) {
     this.#clock = clock;
     this.#pay = pay;

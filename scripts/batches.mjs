@@ -1,4 +1,5 @@
-// Runs test files in batches. A batch shares one process, because loading the source takes longer than most files' tests.
+// Runs test files in batches. A batch shares one process, because loading the source takes longer than most files'
+// tests.
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname } from 'node:path';
@@ -11,20 +12,35 @@ import { suiteOf, suites, testName } from './suites.mjs';
 const batchesAtOnce = 2 * availableParallelism();
 const passedRecord = 'dist/passed-tests.txt';
 
-/** Whether a comment of the file says so. @param {string} file @param {string} what @returns {boolean} */
+/**
+ * Whether a comment of the file says so.
+ * @param {string} file
+ * @param {string} what
+ * @returns {boolean}
+ */
 const needs = (file, what) => new RegExp(`^// Needs ${what}: `, 'm').test(readFileSync(file, 'utf8'));
 
-/** @param {readonly string[]} files @returns {boolean} */
+/**
+ * @param {readonly string[]} files
+ * @returns {boolean}
+ */
 const runsAlone = (files) => files.some((file) => needs(file, 'the whole machine'));
 
-/** Files with the same key may share a process. @param {string} file @returns {string} */
+/**
+ * Files with the same key may share a process.
+ * @param {string} file
+ * @returns {string}
+ */
 function batchKey(file) {
   if (needs(file, 'its own process')) return file;
   const suite = suiteOf(file);
   return [suite, ...dirname(testName(file)).split('/', suites[suite].folderDepth)].join('/');
 }
 
-/** @param {readonly string[]} files @returns {string[][]} */
+/**
+ * @param {readonly string[]} files
+ * @returns {string[][]}
+ */
 export function toBatches(files) {
   const batches = [];
   const unfilled = new Map();
@@ -67,7 +83,11 @@ export async function runBatches(batches, resumes, run) {
   return results;
 }
 
-/** Names the failures again, and ends with `N passed, N failed`. @param {readonly Result[]} results @returns {string} */
+/**
+ * Names the failures again, and ends with `N passed, N failed`.
+ * @param {readonly Result[]} results
+ * @returns {string}
+ */
 export function summarize(results) {
   const linesOf = ({ output }, mark) => output.split('\n').filter((line) => line.startsWith(`  ${mark} `));
   const count = (mark) => results.flatMap((result) => linesOf(result, mark)).length;

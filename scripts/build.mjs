@@ -1,4 +1,5 @@
-// `npm run build [-- --types]`: builds what is missing or outdated in dist/. With --types, also the library's declarations.
+// `npm run build [-- --types]`: builds what is missing or outdated in dist/. With --types, also the library's
+// declarations.
 import { filesIn, runIfChanged, settingsFiles } from './changes.mjs';
 import { compileModules } from './compile.mjs';
 import { productFolders } from './folders.mjs';

@@ -34,7 +34,10 @@ const shortenLocals = {
     }),
 };
 
-/** Importing node:http evaluates all its exports, and since Node.js 22 its WebSocket loads undici. require() leaves it unloaded. */
+/**
+ * Importing node:http evaluates all its exports, and since Node.js 22 its WebSocket loads undici. require() leaves it
+ * unloaded.
+ */
 const requireHttp = {
   name: 'require-http',
   setup(bundler) {

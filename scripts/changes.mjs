@@ -5,7 +5,10 @@ import { dirname, join } from 'node:path';
 /** A change in one of these can affect every output. */
 export const settingsFiles = ['package.json', 'package-lock.json', 'tsconfig.json'];
 
-/** @param {readonly string[]} folders @returns {string[]} */
+/**
+ * @param {readonly string[]} folders
+ * @returns {string[]}
+ */
 export const filesIn = (folders) =>
   folders
     .flatMap((folder) => readdirSync(folder, { recursive: true, withFileTypes: true }))
@@ -14,18 +17,26 @@ export const filesIn = (folders) =>
 
 /**
  * Unlike mtime, ctime also changes when an older copy of a file is restored.
- * @param {readonly string[]} paths @returns {Record<string, number | undefined>}
+ * @param {readonly string[]} paths
+ * @returns {Record<string, number | undefined>}
  */
 export const changeTimes = (paths) =>
   Object.fromEntries(paths.map((path) => [path, statSync(path, { throwIfNoEntry: false })?.ctimeMs]));
 
 const recordOf = (step) => join('dist/steps', `${step}.json`);
 
-/** @param {string} step @returns {object} what it saved when it last succeeded */
+/**
+ * @param {string} step
+ * @returns {object} what it saved when it last succeeded
+ */
 export const readRecord = (step) =>
   existsSync(recordOf(step)) ? JSON.parse(readFileSync(recordOf(step), 'utf8')) : {};
 
-/** @param {string} step @param {object} record @returns {void} */
+/**
+ * @param {string} step
+ * @param {object} record
+ * @returns {void}
+ */
 export function writeRecord(step, record) {
   const path = recordOf(step);
   mkdirSync(dirname(path), { recursive: true });

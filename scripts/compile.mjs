@@ -7,13 +7,23 @@ import { sourceFolders } from './folders.mjs';
 
 const settings = [...settingsFiles, 'scripts/compile.mjs'];
 
-/** Scripts for browsers are only bundled. @param {string} path @returns {boolean} */
+/**
+ * Scripts for browsers are only bundled.
+ * @param {string} path
+ * @returns {boolean}
+ */
 const isModule = (path) => path.endsWith('.ts') && !path.endsWith('.d.ts') && !/[\\/]browser[\\/]/.test(path);
 
-/** @param {string} path @returns {string} */
+/**
+ * @param {string} path
+ * @returns {string}
+ */
 const outputOf = (path) => join('dist', path.replace(/\.ts$/, '.js'));
 
-/** Compiles the modules that have changed since the last build, or whose output is missing. @returns {Promise<void>} */
+/**
+ * Compiles the modules that have changed since the last build, or whose output is missing.
+ * @returns {Promise<void>}
+ */
 export async function compileModules() {
   const modules = filesIn(sourceFolders).filter(isModule);
   const current = changeTimes([...settings, ...modules]);

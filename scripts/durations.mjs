@@ -7,14 +7,20 @@ const savedFile = 'test/durations.json';
 /** @returns {Record<string, number>} seconds by name */
 const savedDurations = () => JSON.parse(readFileSync(savedFile, 'utf8'));
 
-/** @param {readonly string[][]} batches @returns {string[][]} */
+/**
+ * @param {readonly string[][]} batches
+ * @returns {string[][]}
+ */
 export function longestFirst(batches) {
   const durations = savedDurations();
   const secondsOf = (files) => files.reduce((sum, file) => sum + (durations[testName(file)] ?? 1), 0);
   return batches.toSorted((a, b) => secondsOf(b) - secondsOf(a));
 }
 
-/** @param {readonly import('./batches.mjs').Result[]} results @returns {void} */
+/**
+ * @param {readonly import('./batches.mjs').Result[]} results
+ * @returns {void}
+ */
 export function saveDurations(results) {
   const measured = results
     .filter(({ code }) => code === 0)

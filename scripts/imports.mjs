@@ -26,7 +26,10 @@ function importsBetweenEntries(modules) {
   return imports;
 }
 
-/** @param {Map<string, Set<string>>} imports @returns {string[][]} */
+/**
+ * @param {Map<string, Set<string>>} imports
+ * @returns {string[][]}
+ */
 function findCycles(imports) {
   const cycles = [];
   const visited = new Set();

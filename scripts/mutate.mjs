@@ -1,5 +1,6 @@
-// `npm run mutate -- FILE[:FROM-TO]… [TEST.test.ts…] [--survivors]`: lists the changes to FILE that its tests do not notice.
-// Stryker is downloaded on first use, and works in a copy of the tree. Further `--option=value` arguments go to it.
+// `npm run mutate -- FILE[:FROM-TO]… [TEST.test.ts…] [--survivors]`: lists the changes to FILE that its tests do not
+// notice. Stryker is downloaded on first use, and works in a copy of the tree. Further `--option=value` arguments go to
+// it.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { filesOfSuites } from './suites.mjs';
@@ -9,16 +10,26 @@ const stryker = '@stryker-mutator/core@10.3.0';
 const folder = resolve('dist/mutation');
 const reportFile = join(folder, 'report.json');
 
-/** `a.ts:10-20` -> `a.ts` @param {string} target @returns {string} */
+/**
+ * `a.ts:10-20` -> `a.ts`
+ * @param {string} target
+ * @returns {string}
+ */
 const fileOf = (target) => target.replace(/:[\d:-]+$/, '');
 
-/** @param {string} file @returns {string[]} the source files that it imports by a relative path */
+/**
+ * @param {string} file
+ * @returns {string[]} the source files that it imports by a relative path
+ */
 const importsOf = (file) =>
   [...readFileSync(file, 'utf8').matchAll(/ from '(\.[^']*)\.js'/g)].map(([, path]) =>
     join(dirname(file), `${path}.ts`),
   );
 
-/** @param {string} file @returns {string[]} the places of the mutants that survived the last run */
+/**
+ * @param {string} file
+ * @returns {string[]} the places of the mutants that survived the last run
+ */
 function survivorsIn(file) {
   const last = existsSync(reportFile) ? JSON.parse(readFileSync(reportFile, 'utf8')).files[file] : undefined;
   if (last?.source !== readFileSync(file, 'utf8')) failUsage(`the last run was not on this version of ${file}`);

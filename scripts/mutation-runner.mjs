@@ -22,7 +22,10 @@ let isLoaded = false;
 /** What the test files import instead of AVA's. It belongs to the file that is being loaded. */
 export let test;
 
-/** @param {string} file @returns {Promise<void>} */
+/**
+ * @param {string} file
+ * @returns {Promise<void>}
+ */
 async function loadFile(file) {
   const runner = new IdleRunner({ file, serial: true });
   runner.on('stateChange', ({ err }) => {

@@ -1,5 +1,5 @@
-// `npm run prepare`: npm runs it after an installation in a clone, before it packs, and before `npx quorate` in a clone.
-// Builds what is missing or older than its source.
+// `npm run prepare`: npm runs it after an installation in a clone, before it packs, and before `npx quorate` in a
+// clone. Builds what is missing or older than its source.
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -38,7 +38,10 @@ function isUpToDate(file) {
   return [...files, ...sources].every((path) => statSync(path).mtimeMs <= builtAt);
 }
 
-/** `npm ci --omit=dev` and `npm install --global git+URL` leave out the tools, which are devDependencies: they get a folder for this build. */
+/**
+ * `npm ci --omit=dev` and `npm install --global git+URL` leave out the tools, which are devDependencies: they get a
+ * folder for this build.
+ */
 function buildElsewhere(build) {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-build-'));
   try {
@@ -53,8 +56,9 @@ function buildElsewhere(build) {
 }
 
 /**
- * `npm install --global git+URL` replaces the folder that it installs to, and the dependencies that are in it already, by a link to its
- * temporary clone (npm/cli#6984). Puts a folder with the dependencies there again, before the package is unpacked into it.
+ * `npm install --global git+URL` replaces the folder that it installs to, and the dependencies that are in it already,
+ * by a link to its temporary clone (npm/cli#6984). Puts a folder with the dependencies there again, before the package
+ * is unpacked into it.
  */
 function restoreGlobalFolder() {
   const place = join(prefix, 'lib/node_modules/quorate');

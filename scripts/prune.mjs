@@ -6,7 +6,11 @@ import { filesIn } from './changes.mjs';
 const folder = 'dist/bundle';
 const bin = join(folder, 'main.js');
 
-/** @param {string} pid @param {number} inode of the file @returns {boolean} */
+/**
+ * @param {string} pid
+ * @param {number} inode of the file
+ * @returns {boolean}
+ */
 function hasFileArgument(pid, inode) {
   try {
     return readFileSync(join('/proc', pid, 'cmdline'), 'utf8')
@@ -19,14 +23,20 @@ function hasFileArgument(pid, inode) {
   }
 }
 
-/** Whether a program may run from here: it loads some of its files when it first needs them. Only /proc can tell that none does. */
+/**
+ * Whether a program may run from here: it loads some of its files when it first needs them. Only /proc can tell that
+ * none does.
+ */
 function isInUse() {
   if (!existsSync('/proc/self')) return true;
   const { ino } = statSync(bin);
   return readdirSync('/proc').some((pid) => /^\d+$/.test(pid) && hasFileArgument(pid, ino));
 }
 
-/** @param {readonly string[]} current the files of the present bundle @returns {void} */
+/**
+ * @param {readonly string[]} current the files of the present bundle
+ * @returns {void}
+ */
 export function pruneBundle(current) {
   const outdated = filesIn([folder]).filter((path) => !current.includes(path));
   if (outdated.length === 0 || isInUse()) return;

@@ -1,5 +1,6 @@
 // `npm run release [-- NODE-ARCHIVE…]`: writes all artifacts of this version to dist/release/, with their checksums.
-// `quorate program` chooses the Node.js of the archive, the Debian package and the image; each official archive adds an archive and a package.
+// `quorate program` chooses the Node.js of the archive, the Debian package and the image; each official archive adds an
+// archive and a package.
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,7 +10,11 @@ import { node } from './tools.mjs';
 const folder = 'dist/release';
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 
-/** @param {string} ending @param {readonly string[]} options of `quorate program` @returns {void} */
+/**
+ * @param {string} ending
+ * @param {readonly string[]} options of `quorate program`
+ * @returns {void}
+ */
 function writeRelease(ending, options) {
   const file = join(folder, `new${ending}`);
   const args = ['dist/bundle/main.js', 'program', file, '--json', ...options];

@@ -1,4 +1,5 @@
-// `npm run screenshots`: writes the pictures in docs/images/ from the real wizard and portal. Needs Chromium, the default ports, and what the server tests need.
+// `npm run screenshots`: writes the pictures in docs/images/ from the real wizard and portal. Needs Chromium, the
+// default ports, and what the server tests need.
 import assert from 'node:assert';
 import { execFileSync, spawn } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,5 +1,5 @@
-// `npm test [-- FILE.test.ts… AVA-OPTIONS]`: builds what has changed, then runs the given test files, or the unit suite.
-// CONTRIBUTING.md describes --suite=NAME[,NAME], --part=K/N, --update, --resume and --save-durations.
+// `npm test [-- FILE.test.ts… AVA-OPTIONS]`: builds what has changed, then runs the given test files, or the unit
+// suite. CONTRIBUTING.md describes --suite=NAME[,NAME], --part=K/N, --update, --resume and --save-durations.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
@@ -20,7 +20,11 @@ function sourcePath(file) {
 /** Whether a test compares with a file that it can also write. */
 const canUpdate = (file) => /QUORATE_UPDATE|support\/screens\.js/.test(readFileSync(file, 'utf8'));
 
-/** Deals the batches out in turn, so that the parts take similar times. @param {string[][]} batches @returns {string[][]} */
+/**
+ * Deals the batches out in turn, so that the parts take similar times.
+ * @param {string[][]} batches
+ * @returns {string[][]}
+ */
 function partOf(batches, part = '1/1') {
   const [, number, count] = (/^(\d+)\/(\d+)$/.exec(part) ?? []).map(Number);
   if (!(number >= 1 && number <= count)) failUsage(`there is no part ${part}: the second of four is --part=2/4`);
@@ -50,11 +54,17 @@ const environment = {
   ...(updates && { QUORATE_UPDATE: '1' }),
 };
 
-/** @param {readonly string[]} batch @returns {string[]} */
+/**
+ * @param {readonly string[]} batch
+ * @returns {string[]}
+ */
 const avaFor = (batch) =>
   batch.length === 1 ? [binOf('ava'), ...batch] : [binOf('ava'), 'test/support/batch.ts', '--', ...batch];
 
-/** The openssl of macOS is LibreSSL, with which dozens of tests would fail: it lacks options, and encodes EC keys differently. */
+/**
+ * The openssl of macOS is LibreSSL, with which dozens of tests would fail: it lacks options, and encodes EC keys
+ * differently.
+ */
 function refuseLibreSsl() {
   const version = spawnSync('openssl', ['version'], { encoding: 'utf8' }).stdout ?? '';
   if (!version.startsWith('LibreSSL')) return;

@@ -31,7 +31,11 @@ export async function outputOf(args, environment) {
   return { code: code ?? 1, output: Buffer.concat(chunks).toString() };
 }
 
-/** Runs a script. If it fails, so does this process, with the same exit code. @param {readonly string[]} args @returns {void} */
+/**
+ * Runs a script. If it fails, so does this process, with the same exit code.
+ * @param {readonly string[]} args
+ * @returns {void}
+ */
 export function node(args) {
   const code = exitCodeOf(args);
   if (code !== 0) process.exit(code);
@@ -49,7 +53,10 @@ export function binOf(name, command = name) {
   return join(folder, typeof bin === 'string' ? bin : bin[command]);
 }
 
-/** @param {string} message @returns {never} */
+/**
+ * @param {string} message
+ * @returns {never}
+ */
 export function failUsage(message) {
   process.stderr.write(`error: ${message}\n`);
   process.exit(2);

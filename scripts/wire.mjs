@@ -16,7 +16,10 @@ const generated = join(source, 'generated');
 const descriptors = join(generated, 'descriptors.js');
 const unused = ['create', 'verify', 'convert', 'delimited', 'typeurl', 'service'].map((method) => `--no-${method}`);
 
-/** @param {readonly string[]} protos @returns {void} */
+/**
+ * @param {readonly string[]} protos
+ * @returns {void}
+ */
 function generate(protos) {
   const pbjs = [binOf('protobufjs-cli', 'pbjs'), '--path', source];
   const json = join(generated, 'descriptors.json');
@@ -48,7 +51,10 @@ function generate(protos) {
   rmSync(json);
 }
 
-/** Compiles the .proto files, with types, if they or the compiler have changed. @returns {void} */
+/**
+ * Compiles the .proto files, with types, if they or the compiler have changed.
+ * @returns {void}
+ */
 export function buildWire() {
   const protos = readdirSync(source)
     .filter((name) => name.endsWith('.proto'))

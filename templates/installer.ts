@@ -45,7 +45,10 @@ function fileSection([name, content]: readonly [string, string]): string {
   return `# FILE ${name}\n${content}`;
 }
 
-/** A tar archive has to follow it. @throws TemplateError */
+/**
+ * A tar archive has to follow it.
+ * @throws {@link TemplateError}
+ */
 export function installerText(installer: InstallerText): string {
   const comment = header(installer).replace(/^/gm, '# ').replace(/ $/gm, '');
   const script = hostScript('installer').replace('\n', () => `\n${comment}\n\n`);

@@ -15,7 +15,10 @@ export function version(): string {
  */
 export const mainScriptPath = fileURLToPath(new URL('../bundle/main.js', import.meta.url));
 
-/** A page of the manual in this installation, for hints. @param page relative to docs/, without `.md` */
+/**
+ * A page of the manual in this installation, for hints.
+ * @param page - relative to docs/, without `.md`
+ */
 export const manualPath = (page: string): string => fileURLToPath(new URL(`../../docs/${page}.md`, import.meta.url));
 
 /** The container image of a version, in manifests of static pods. */

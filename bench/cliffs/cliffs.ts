@@ -23,7 +23,11 @@ const timeoutMs = 120_000;
 const recoveryMs = 10_000;
 const sampleMs = 50;
 
-/** Runs at least one round. @returns how many @throws if one fails or times out */
+/**
+ * Runs at least one round.
+ * @returns how many
+ * @throws if one fails or times out
+ */
 async function repeat({ run }: Operation, site: Site, ms: number): Promise<number> {
   const end = performance.now() + ms;
   const timeout = sleep(timeoutMs, undefined, { ref: false }).then(() => Promise.reject(new Error('timed out')));

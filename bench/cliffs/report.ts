@@ -35,7 +35,7 @@ const misses: Readonly<Record<string, (each: Case) => boolean>> = {
   'Failed on etcd': ({ etcd }) => etcd === undefined,
 };
 
-/** @param worst the first of the operation's cases in `sorted` */
+/** @param worst - the first of the operation's cases in `sorted` */
 function rowOf(worst: Case, sorted: readonly Case[]): readonly (string | number)[] {
   const { operation, shape, included, etcd } = worst;
   const ratios = sorted.filter((each) => each.operation === operation && each.etcd !== undefined).map(timeRatio);

@@ -49,14 +49,20 @@ export class Alarms {
     return this.#raised.some(({ alarm }) => alarm === kind);
   }
 
-  /** Call before an action is applied. @throws ClusterError corrupt, no-space */
+  /**
+   * Call before an action is applied.
+   * @throws {@link ClusterError} `corrupt`, `no-space`
+   */
   checkAction(action: Action): void {
     if (this.#raised.length === 0) return;
     if (touchesData.has(action.kind)) this.checkRead();
     if (this.isRaised('no-space') && quotaCostBytes(action) > 0) throw noSpaceError(this.list('no-space'));
   }
 
-  /** Call before keys or leases are read. @throws ClusterError corrupt */
+  /**
+   * Call before keys or leases are read.
+   * @throws {@link ClusterError} `corrupt`
+   */
   checkRead(): void {
     if (this.#raised.length === 0 || !this.isRaised('corrupt')) return;
     const members = membersOf(this.list('corrupt'));

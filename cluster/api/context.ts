@@ -40,7 +40,7 @@ export interface CallContext extends Requester {
   hold(bytes: number): void;
   /**
    * Counts the response in the budget for ranges instead, and returns that budget. The reservation ends with the call.
-   * @throws ClusterError cancelled if the call has ended
+   * @throws {@link ClusterError} `cancelled` if the call has ended
    */
   useRangeBudget(): RangeBudget;
 }
@@ -139,7 +139,9 @@ export abstract class ServerCall implements CallContext {
     this.#controller?.abort();
   }
 
-  /** Aborts the handler's waits, but leaves the call open until the handler has cleaned up, or has succeeded after all. */
+  /**
+   * Aborts the handler's waits, but leaves the call open until the handler has cleaned up, or has succeeded after all.
+   */
   interrupt(status: Status): void {
     this.#interruption = status;
     this.#controller?.abort();
@@ -234,8 +236,8 @@ export type BidirectionalHandler<Request, Response> = (
 ) => Promise<void>;
 
 /**
- * How a method serves its calls. `unary`: one request and one response; `stream`: server streaming; `bidirectional`: both
- * sides stream. `serve` never rejects.
+ * How a method serves its calls. `unary`: one request and one response; `stream`: server streaming; `bidirectional`:
+ * both sides stream. `serve` never rejects.
  */
 export type ServedMethod =
   | { readonly kind: 'unary' | 'stream'; readonly serve: (message: Buffer, call: ServerCall) => Promise<void> }

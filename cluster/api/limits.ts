@@ -29,9 +29,9 @@ const [nodeMajor = 0, nodeMinor = 0] = process.versions.node.split('.').map(Numb
 export const canRaiseResetLimit = nodeMajor > 22 || (nodeMajor === 22 && nodeMinor >= 10);
 
 /**
- * How many calls a connection may cancel. Cancelling is the normal way to end a watch or a lease renewal, so streams that
- * got a response are exempt. Where nghttp2's limit is fixed, this one is just below it: the connection is then closed
- * gracefully instead of with an error.
+ * How many calls a connection may cancel. Cancelling is the normal way to end a watch or a lease renewal, so streams
+ * that got a response are exempt. Where nghttp2's limit is fixed, this one is just below it: the connection is then
+ * closed gracefully instead of with an error.
  */
 export const cancellationLimit = canRaiseResetLimit
   ? { burst: 10_000, perSecond: 500, exemptsAnsweredStreams: true }

@@ -19,7 +19,10 @@ import type { DeniedRequests } from './denied.js';
 interface Storage {
   size(): number;
   sizeInUse(): number;
-  /** Returns the file's free pages to the file system. @throws ClusterError disk-full */
+  /**
+   * Returns the file's free pages to the file system.
+   * @throws {@link ClusterError} `disk-full`
+   */
   defragment(): Promise<void>;
   /** --quota-backend-bytes: the size at which the NOSPACE alarm is raised. Undefined for no quota. */
   readonly quota: number | undefined;
@@ -44,7 +47,7 @@ export interface ReconfigurationPolicy {
   now(): number;
   /** How long the current connection to a member has existed, in ms; 0 without a connection. */
   connectedMs(id: MemberId): number;
-  /** @throws ClusterError learner-not-ready, member-not-found, no-leader, timeout */
+  /** @throws {@link ClusterError} `learner-not-ready`, `member-not-found`, `no-leader`, `timeout` */
   checkLearnerIsReady(id: MemberId): Promise<void>;
   /** Called after a voting member was added. */
   voterAdded?(id: MemberId): void;

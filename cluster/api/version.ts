@@ -26,7 +26,8 @@ function partsOf(text: string): { readonly major: number; readonly minor: number
 
 /**
  * Parses the target version of a downgrade: "3.5" and "3.5.7" both mean 3.5.0.
- * @throws ClusterError wrong-downgrade-version; invalid-downgrade-target when it is not the previous minor version
+ * @throws {@link ClusterError} `wrong-downgrade-version`; invalid-downgrade-target when it is not the previous minor
+ * version
  */
 export function parseDowngradeTarget(text: string): string {
   const parts = partsOf(text);

@@ -6,8 +6,8 @@ const singleKey = new Uint8Array(0);
 const isOwnerSearch = ({ limit, target }: Range): boolean => limit === 1 && target === 'create';
 
 /**
- * A transaction that makes the same changes and fails in the same cases, for members at which no caller awaits the result.
- * Permissions must be checked on the original.
+ * A transaction that makes the same changes and fails in the same cases, for members at which no caller awaits the
+ * result. Permissions must be checked on the original.
  *
  * Other ranges stay. They can be large, and members wait for a blocked leader only if the entry has blocked them too.
  */

@@ -61,7 +61,10 @@ export interface JwtKeys {
 
 const rsaBitsMin = 2048;
 
-/** Reads and checks the keys. @throws ClusterError flag-refused that lists all problems */
+/**
+ * Reads and checks the keys.
+ * @throws {@link ClusterError} `flag-refused` that lists all problems
+ */
 export async function readJwtKeys({ method, publicKeyFile, privateKeyFile }: JwtOptions): Promise<JwtKeys> {
   const findings: string[] = [];
   // Read one after another, so that the problems are reported in order.

@@ -27,7 +27,7 @@ export class JwtTokens implements SignedTokenProvider {
   /** Verified tokens by digest. A valid signature stays valid until the token expires. */
   readonly #verified = new Map<string, Verified>();
 
-  /** @throws ClusterError flag-refused that lists all problems with the keys */
+  /** @throws {@link ClusterError} `flag-refused` that lists all problems with the keys */
   static async open(options: JwtOptions, now: () => number): Promise<JwtTokens> {
     return new JwtTokens(options, await readJwtKeys(options), now);
   }

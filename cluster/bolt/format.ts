@@ -1,7 +1,8 @@
 import { ClusterError } from '../errors.js';
 
-// bbolt's file format: pages of equal size, each with a header, all numbers little-endian. Pages 0 and 1 are meta pages; the
-// valid one with the higher transaction number applies. A page that needs more space continues on the pages after it.
+// bbolt's file format: pages of equal size, each with a header, all numbers little-endian. Pages 0 and 1 are meta
+// pages; the valid one with the higher transaction number applies. A page that needs more space continues on the pages
+// after it.
 //
 //     page     id u64 · kind u16 · count u16 · overflow u32 (number of continuation pages)
 //     leaf     count x [flags u32 · position u32 · key bytes u32 · value bytes u32], then keys and values

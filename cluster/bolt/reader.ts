@@ -37,7 +37,7 @@ export class BoltReader {
   readonly #file: number;
   readonly #buckets: ReadonlyMap<string, Bucket>;
 
-  /** @throws ClusterError snapshot-refused (cannot be opened), snapshot-damaged */
+  /** @throws {@link ClusterError} `snapshot-refused` (cannot be opened), snapshot-damaged */
   static open(path: string): BoltReader {
     const file = openFile(path);
     try {

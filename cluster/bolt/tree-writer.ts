@@ -20,15 +20,15 @@ interface Level {
 }
 
 /**
- * Builds one bucket's B+ tree from the leaves up while its rows arrive in order. Only the unfinished page of each level is in
- * memory:
+ * Builds one bucket's B+ tree from the leaves up while its rows arrive in order. Only the unfinished page of each level
+ * is in memory:
  *
  *     level 2              [k0 → 7]
  *     level 1   7: [k0 → 3, k2 → 4, k4 → 5 ]   [k6 → 6, k8 → 8]
  *     leaves    3, 4, 5, 6 and 8 are written   [k9, k10, …]
  *
- * A branch is written only when enough children for another one remain: bbolt panics when it deletes below a branch with a
- * single child.
+ * A branch is written only when enough children for another one remain: bbolt panics when it deletes below a branch
+ * with a single child.
  */
 export class TreeWriter {
   readonly #pages: PageWriter;

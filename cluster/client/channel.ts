@@ -88,7 +88,7 @@ export class Channel {
     this.#client = createClient(endpoint, tls, sockets?.get(endpoint.text));
   }
 
-  /** @throws ClusterError */
+  /** @throws {@link ClusterError} */
   call<Shape, Response>(
     method: Method<Shape, unknown, never, Response>,
     request: Shape,
@@ -121,7 +121,7 @@ export class Channel {
   /**
    * The responses of a streaming call, with backpressure. `timeoutMs` applies to each response, but for a watch only to
    * the first, since a watch may be idle for a long time.
-   * @throws ClusterError
+   * @throws {@link ClusterError}
    */
   async *stream<Shape, Response>(
     method: Method<Shape, unknown, never, Response>,

@@ -116,7 +116,7 @@ export class EtcdClient implements AsyncDisposable {
 
   /**
    * Creates a client, which connects on the first call.
-   * @throws ClusterError invalid-argument for an invalid endpoint
+   * @throws {@link ClusterError} `invalid-argument` for an invalid endpoint
    */
   static connect(options: ConnectOptions): EtcdClient {
     return EtcdClient.connectIn(undefined, options);
@@ -172,7 +172,7 @@ export class EtcdClient implements AsyncDisposable {
 
   /**
    * Watches a range of keys. Ends when the caller stops reading or `signal` aborts.
-   * @throws ClusterError `permission-denied`, `compacted`, `connection-failed` when no member answers any more
+   * @throws {@link ClusterError} `permission-denied`, `compacted`, `connection-failed` when no member answers any more
    */
   watch(range: WatchRange, options?: CallOptions): AsyncGenerator<readonly WatchEvent[]> {
     return watch(this.#calls, range, options);
@@ -265,8 +265,8 @@ export class EtcdClient implements AsyncDisposable {
 
   /**
    * Promotes a learner to voter.
-   * @param endpoint the leader's endpoint, because followers of etcd 3.4 do not forward the request
-   * @throws ClusterError `learner-not-ready` while it is behind the leader
+   * @param endpoint - the leader's endpoint, because followers of etcd 3.4 do not forward the request
+   * @throws {@link ClusterError} `learner-not-ready` while it is behind the leader
    */
   async memberPromote(endpoint: string, id: MemberId, options?: CallOptions): Promise<void> {
     await this.#calls.at(endpoint, clusterMethods.memberPromote, { ID: bigIntToLong(id) }, options);

@@ -65,7 +65,7 @@ export class FailoverCaller {
   readonly #ownsChannels: boolean;
   #preferred = 0;
 
-  /** @throws ClusterError invalid-argument for an invalid endpoint, or when there is none */
+  /** @throws {@link ClusterError} `invalid-argument` for an invalid endpoint, or when there is none */
   constructor(
     endpoints: readonly string[],
     tls: ClientTls | undefined,

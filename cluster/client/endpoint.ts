@@ -16,7 +16,7 @@ const defaultPort = 2379;
 
 /**
  * Parses `https://host:port`, `http://host:port` or `host:port`; for the latter, `secure` decides about TLS.
- * @throws ClusterError invalid-argument
+ * @throws {@link ClusterError} `invalid-argument`
  */
 export function parseEndpoint(text: string, secure: boolean): Endpoint {
   const full = text.includes('://') ? text : `${secure ? 'https' : 'http'}://${text}`;
@@ -103,7 +103,10 @@ interface HttpProxy {
 export const proxyForEndpoint = (endpoint: Endpoint, environment: Environment): HttpProxy | undefined =>
   isWithin(near, endpoint.host) ? undefined : configuredProxy(endpoint, environment);
 
-/** etcdctl 3.5 and later use a proxy for private addresses too. @returns undefined if it connects as this client does */
+/**
+ * etcdctl 3.5 and later use a proxy for private addresses too.
+ * @returns undefined if it connects as this client does
+ */
 export function findEtcdctlProxy(
   endpoints: readonly string[],
   environment: Environment,

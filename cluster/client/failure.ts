@@ -21,7 +21,10 @@ const handshakeFailures = [
 /** Why a connection failed. `closed` is without a TLS alert, so it may or may not be a rejection. */
 export type ConnectionFailure = NetworkFailure | (typeof handshakeFailures)[number];
 
-/** Of several endpoints, the first counts. @returns undefined unless the error is `connection-failed` */
+/**
+ * Of several endpoints, the first counts.
+ * @returns undefined unless the error is `connection-failed`
+ */
 export const connectionFailureOf = (error: unknown): ConnectionFailure | undefined => connectionFailuresOf(error)[0];
 
 /** The failure at each endpoint that was tried. */
@@ -153,7 +156,7 @@ function connectionFailed(
   });
 }
 
-/** @param when for example `within 5 s` */
+/** @param when - for example `within 5 s` */
 export const noResponseError = ({ text }: Endpoint, when: string, cause: unknown): ClusterError =>
   new ClusterError('timeout', `${text}: no response ${when}`, {
     endpoint: text,

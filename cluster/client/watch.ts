@@ -16,7 +16,8 @@ const retryPauseMs = 200;
 /**
  * Yields watch events in order and without gaps, one or more revisions at a time. If the connection fails, the watch
  * resumes on the next member.
- * @throws ClusterError `permission-denied`, `compacted`, `cancelled`, `connection-failed` when no member answers
+ * @throws {@link ClusterError} `permission-denied`, `compacted`, `cancelled`, `connection-failed` when no member
+ * answers
  */
 export async function* watch(
   calls: FailoverCaller,

@@ -15,9 +15,9 @@ import type { ConfigFile } from './sources/yaml-settings.js';
 export type MemberConfig = Readonly<ReturnType<typeof memberConfig>>;
 
 /**
- * Reads the configuration of `quorate serve`: etcd's flags in Go's syntax and ETCD_* variables, or a config file instead.
- * The warnings should be logged, one per line.
- * @throws ClusterError flag-refused that lists all problems, also in `details.findings`
+ * Reads the configuration of `quorate serve`: etcd's flags in Go's syntax and ETCD_* variables, or a config file
+ * instead. The warnings should be logged, one per line.
+ * @throws {@link ClusterError} `flag-refused` that lists all problems, also in `details.findings`
  */
 export function readMemberConfig(
   args: readonly string[],
@@ -40,7 +40,10 @@ export type MemberDataConfig = Pick<
   'name' | 'dataDir' | 'walDir' | 'initialCluster' | 'initialClusterToken'
 >;
 
-/** Reads only these flags. @throws ClusterError flag-refused */
+/**
+ * Reads only these flags.
+ * @throws {@link ClusterError} `flag-refused`
+ */
 export function readMemberDataConfig(args: readonly string[]): MemberDataConfig {
   const read = readFlags(args, {});
   checkDataFlags(read);
@@ -125,7 +128,7 @@ const auditLog = (values: FlagValues) =>
 
 export type LogConfig = Readonly<ReturnType<typeof logConfig>>;
 
-/** @throws ClusterError flag-refused for an invalid rotation */
+/** @throws {@link ClusterError} `flag-refused` for an invalid rotation */
 const logConfig = (values: FlagValues) => ({
   logLevel: logLevel(values['log-level']),
   logFormat: values['log-format'],

@@ -17,8 +17,8 @@ type BacklogParts = Pick<
 >;
 
 /**
- * Proposals that raft has not accepted yet, because no leader is reachable, leadership is being transferred, or a window
- * is full. Commands that were lost in a leader change return here. Their callers have deadlines.
+ * Proposals that raft has not accepted yet, because no leader is reachable, leadership is being transferred, or a
+ * window is full. Commands that were lost in a leader change return here. Their callers have deadlines.
  */
 export class ProposalBacklog {
   readonly #parts: BacklogParts;

@@ -12,8 +12,8 @@ export interface InboxLimits {
 const addsEntries = ({ kind }: Message): boolean => kind === 'append' || kind === 'commit' || kind === 'propose';
 
 /**
- * Messages from peers that wait for a turn. Senders that keep to their windows do not fill it. Those up to version 0.5.0
- * can, and then their messages are dropped as if the network had lost them.
+ * Messages from peers that wait for a turn. Senders that keep to their windows do not fill it. Those up to version
+ * 0.5.0 can, and then their messages are dropped as if the network had lost them.
  */
 export class Inbox {
   readonly #limits: InboxLimits;

@@ -40,7 +40,9 @@ export interface DriverDependencies {
   awaited(id: ProposalId): boolean;
   /** The size of all proposals that are awaited. */
   awaitedBytes(): number;
-  /** Called for a proposal that is not in the log. If its client's call has ended, it is no longer awaited afterwards. */
+  /**
+   * Called for a proposal that is not in the log. If its client's call has ended, it is no longer awaited afterwards.
+   */
   withdrawIfUnwanted(id: ProposalId): void;
   /** Called for a proposal that is not in the log, and will not be proposed. */
   refuse(id: ProposalId, reason: 'full'): void;

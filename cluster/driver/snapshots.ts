@@ -15,8 +15,8 @@ const receivedFile = /^received-(\d+)\.db$/;
 const markFile = 'installing.json';
 
 /**
- * Transfers copies of the state between members. An installation replaces both state and log, so its mark is stored until
- * both are done; a member interrupted in between completes the installation at its next start:
+ * Transfers copies of the state between members. An installation replaces both state and log, so its mark is stored
+ * until both are done; a member interrupted in between completes the installation at its next start:
  *
  *   keep      received-INDEX.db is ready; raft decides whether to install it
  *   install   write installing.json; state <- received-INDEX.db; log <- mark; remove installing.json

@@ -66,8 +66,8 @@ export class StateCommitter {
   }
 
   /**
-   * The indexes after which followers will continue, unless that keeps too much of the log. A follower responds to nothing
-   * while it installs a snapshot, so its connection shows whether it is still there.
+   * The indexes after which followers will continue, unless that keeps too much of the log. A follower responds to
+   * nothing while it installs a snapshot, so its connection shows whether it is still there.
    */
   #followerPositions(): readonly Index[] {
     const { log, machine, raft, network, snapshots } = this.#parts;

@@ -36,7 +36,7 @@ export class LeaseDeadlines implements LeaseObserver {
   readonly #heap = new Heap<Timer>((a, b) => a.wakesAt < b.wakesAt);
   #leading = false;
 
-  /** @param now milliseconds since some fixed point; never decreases */
+  /** @param now - milliseconds since some fixed point; never decreases */
   constructor(now: () => number) {
     this.#now = now;
   }

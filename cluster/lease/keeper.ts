@@ -75,13 +75,17 @@ export class LeaseKeeper {
 
   /**
    * Renews a lease. Returns its time to live in seconds; undefined when it does not exist.
-   * @throws ClusterError permission-denied, auth-old-revision, user-empty; no-leader, timeout, too-many-requests, stopped
+   * @throws {@link ClusterError} `permission-denied`, `auth-old-revision`, `user-empty`; no-leader, timeout,
+   * too-many-requests, stopped
    */
   renew(id: LeaseId, caller: Caller | undefined): Promise<number | undefined> {
     return this.#ask({ kind: 'renew', id, caller });
   }
 
-  /** Returns a lease's remaining seconds, rounded down; undefined when it does not exist. @throws as `renew` */
+  /**
+   * Returns a lease's remaining seconds, rounded down; undefined when it does not exist.
+   * @throws The errors of `renew`
+   */
   remaining(id: LeaseId): Promise<number | undefined> {
     return this.#ask({ kind: 'remaining', id, caller: undefined });
   }
@@ -91,12 +95,17 @@ export class LeaseKeeper {
     return this.#parts.deadlines.inOrder(leases);
   }
 
-  /** Answers requests from another member that considers this one the leader. @throws ClusterError not-leader */
+  /**
+   * Answers requests from another member that considers this one the leader.
+   * @throws {@link ClusterError} `not-leader`
+   */
   async answer(requests: Uint8Array): Promise<Uint8Array> {
     return encodeLeaseResponses(await this.#asLeader(decodeLeaseRequests(requests)));
   }
 
-  /** Call on every leader change. Repeats the batches sent to another leader, which may hang until the leases expire. */
+  /**
+   * Call on every leader change. Repeats the batches sent to another leader, which may hang until the leases expire.
+   */
   leaderIs(leader: MemberId): void {
     if (leader === noMember) return;
     for (const [reject, sentTo] of this.#unanswered)

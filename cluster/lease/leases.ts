@@ -49,7 +49,7 @@ export class Leases {
     return this.#leases.values();
   }
 
-  /** @throws ClusterError lease-exists, lease-ttl-too-large, lease-not-found (for id 0) */
+  /** @throws {@link ClusterError} `lease-exists`, `lease-ttl-too-large`, `lease-not-found` (for id 0) */
   grant(id: LeaseId, seconds: number): void {
     if (id === noLease) throw notFound(id);
     checkLeaseTtl(seconds);
@@ -59,7 +59,7 @@ export class Leases {
     this.#follower?.granted(lease);
   }
 
-  /** @throws ClusterError lease-not-found */
+  /** @throws {@link ClusterError} `lease-not-found` */
   require(id: LeaseId): Lease {
     const lease = this.get(id);
     if (lease === undefined) throw notFound(id);
@@ -91,7 +91,7 @@ export class Leases {
   }
 }
 
-/** @throws ClusterError lease-ttl-too-large */
+/** @throws {@link ClusterError} `lease-ttl-too-large` */
 export function checkLeaseTtl(seconds: number): void {
   if (seconds <= maxLeaseTtlSeconds) return;
   const message = `a TTL of ${seconds} s exceeds the limit of ${maxLeaseTtlSeconds} s`;

@@ -16,7 +16,7 @@ export class OutageDetector {
   /** The commit index at `#availableAt`. A renewal that arrived then waits until it is applied. */
   #awaitedIndex = 0;
 
-  /** @param intervalMs the longest regular time between calls of `check` */
+  /** @param intervalMs - the longest regular time between calls of `check` */
   constructor(intervalMs: number, now: number) {
     this.#intervalMs = intervalMs;
     this.#availableAt = now;

@@ -35,7 +35,7 @@ export const encodeLeaseRequests = (requests: readonly LeaseRequest[]): Uint8Arr
     })),
   }).finish();
 
-/** @throws ClusterError invalid-argument */
+/** @throws {@link ClusterError} `invalid-argument` */
 export const decodeLeaseRequests = (bytes: Uint8Array): readonly LeaseRequest[] =>
   readable(() => quorate.LeaseRequests.decode(bytes)).requests.map(({ id, renew, user, authRevision: at }) => ({
     kind: renew ? 'renew' : 'remaining',
@@ -46,7 +46,7 @@ export const decodeLeaseRequests = (bytes: Uint8Array): readonly LeaseRequest[] 
 export const encodeLeaseResponses = (answers: readonly LeaseResponse[]): Uint8Array =>
   quorate.LeaseAnswers.encode({ answers: answers.map(answerMessage) }).finish();
 
-/** @throws ClusterError invalid-argument */
+/** @throws {@link ClusterError} `invalid-argument` */
 export const decodeLeaseResponses = (bytes: Uint8Array): readonly LeaseResponse[] =>
   readable(() => quorate.LeaseAnswers.decode(bytes)).answers.map(answerOf);
 
@@ -81,7 +81,7 @@ export interface LeaseHandlerDependencies {
   readonly deadlines: LeaseDeadlines;
   readonly leadership: ConfirmedLeadership;
   readonly metrics?: LeaseMetrics | undefined;
-  /** @throws ClusterError when the caller may not keep the lease alive */
+  /** @throws {@link ClusterError} when the caller may not keep the lease alive */
   readonly check: (caller: Caller | undefined, lease: LeaseId) => void;
 }
 
@@ -89,7 +89,7 @@ export interface LeaseHandlerDependencies {
  * Answers requests on the leader, after confirming that it still leads: a partitioned leader would extend leases
  * without its successor knowing (etcd#20418). Renewals may rely on a recent read index, time-to-live requests need a
  * new one.
- * @throws ClusterError not-leader, and what `linearize` throws
+ * @throws {@link ClusterError} `not-leader`, and what `linearize` throws
  */
 export async function handleLeaseRequests(
   { lessor, deadlines, leadership, check, metrics }: LeaseHandlerDependencies,
@@ -156,7 +156,10 @@ export class ConfirmedLeadership {
     return appliedIndex >= commitIndex;
   }
 
-  /** Confirms leadership with a new read index. @throws what `linearize` throws */
+  /**
+   * Confirms leadership with a new read index.
+   * @throws what `linearize` throws
+   */
   async renew(term: Term): Promise<void> {
     const { consensus, clock, certainMs } = this.#parts;
     const until = clock.now() + certainMs;

@@ -85,7 +85,10 @@ function findAuthority(reader: BlockReader): StringSpan | undefined {
   return undefined;
 }
 
-/** Skips the representations without a string. @returns the first byte of the next literal field; undefined at the end */
+/**
+ * Skips the representations without a string.
+ * @returns the first byte of the next literal field; undefined at the end
+ */
 function skipToLiteral(reader: BlockReader): number | undefined {
   for (let first = reader.peek(); first !== undefined; first = reader.peek()) {
     if (isIndexedField(first)) reader.integer(7);

@@ -24,9 +24,9 @@ const waits = ({ bytes, type, flags: set }: Frame, unread: Buffer): boolean =>
   type === frameTypes.settings && set === 0 && bytes.length === http2FrameHeaderBytes && unread.length === 0;
 
 /**
- * Reads a connection up to its first request, and puts back what the client has sent. Clients that do not wait for the server are
- * left alone; those that do not acknowledge its settings within `answerMs` are disconnected.
- * @param settings the server's; Node sends them again
+ * Reads a connection up to its first request, and puts back what the client has sent. Clients that do not wait for the
+ * server are left alone; those that do not acknowledge its settings within `answerMs` are disconnected.
+ * @param settings - the server's; Node sends them again
  * @returns what Node has to read: nearly always the socket itself
  */
 export async function awaitFirstRequest(socket: Socket, settings: Settings, answerMs: number): Promise<Duplex> {
@@ -40,8 +40,8 @@ export async function awaitFirstRequest(socket: Socket, settings: Settings, answ
 const nothingProcessed = Buffer.alloc(8);
 
 /**
- * Ends a connection that Node has not got yet. The client may be sending its first request, and learns that it can safely
- * send it to another member.
+ * Ends a connection that Node has not got yet. The client may be sending its first request, and learns that it can
+ * safely send it to another member.
  */
 export function turnAway(socket: Socket): void {
   if (!socket.writable) return;

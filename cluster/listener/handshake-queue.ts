@@ -5,7 +5,9 @@ import type { Socket } from 'node:net';
 
 /** A machine with many clients gets its next responses when it has dealt with these. */
 const maxActivePerAddress = 16;
-/** If none of an address's handshakes ends in this time, they no longer count, so that they don't block the next ones. */
+/**
+ * If none of an address's handshakes ends in this time, they no longer count, so that they don't block the next ones.
+ */
 const stalledMs = 1000;
 
 interface Origin {
@@ -26,7 +28,7 @@ export class HandshakeQueue {
     this.#begin = begin;
   }
 
-  /** @param socket whose first TLS record has arrived */
+  /** @param socket - whose first TLS record has arrived */
   add(socket: Socket): void {
     const address = socket.remoteAddress ?? '';
     const origin = this.#origins.get(address) ?? this.#addOrigin(address);

@@ -4,7 +4,7 @@ import type { Cancel } from '../clock.js';
 /**
  * Closes each idle connection once it has received nothing for `lingerMs`. Closing it at once would fail a request that
  * is on its way. The resulting TCP reset could also discard responses that the client has not read (RFC 9112 9.6).
- * @param findIdle returns the connections that have no request in progress
+ * @param findIdle - returns the connections that have no request in progress
  */
 export function closeWhenQuiet(findIdle: () => readonly Socket[], lingerMs: number): Cancel {
   let bytesReadBefore = new Map<Socket, number>();

@@ -39,7 +39,7 @@ export interface ListenerOptions extends Http1Handlers {
    * Handles a connection that uses HTTP/2, after the TLS handshake: `server.emit('connection', socket)` of
    * `node:http2`, or `injectConnection` of grpc-js's
    * `server.createConnectionInjector(ServerCredentials.createInsecure())`. Without it, only HTTP/1.1 is offered.
-   * @param transport what to read and write in place of the socket
+   * @param transport - what to read and write in place of the socket
    */
   readonly serveHttp2?: (socket: Socket, transport: Duplex) => void;
   /** The HTTP/2 server's settings, needed to support old etcd clients (first-request.ts). */
@@ -104,8 +104,8 @@ export class Listener {
   #isClosing = false;
 
   /**
-   * @throws ClusterError address-in-use with the process that uses the port, if it can be found; flag-refused when the
-   * address does not belong to this machine
+   * @throws {@link ClusterError} `address-in-use` with the process that uses the port, if it can be found; flag-refused
+   * when the address does not belong to this machine
    */
   static async open(options: ListenerOptions): Promise<Listener> {
     const listener = new Listener(options);

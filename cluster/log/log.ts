@@ -67,7 +67,7 @@ export class Log implements LogView {
 
   /**
    * Creates a log that is empty after `mark`. `identity` says which member the log belongs to; it is stored as is.
-   * @throws ClusterError `data-dir-refused` when the folder contains a log, `disk-full`, `log-damaged`.
+   * @throws {@link ClusterError} `data-dir-refused` when the folder contains a log, `disk-full`, `log-damaged`.
    */
   static async create(
     disk: Disk,
@@ -83,7 +83,8 @@ export class Log implements LogView {
 
   /**
    * Opens a log, and removes an incomplete write at its end.
-   * @throws ClusterError `log-damaged` with path and offset; `data-dir-refused` for another format version or a missing log.
+   * @throws {@link ClusterError} `log-damaged` with path and offset; `data-dir-refused` for another format version or a
+   * missing log.
    */
   static async open(disk: Disk, folder: string, options: LogOptions = {}): Promise<Log> {
     const { content, obsolete } = await recoverLog(disk, folder, preallocationOf(options));
@@ -94,7 +95,10 @@ export class Log implements LogView {
     return log;
   }
 
-  /** Reads the identity of the log in a folder without reading the whole log. @throws ClusterError as `open` */
+  /**
+   * Reads the identity of the log in a folder without reading the whole log.
+   * @throws The errors of `open`
+   */
   static async identityIn(disk: Disk, folder: string): Promise<Uint8Array> {
     const newest = (await disk.list(folder)).filter((name) => parseSegmentSequence(name) !== undefined).at(-1);
     if (newest === undefined) throw new ClusterError('data-dir-refused', `${folder} contains no log`, { folder });
@@ -163,7 +167,7 @@ export class Log implements LogView {
     return this.#hardState;
   }
 
-  /** @throws ClusterError `log-damaged` when an entry can no longer be read. */
+  /** @throws {@link ClusterError} `log-damaged` when an entry can no longer be read. */
   entries(from: Index, to: Index, maxBytes: number): readonly Entry[] | undefined {
     if (from < this.#table.first) return undefined;
     const end = Math.min(to, this.#table.last + 1);

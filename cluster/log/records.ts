@@ -11,8 +11,9 @@
 //         +16  body, padded with zeros to a multiple of 8
 //      …  zeros, written ahead of the records: fdatasync is twice as fast when the file need not be extended
 //
-// The first record is the head; its CRC is the salt of the records after it. So a record is only valid in its own file at its
-// own offset: left-over bytes of other files, or an entry's data that looks like a record, are never taken for records.
+// The first record is the head; its CRC is the salt of the records after it. So a record is only valid in its own file
+// at its own offset: left-over bytes of other files, or an entry's data that looks like a record, are never taken for
+// records.
 
 import { crc32c } from '@node-rs/crc32';
 import { type Index, memberId, index as toIndex, term as toTerm } from '../numbers.js';

@@ -6,8 +6,9 @@ import { type Preallocation, type Segment, zeros } from './segment.js';
 
 // Distinguishes a torn tail from damage, by what follows the last complete record.
 //
-// Batches are written one at a time: a batch is written only once the previous one is durable, and before that no caller
-// gets a response. Each record stores where its batch starts. So a complete record whose batch starts after a bad place is a
+// Batches are written one at a time: a batch is written only once the previous one is durable, and before that no
+// caller gets a response. Each record stores where its batch starts. So a complete record whose batch starts after a
+// bad place is a
 // witness: the bad place was durable once, and may have been acknowledged. Without a witness the bad place belongs to the
 // last batch written.
 //
@@ -20,15 +21,16 @@ import { type Preallocation, type Segment, zeros } from './segment.js';
 // A closed log ends with its own witness, and the next segment's head is the witness for a full one: there
 // every bit flip is detected. A segment that does not end where the next one's head says is damaged in any case.
 //
-// A truncated file also looks torn, but is too short. At least half a chunk of zeros is written ahead of the records before a
-// batch is durable. Crashes and a full disk leave most of these zeros after the last batch; a truncated file has almost none.
+// A truncated file also looks torn, but is too short. At least half a chunk of zeros is written ahead of the records
+// before a batch is durable. Crashes and a full disk leave most of these zeros after the last batch; a truncated file
+// has almost none.
 
 const scanBytes = 1 << 20;
 const pageBytes = 4096;
 
 /**
  * Checks the end of the last segment: refuses damage, clears a torn tail, and makes the remaining records durable.
- * @param isClosed whether the log was closed, so that nothing can be missing after the last complete record
+ * @param isClosed - whether the log was closed, so that nothing can be missing after the last complete record
  */
 export async function repairTail(
   segment: Segment,

@@ -10,7 +10,10 @@ interface CorruptionOptions {
   readonly peers: () => readonly MemberId[];
   readonly hashKeys: (at: Revision) => Promise<KvHash>;
   readonly ask: AskPeer;
-  /** Has a member check its data file, and stop if that is damaged. @throws ClusterError store-damaged, timeout */
+  /**
+   * Has a member check its data file, and stop if that is damaged.
+   * @throws {@link ClusterError} `store-damaged`, `timeout`
+   */
   readonly verify: (member: MemberId) => Promise<unknown>;
   readonly linearize: () => Promise<void>;
   /** Raises the CORRUPT alarm for a member, or for member 0 when it is unclear whose data is wrong. */
@@ -32,7 +35,7 @@ export class CorruptionChecker {
 
   /**
    * Compares this member's data before it serves clients. The majority is right; peers that do not answer are ignored.
-   * @throws ClusterError corrupt
+   * @throws {@link ClusterError} `corrupt`
    */
   async atStart(): Promise<void> {
     const { self, logger } = this.#options;
@@ -58,7 +61,9 @@ export class CorruptionChecker {
     );
   }
 
-  /** Raises the alarm where data differs, unless a damaged file explains it: the alarm would block healthy members too. */
+  /**
+   * Raises the alarm where data differs, unless a damaged file explains it: the alarm would block healthy members too.
+   */
   async now(): Promise<void> {
     const { self, linearize, hashKeys, logger, raise } = this.#options;
     const { own, peers } = await this.#commonHashes();
@@ -166,7 +171,7 @@ export class HashKvResponder {
     this.#hashKeys = hashKeys;
   }
 
-  /** @throws ClusterError compacted, future-revision, stopped */
+  /** @throws {@link ClusterError} `compacted`, `future-revision`, `stopped` */
   async answer(request: Uint8Array): Promise<Uint8Array> {
     const at = revision(int64ToNumber(etcdserverpb.HashKVRequest.decode(request).revision));
     const { hash, compacted = -1, latest, revision: upTo } = await this.#hashOf(at);
@@ -198,7 +203,7 @@ export class HashKvResponder {
  */
 const maxAsks = 12;
 
-/** @throws ClusterError the peer's own error, connection-failed, timeout */
+/** @throws {@link ClusterError} the peer's own error, connection-failed, timeout */
 async function askForHash(ask: AskPeer, peer: MemberId, at: Revision): Promise<KvHash> {
   const request = etcdserverpb.HashKVRequest.encode({ revision: at }).finish();
   return hashOf(await retryOnTimeout(() => ask(peer, request)));

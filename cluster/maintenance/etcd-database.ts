@@ -36,7 +36,7 @@ function metaRows(snapshot: SnapshotReader, state: EtcdRaftState, compactAt: Uin
 
 /**
  * Keeps keys, leases, users and roles. Drops the old cluster's members, alarms, cluster version and pending downgrade.
- * @throws ClusterError snapshot-damaged, cancelled
+ * @throws {@link ClusterError} `snapshot-damaged`, `cancelled`
  */
 export async function writeEtcdDatabase(
   snapshot: SnapshotReader,

@@ -26,11 +26,11 @@ const keysAtOnce = 500;
  *     "key"  5_0 /a=1   9_0 /a=2   9_1 /b=1   11_0t /b        compacted at 9
  *             omitted             included at 10, omitted at 11
  *
- * Compacted changes only count if they are still current at the given revision; later ones always count. So the
- * hash does not depend on how far a member has progressed with removing compacted rows. If no key exists at that revision,
- * etcd omits nothing, and everything that the compaction kept is included. If a restore has raised the revision, etcd's row
- * without a key counts as one.
- * @throws ClusterError compacted, future-revision, cancelled, stopped
+ * Compacted changes only count if they are still current at the given revision; later ones always count. So the hash
+ * does not depend on how far a member has progressed with removing compacted rows. If no key exists at that revision,
+ * etcd omits nothing, and everything that the compaction kept is included. If a restore has raised the revision, etcd's
+ * row without a key counts as one.
+ * @throws {@link ClusterError} `compacted`, `future-revision`, `cancelled`, `stopped`
  */
 export async function hashKeys(view: ReadView, at: Revision, signal?: AbortSignal): Promise<KvHash> {
   const revisions = new Revisions(view.table);

@@ -3,7 +3,8 @@
 //     key     revision u64 · '_' · number of the change in it u64 · 't' if it is a deletion; all big-endian
 //     value   mvccpb.KeyValue: key 1, create_revision 2, mod_revision 3, version 4, value 5, lease 6; for a deletion only the key
 //
-// Written by hand for speed, because a snapshot may have a million rows. The bytes must equal etcd's, because they are hashed.
+// Written by hand for speed, because a snapshot may have a million rows. The bytes must equal etcd's, because they are
+// hashed.
 
 import type { Row } from '../bolt/index.js';
 import { writeUint64 } from '../bytes.js';
@@ -55,7 +56,10 @@ function encodeKeyValue({ key, value, create, version, lease, tombstone }: Recor
   return encodeFields(key, numbers, value, BigInt.asUintN(64, lease));
 }
 
-/** Key and value are views into the bytes. @throws Error when they are not a KeyValue message */
+/**
+ * Key and value are views into the bytes.
+ * @throws Error when they are not a KeyValue message
+ */
 export function decodeKeyValue(bytes: Uint8Array): Pick<Record, 'key' | 'value' | 'create' | 'version' | 'lease'> {
   const message = mvccpb.KeyValue.decode(bytes);
   return {

@@ -39,17 +39,20 @@ export class Maintenance {
     this.#metrics = options.metrics ?? new Metrics();
   }
 
-  /** @throws ClusterError compacted, future-revision, cancelled, stopped */
+  /** @throws {@link ClusterError} `compacted`, `future-revision`, `cancelled`, `stopped` */
   hashKeys(at: Revision, signal?: AbortSignal): Promise<KvHash> {
     return this.#timed(this.#metrics.hashKeysSeconds, (view) => hashKeys(view, at, signal));
   }
 
-  /** @throws ClusterError cancelled, stopped */
+  /** @throws {@link ClusterError} `cancelled`, `stopped` */
   hash(signal?: AbortSignal): Promise<number> {
     return this.#timed(this.#metrics.hashSeconds, (view) => hashState(view, signal));
   }
 
-  /** Slowly reads the whole data file and checks it for damage. @throws ClusterError store-damaged, stopped */
+  /**
+   * Slowly reads the whole data file and checks it for damage.
+   * @throws {@link ClusterError} `store-damaged`, `stopped`
+   */
   verify(): Promise<void> {
     return this.#viewed((view) => view.verify(() => setTimeout(verifyPauseMs)));
   }
@@ -71,8 +74,8 @@ export class Maintenance {
   }
 
   /**
-   * Writes a snapshot, which never contains damaged data. The caller must close it. @throws ClusterError store-damaged,
-   * too-many-requests, disk-full, cancelled, stopped
+   * Writes a snapshot, which never contains damaged data. The caller must close it.
+   * @throws {@link ClusterError} `store-damaged`, `too-many-requests`, `disk-full`, `cancelled`, `stopped`
    */
   async snapshot(signal?: AbortSignal): Promise<SnapshotFile> {
     const { folder, term } = this.#options;
@@ -123,7 +126,10 @@ export class Maintenance {
 /** Keys excluded from the hash, because they legitimately differ between members or over time. */
 const leftOut: ReadonlySet<string> = new Set([metaKeys.index, metaKeys.term, metaKeys.version]);
 
-/** etcd's Hash: CRC-32C of all buckets, as a snapshot contains them. @throws ClusterError cancelled, stopped */
+/**
+ * etcd's Hash: CRC-32C of all buckets, as a snapshot contains them.
+ * @throws {@link ClusterError} `cancelled`, `stopped`
+ */
 async function hashState(view: ReadView, signal?: AbortSignal): Promise<number> {
   let hash = 0;
   for (const { name, lots } of toEtcdBuckets(view, term(0), signal)) {
@@ -148,7 +154,7 @@ class SnapshotFile {
   readonly bytes: number;
   readonly #file: FileHandle;
 
-  /** @throws ClusterError disk-full, and errors of the buckets */
+  /** @throws {@link ClusterError} `disk-full`, and errors of the buckets */
   static async write(folder: string, buckets: readonly Bucket[]): Promise<SnapshotFile> {
     const file = await nameless(folder);
     try {

@@ -20,7 +20,7 @@ const maxKeys = 1_000_000;
 /**
  * Does not verify the file's checksum.
  * @returns the keys that exist at the snapshot's revision, as Latin-1 strings
- * @throws ClusterError snapshot-refused, snapshot-damaged, cancelled
+ * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`, `cancelled`
  */
 export async function listSnapshotKeys(
   path: string,
@@ -48,7 +48,10 @@ export async function listSnapshotKeys(
   }
 }
 
-/** Yields batches of about a megabyte at most. @param keys from `listSnapshotKeys` */
+/**
+ * Yields batches of about a megabyte at most.
+ * @param keys - from `listSnapshotKeys`
+ */
 export async function* readSnapshotEntries(
   path: string,
   keys: readonly SnapshotKey[],

@@ -9,7 +9,10 @@ export interface SnapshotMember {
   readonly learner: boolean;
 }
 
-/** The members of the cluster that a snapshot was saved from. @throws ClusterError snapshot-refused, snapshot-damaged */
+/**
+ * The members of the cluster that a snapshot was saved from.
+ * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`
+ */
 export function readSnapshotMembers(path: string): readonly SnapshotMember[] {
   const snapshot = SnapshotReader.open(path);
   try {

@@ -12,7 +12,7 @@ const maxKeys = 1000;
 
 /**
  * Reads up to 1,000 keys with a prefix, as text. Scans the whole file.
- * @throws ClusterError snapshot-refused, snapshot-damaged, cancelled
+ * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`, `cancelled`
  */
 export async function readSnapshotRange(
   path: string,

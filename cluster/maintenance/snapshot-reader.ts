@@ -35,7 +35,7 @@ export interface SnapshotReadOptions {
 export class SnapshotReader {
   readonly file: BoltReader;
 
-  /** @throws ClusterError snapshot-refused, snapshot-damaged */
+  /** @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged` */
   static open(path: string): SnapshotReader {
     return new SnapshotReader(BoltReader.open(path));
   }
@@ -54,7 +54,8 @@ export class SnapshotReader {
 
   /**
    * Computes the SHA-256 of the database and compares it with the digest at the end of the file. `missing`: the file
-   * has no digest, because it comes from a data folder. @throws ClusterError snapshot-damaged, cancelled
+   * has no digest, because it comes from a data folder.
+   * @throws {@link ClusterError} `snapshot-damaged`, `cancelled`
    */
   async digest({
     signal,
@@ -98,7 +99,10 @@ export class SnapshotReader {
     for (const portion of batchRows(this.file.rows('key'))) yield portion.map((row) => this.#change(row));
   }
 
-  /** Visits each row without allocating its bytes, which `visit` must not keep. @throws ClusterError cancelled */
+  /**
+   * Visits each row without allocating its bytes, which `visit` must not keep.
+   * @throws {@link ClusterError} `cancelled`
+   */
   async scan(bucket: string, visit: (row: Row) => void, signal?: AbortSignal): Promise<void> {
     let rows = 0;
     let bytes = 0;
@@ -197,7 +201,10 @@ export interface SnapshotStatus {
   readonly hasDigest: boolean;
 }
 
-/** Reads the whole file. @throws ClusterError snapshot-refused, snapshot-damaged, cancelled */
+/**
+ * Reads the whole file.
+ * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`, `cancelled`
+ */
 export async function snapshotStatus(path: string, reading: SnapshotReadOptions = {}): Promise<SnapshotStatus> {
   const snapshot = SnapshotReader.open(path);
   try {

@@ -9,7 +9,10 @@ export interface SnapshotSummary {
   readonly hasDigest: boolean;
 }
 
-/** Reads the whole file. @throws ClusterError snapshot-refused, snapshot-damaged, cancelled */
+/**
+ * Reads the whole file.
+ * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`, `cancelled`
+ */
 export async function summarizeSnapshot(
   path: string,
   prefix: string,

@@ -17,7 +17,10 @@ interface ClientPorts extends Pick<ListenerOptions, 'tls'> {
   readonly closing: CleanupStack;
 }
 
-/** Opens the ports for clients. @returns their addresses */
+/**
+ * Opens the ports for clients.
+ * @returns their addresses
+ */
 export async function serveClients(ports: ClientPorts): Promise<readonly Address[]> {
   const { config, logger, state, tls, closing } = ports;
   const front = new GrpcServer({
@@ -99,8 +102,9 @@ interface OpenFiles {
 }
 
 /**
- * Computes how many connections clients may use. Some file descriptors are reserved, because a member that cannot open files must stop.
- * @param max the process's limit for open files, which Node has raised to the hard limit
+ * Computes how many connections clients may use. Some file descriptors are reserved, because a member that cannot open
+ * files must stop.
+ * @param max - the process's limit for open files, which Node has raised to the hard limit
  */
 export function fileDescriptorBudget(max = processLimit('Max open files')): OpenFiles {
   if (max === undefined) return { maxConnections: 100_000 };

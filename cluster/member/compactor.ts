@@ -59,7 +59,10 @@ export class Compactor {
     if (this.#parts.state.keys.compactionPending) this.#debt.charge(work);
   }
 
-  /** Resolves once the rows are removed. @throws ClusterError cancelled, stopped */
+  /**
+   * Resolves once the rows are removed.
+   * @throws {@link ClusterError} `cancelled`, `stopped`
+   */
   async done(signal?: AbortSignal): Promise<void> {
     while (this.#parts.state.keys.compactionPending) {
       if (this.#isStopped)

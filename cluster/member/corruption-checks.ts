@@ -64,7 +64,7 @@ export class CorruptionMonitor {
     ];
   }
 
-  /** @throws ClusterError corrupt */
+  /** @throws {@link ClusterError} `corrupt` */
   async atStart(): Promise<void> {
     if (this.#parts.config.featureGates.InitialCorruptCheck) await this.#check.atStart();
   }

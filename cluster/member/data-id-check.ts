@@ -29,16 +29,16 @@ interface DataIdCheckOptions {
 /**
  * Prevents a member that lost its data from voting and acknowledging entries as if it still had them.
  *
- * Raft requires members that never forget. An empty data folder looks the same on a new member and on one whose disk was
- * replaced; only the other members know the difference. So each data folder has an id. Before a member with an empty folder
- * takes part for the first time, the other members must accept its id and store it:
+ * Raft requires members that never forget. An empty data folder looks the same on a new member and on one whose disk
+ * was replaced; only the other members know the difference. So each data folder has an id. Before a member with an
+ * empty folder takes part for the first time, the other members must accept its id and store it:
  *
  *     m2 (new)      data 5f..  ->  m1, m3: accepted and stored               m2 takes part
  *     m2 (emptied)  data c1..  ->  m1 or m3: refused, m2 started with 5f..   m2 stops
  *
- * A member of a new cluster needs the acceptance of all others: otherwise members that lost their data could found a new
- * cluster while the one that still has it is down. Once one member has it, the others need only that member's acceptance. A
- * joining member needs a majority of the others: any two majorities have a member in common.
+ * A member of a new cluster needs the acceptance of all others: otherwise members that lost their data could found a
+ * new cluster while the one that still has it is down. Once one member has it, the others need only that member's
+ * acceptance. A joining member needs a majority of the others: any two majorities have a member in common.
  *
  * A founding member that is not participating yet has acknowledged nothing, and accepts any id from the others.
  * It may hear that one of them has lost its data in the meantime; so an acceptance counts only while the ids that this
@@ -60,7 +60,8 @@ export class DataIdCheck {
   }
 
   /**
-   * Resolves when this member may participate in raft. @throws ClusterError data-dir-refused when it has lost its data
+   * Resolves when this member may participate in raft.
+   * @throws {@link ClusterError} `data-dir-refused` when it has lost its data
    */
   async admitted(): Promise<void> {
     const { dataIds, clock } = this.#options;
@@ -72,7 +73,8 @@ export class DataIdCheck {
       const missing = others.filter(({ id }) => this.#acceptedWith.get(id) !== dataIds.members);
       const isAccepted = this.#isFounder ? missing.length === 0 : 2 * missing.length < others.length;
       if (isAccepted || dataIds.isConfirmed) return dataIds.confirm();
-      // A founder that has accepted this one may have started since. Its answer then suffices, even if a missing one is gone.
+      // A founder that has accepted this one may have started since. Its answer then suffices, even if a missing one is
+      // gone.
       for (const member of isLate && this.#isBeginning ? others : missing) void this.#askMember(member);
       await new Promise<void>((resolve) => void clock.after(againMs, resolve));
       if (this.#refusal !== undefined) throw this.#refusal;
@@ -154,7 +156,10 @@ export class DataIdCheck {
     return this.#isFounder && !hasRun && !dataIds.isConfirmed;
   }
 
-  /** Stores the data ids from a member's response. @param hasBegun see #answer */
+  /**
+   * Stores the data ids from a member's response.
+   * @param hasBegun - see #answer
+   */
   #learn(from: MemberId, ids: DataIdMap, hasBegun: unknown): Promise<void> {
     const { dataIds } = this.#options;
     if (!this.#isBeginning) return dataIds.add(ids);

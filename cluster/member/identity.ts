@@ -22,7 +22,7 @@ interface Origin {
 
 /**
  * The initial cluster according to the flags, and this member's identity in it.
- * @param restored the restored mark in the member's data, if it was restored from a snapshot
+ * @param restored - the restored mark in the member's data, if it was restored from a snapshot
  */
 export function deriveInitialIdentity(
   config: MemberConfig,
@@ -39,9 +39,9 @@ export function deriveInitialIdentity(
 }
 
 /**
- * Determines the member's identity. Existing data takes precedence over the flags, because the cluster may have changed since
- * it was created.
- * @throws ClusterError data-dir-refused, flag-refused, connection-failed
+ * Determines the member's identity. Existing data takes precedence over the flags, because the cluster may have changed
+ * since it was created.
+ * @throws {@link ClusterError} `data-dir-refused`, `flag-refused`, `connection-failed`
  */
 export async function resolveMemberIdentity(
   config: MemberConfig,
@@ -68,8 +68,10 @@ const patienceMs = 5000;
 const againMs = 250;
 
 /**
- * Finds this member's entry in a running cluster (--initial-cluster-state=existing), by the peer URLs that it was added with.
- * @throws ClusterError flag-refused when the flags do not match the cluster; connection-failed when no member answers
+ * Finds this member's entry in a running cluster (--initial-cluster-state=existing), by the peer URLs that it was added
+ * with.
+ * @throws {@link ClusterError} `flag-refused` when the flags do not match the cluster; connection-failed when no member
+ * answers
  */
 export async function joinCluster(
   config: MemberConfig,

@@ -35,7 +35,7 @@ const declaration = z.strictObject({
 
 /**
  * Reads the file named by `--initial-access-file`: the users, roles and permissions of a new cluster.
- * @throws ClusterError flag-refused with the file and all problems in it
+ * @throws {@link ClusterError} `flag-refused` with the file and all problems in it
  */
 export async function readInitialAccess(path: string): Promise<AccessDeclaration> {
   const refuse = (reason: string, cause: unknown) =>

@@ -15,9 +15,10 @@ interface OpenedLog {
 }
 
 /**
- * Opens the member's log, or creates it. The log is created last during a first start. So a state without log and entries
- * belongs to an interrupted first start; a state with entries has lost its log, and the member must not vote again.
- * @throws ClusterError data-dir-refused, log-damaged, disk-full
+ * Opens the member's log, or creates it. The log is created last during a first start. So a state without log and
+ * entries belongs to an interrupted first start; a state with entries has lost its log, and the member must not vote
+ * again.
+ * @throws {@link ClusterError} `data-dir-refused`, `log-damaged`, `disk-full`
  */
 export async function openLog(
   disk: Disk,
@@ -57,8 +58,8 @@ export async function restoreInitialMembers(
 
 /**
  * Checks that the log contains all entries that were applied or known to be committed, because they were durable. Call
- * after an interrupted snapshot installation was completed, which replaces the state first. @throws ClusterError
- * log-damaged
+ * after an interrupted snapshot installation was completed, which replaces the state first.
+ * @throws {@link ClusterError} `log-damaged`
  */
 export function checkLogCoversApplied(log: Log, appliedIndex: number, dir: DataDir): void {
   const last = log.lastIndex();
@@ -81,7 +82,10 @@ const lost = (dir: DataDir, what: string): ClusterError =>
     hint: 'restore the folder, or go back to the latest snapshot: quorate snapshot restore FILE',
   });
 
-/** @throws ClusterError flag-refused if another member leads: --force-new-cluster would destroy a working cluster */
+/**
+ * @throws {@link ClusterError} `flag-refused` if another member leads: --force-new-cluster would destroy a working
+ * cluster
+ */
 export function rejectForceIfLeaderExists(leader: Member | undefined): void {
   if (leader === undefined) return;
   throw new ClusterError(
@@ -94,10 +98,11 @@ export function rejectForceIfLeaderExists(leader: Member | undefined): void {
 }
 
 /**
- * Implements --force-new-cluster, for the last member that has the data. Treats its whole log as committed, because a killed member
- * has acknowledged more than its last stored commit index, and appends a committed entry that removes all other members. No
- * majority has agreed to this, so no other member may still be running. Data that only the others had is lost.
- * @throws ClusterError data-dir-refused when this member has no state
+ * Implements --force-new-cluster, for the last member that has the data. Treats its whole log as committed, because a
+ * killed member has acknowledged more than its last stored commit index, and appends a committed entry that removes all
+ * other members. No majority has agreed to this, so no other member may still be running. Data that only the others had
+ * is lost.
+ * @throws {@link ClusterError} `data-dir-refused` when this member has no state
  */
 export async function forceNewCluster(log: Log, state: MemberState, self: MemberId): Promise<void> {
   if (state.membership.voters.length === 0) {

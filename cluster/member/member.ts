@@ -55,9 +55,10 @@ export class Member implements AsyncDisposable {
   #failure: ClusterError | undefined;
 
   /**
-   * Resolves once clients are served, after the cluster's initial users and roles are in force. When it rejects, also after
-   * `signal` is aborted, everything is closed again.
-   * @throws ClusterError flag-refused, certificate-refused, address-in-use, data-dir-refused, log-damaged, store-damaged, disk-full, stopped
+   * Resolves once clients are served, after the cluster's initial users and roles are in force. When it rejects, also
+   * after `signal` is aborted, everything is closed again.
+   * @throws {@link ClusterError} `flag-refused`, `certificate-refused`, `address-in-use`, `data-dir-refused`,
+   * `log-damaged`, `store-damaged`, `disk-full`, `stopped`
    */
   static async start(options: MemberOptions, signal: AbortSignal): Promise<Member> {
     const member = new Member(options);

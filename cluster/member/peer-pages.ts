@@ -65,7 +65,10 @@ export function learnerReadiness(
 const timeoutMs = 5000;
 const maxBytes = 4 << 20;
 
-/** Sends a GET request to a member's peer URL. @throws ClusterError connection-failed with the reason */
+/**
+ * Sends a GET request to a member's peer URL.
+ * @throws {@link ClusterError} `connection-failed` with the reason
+ */
 async function ask(url: string, path: string, material: TlsMaterial | undefined): Promise<unknown> {
   try {
     return JSON.parse(await text(new URL(path, url), material));
@@ -103,7 +106,7 @@ export interface KnownCluster {
   readonly members: readonly Member[];
 }
 
-/** @throws ClusterError connection-failed */
+/** @throws {@link ClusterError} `connection-failed` */
 export async function fetchMembers(url: string, material: TlsMaterial | undefined): Promise<KnownCluster> {
   const answer = await ask(url, membersPath, material);
   const cluster = parsed(answer);
@@ -143,7 +146,7 @@ export async function fetchLeader(
   return Promise.any(asked).catch(() => undefined);
 }
 
-/** @throws ClusterError connection-failed */
+/** @throws {@link ClusterError} `connection-failed` */
 export async function fetchLearnerReadiness(
   url: string,
   id: MemberId,

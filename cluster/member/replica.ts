@@ -74,7 +74,7 @@ export class Replica {
   /** Whether the other members have already accepted this member's data. */
   readonly #isAdmitted: boolean;
 
-  /** @throws ClusterError data-dir-refused, log-damaged, store-damaged, disk-full */
+  /** @throws {@link ClusterError} `data-dir-refused`, `log-damaged`, `store-damaged`, `disk-full` */
   static async open(options: ReplicaOptions): Promise<Replica> {
     const { dir, identity, initialMembers, tokens, disk, metrics = new Metrics() } = options;
     const proposals = new PendingProposals(identity.memberId, randomCounterStart(options.random), metrics);
@@ -255,7 +255,10 @@ export class Replica {
     return this.#proposals.size;
   }
 
-  /** Returns the state file's free space to the file system. @throws ClusterError disk-full, stopped */
+  /**
+   * Returns the state file's free space to the file system.
+   * @throws {@link ClusterError} `disk-full`, `stopped`
+   */
   async defragment(): Promise<void> {
     const { logger } = this.#options;
     const before = this.state.size;

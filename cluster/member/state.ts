@@ -65,7 +65,7 @@ export class MemberState implements StateMachine {
   /** The work that the current entry has added. */
   #work = 0;
 
-  /** @throws ClusterError store-damaged, disk-full */
+  /** @throws {@link ClusterError} `store-damaged`, `disk-full` */
   static async open({ store }: DataDir, options: StateOptions): Promise<MemberState> {
     const backendOptions = { path: join(store, 'data.mdb'), inline: options.inline ?? false };
     return new MemberState(await Backend.open(backendOptions), backendOptions, options);
@@ -182,7 +182,10 @@ export class MemberState implements StateMachine {
     this.#metrics.copySeconds.observe((performance.now() - began) / 1000);
   }
 
-  /** Returns the file's free pages to the file system. Reads and writes continue. @throws ClusterError disk-full */
+  /**
+   * Returns the file's free pages to the file system. Reads and writes continue.
+   * @throws {@link ClusterError} `disk-full`
+   */
   defragment(): Promise<void> {
     return this.#inTurn(() => this.#defragment());
   }

@@ -93,7 +93,8 @@ export class Members {
 
   /**
    * Applies a membership change from the entry at `at`.
-   * @throws ClusterError member-exists, member-not-found, peer-url-exists, too-many-learners, not-learner, not-enough-started
+   * @throws {@link ClusterError} `member-exists`, `member-not-found`, `peer-url-exists`, `too-many-learners`,
+   * `not-learner`, `not-enough-started`
    */
   change(change: MemberChange, at: Index): readonly Member[] {
     const before = this.list();

@@ -58,7 +58,10 @@ function assertMajority(started: number, voters: number): void {
   throw new ClusterError('not-enough-started', message, { started, voters });
 }
 
-/** The members after a change. @param removed ids that must not return */
+/**
+ * The members after a change.
+ * @param removed - ids that must not return
+ */
 export function applyMemberChange(
   members: readonly Member[],
   removed: ReadonlySet<MemberId>,

@@ -176,7 +176,8 @@ export const deleteOperation = (what: Bytes | KeyRange): DeleteRange => ({
 export const everything: KeyRange = { key: Uint8Array.of(0), end: Uint8Array.of(0) };
 
 /**
- * The range of all keys that start with `prefix`. It ends at the next prefix: the last byte below 0xff is increased by one.
+ * The range of all keys that start with `prefix`. It ends at the next prefix: the last byte below 0xff is increased by
+ * one.
  * @example keysWithPrefix('/app/') // key "/app/", end "/app0"
  */
 export function keysWithPrefix(prefix: Bytes): KeyRange {

@@ -16,8 +16,8 @@ export class Semaphore {
   }
 
   /**
-   * @param weight at most the capacity
-   * @throws ClusterError cancelled if the signal aborts while the operation is waiting
+   * @param weight - at most the capacity
+   * @throws {@link ClusterError} `cancelled` if the signal aborts while the operation is waiting
    */
   async run<Result>(weight: number, caller: Cancellable, operation: () => Promise<Result>): Promise<Result> {
     if (this.#waiting.size === 0 && weight <= this.#available) this.#available -= weight;

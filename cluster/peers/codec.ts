@@ -67,7 +67,7 @@ const entryFields = (entry: Entry): quorate.PeerEntry.$Properties => ({
 
 /**
  * Decodes a batch. `from` and `to` come from the stream, where they were verified.
- * @throws ClusterError invalid-argument when the bytes are not a batch, or come from a later version
+ * @throws {@link ClusterError} `invalid-argument` when the bytes are not a batch, or come from a later version
  */
 export function decodeBatch(bytes: Uint8Array, from: MemberId, to: MemberId): readonly Message[] {
   try {

@@ -30,8 +30,8 @@ export interface DialOptions {
 
 /**
  * Connects to a peer and opens a stream that the peer accepts. The stream ends at the latest when `stop` fires.
- * @throws ClusterError connection-failed; certificate-refused when the other side is not `peer`; the peer's reason when it
- * refuses the stream
+ * @throws {@link ClusterError} `connection-failed`; certificate-refused when the other side is not `peer`; the peer's
+ * reason when it refuses the stream
  */
 export async function dial(
   dialing: DialOptions,

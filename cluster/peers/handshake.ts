@@ -39,9 +39,9 @@ const refuseCluster = (message: string, details: Readonly<Record<string, unknown
 };
 
 /**
- * Checks whether a stream comes from the member that it claims, and returns that member. `certificate` is the connection's
- * verified one; undefined in a cluster without TLS, where senders cannot be verified.
- * @throws ClusterError wrong-cluster, member-removed, member-not-found, certificate-refused
+ * Checks whether a stream comes from the member that it claims, and returns that member. `certificate` is the
+ * connection's verified one; undefined in a cluster without TLS, where senders cannot be verified.
+ * @throws {@link ClusterError} `wrong-cluster`, `member-removed`, `member-not-found`, `certificate-refused`
  */
 export function authenticatePeer(
   headers: IncomingHttpHeaders,
@@ -78,7 +78,9 @@ export function authenticatePeer(
 const removed = (id: MemberId): ClusterError =>
   new ClusterError('member-removed', `member ${formatHexId(id)} was removed from the cluster`, { id: formatHexId(id) });
 
-/** @throws ClusterError certificate-refused when the certificate does not belong to `peer`, or not only to it */
+/**
+ * @throws {@link ClusterError} `certificate-refused` when the certificate does not belong to `peer`, or not only to it
+ */
 export function assertPeerCertificate(
   certificate: X509Certificate,
   peer: Peer,
@@ -98,8 +100,8 @@ export function assertPeerCertificate(
 
 const idOf = (text: string | string[] | undefined): MemberId => memberId(parseHexId(text) ?? 0n);
 
-// Opens a stream between two members: an HTTP/1.1 upgrade request (RFC 9110 7.8) with the hello in its headers, and a response
-// that accepts it. After that the connection carries frames (peer-stream.ts).
+// Opens a stream between two members: an HTTP/1.1 upgrade request (RFC 9110 7.8) with the hello in its headers, and a
+// response that accepts it. After that the connection carries frames (peer-stream.ts).
 
 const protocol = 'quorate-peer';
 
@@ -107,8 +109,8 @@ export const isUpgrade = ({ upgrade }: IncomingHttpHeaders): boolean => upgrade 
 
 /**
  * Sends the upgrade request. Resolves once the other side has accepted.
- * @throws ClusterError the reason for a refusal; wrong-cluster when the other side is not a member of this version; Error when
- * it does not answer in time
+ * @throws {@link ClusterError} the reason for a refusal; wrong-cluster when the other side is not a member of this
+ * version; Error when it does not answer in time
  */
 export function requestUpgrade(
   socket: Socket,
@@ -141,7 +143,10 @@ const noMember = (status: number | undefined): ClusterError =>
     { hint: sameVersion },
   );
 
-/** Accepts the request. @param head the bytes received after the request */
+/**
+ * Accepts the request.
+ * @param head - the bytes received after the request
+ */
 export function acceptUpgrade(socket: Socket, head: Buffer): void {
   if (head.length > 0) socket.unshift(head);
   socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${protocol}\r\n\r\n`);
@@ -200,8 +205,8 @@ const hostsOf = (peer: Peer): readonly string[] => peer.urls.map((url) => parseA
  * 4. It has a name that the operator has allowed for members (`allowed`): all members may share such a certificate.
  * 5. It has a wildcard that matches one of the peer's hosts: the members in that domain may share it.
  *
- * A member that has not started yet has no name: it matches any certificate that is valid for its host and belongs to no
- * other member.
+ * A member that has not started yet has no name: it matches any certificate that is valid for its host and belongs to
+ * no other member.
  *
  * So members on one machine, which share 127.0.0.1, are distinguished by name, and members with certificates of other
  * tools by address. Example with m1 and m2 at 127.0.0.1 and m3 at 10.0.0.3:

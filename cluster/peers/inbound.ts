@@ -51,7 +51,7 @@ export class InboundStreams {
 
   /**
    * Handles a request to open a stream. The TLS handshake is complete.
-   * @param head the bytes received after the request
+   * @param head - the bytes received after the request
    */
   serve(request: IncomingMessage, socket: Socket, head: Buffer): void {
     socket.on('error', () => {});

@@ -51,7 +51,7 @@ export class PeerLink {
   #toldUnreachable = false;
   #wasConnected = false;
 
-  /** @param stop closes the connection permanently */
+  /** @param stop - closes the connection permanently */
   constructor(peer: Peer, dialing: DialOptions, logger: Logger, events: PeerEvents, stop: AbortSignal) {
     this.peer = peer;
     this.#dialing = dialing;

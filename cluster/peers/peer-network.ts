@@ -86,7 +86,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   #onStranger: (stranger: Peer) => void = () => {};
   #removed: ReadonlySet<MemberId> = new Set();
 
-  /** @throws ClusterError address-in-use, flag-refused */
+  /** @throws {@link ClusterError} `address-in-use`, `flag-refused` */
   static async open(options: PeerNetworkOptions): Promise<TcpPeerNetwork> {
     const network = new TcpPeerNetwork(options);
     await removeStaleSnapshots(options.snapshotFolder);

@@ -30,7 +30,7 @@ export class RpcClient {
   #stream: Promise<PeerStream> | undefined;
   #id = 0;
 
-  /** @param stop fails all requests with its reason */
+  /** @param stop - fails all requests with its reason */
   constructor(peer: Peer, dialing: DialOptions, stop: AbortSignal) {
     this.peer = peer;
     this.#dialing = dialing;
@@ -38,7 +38,10 @@ export class RpcClient {
     stop.addEventListener('abort', () => this.#failAll(stop.reason));
   }
 
-  /** @throws ClusterError connection-failed, timeout, too-many-requests, cancelled, and the peer's own errors */
+  /**
+   * @throws {@link ClusterError} `connection-failed`, `timeout`, `too-many-requests`, `cancelled`, and the peer's own
+   * errors
+   */
   async ask(topic: string, request: Uint8Array): Promise<Uint8Array> {
     if (this.#open.size >= maxOpen)
       throw new ClusterError('too-many-requests', `${maxOpen} requests to ${this.peer.name} are unanswered`);
@@ -153,13 +156,13 @@ export const encodeRpcError = (id: number, error: unknown): Uint8Array =>
     text: messageOf(error),
   }).finish();
 
-/** @throws ClusterError invalid-argument */
+/** @throws {@link ClusterError} `invalid-argument` */
 export function decodeRpcResponse(bytes: Uint8Array): PeerAnswer {
   const { id, answer, code, text } = decodeOrThrow('an answer', () => quorate.PeerAnswer.decode(bytes));
   return { id: int64ToNumber(id), answer, ...(code === '' ? {} : { failure: errorFromCode(code, text) }) };
 }
 
-/** @throws ClusterError invalid-argument when `decode` throws */
+/** @throws {@link ClusterError} `invalid-argument` when `decode` throws */
 export function decodeOrThrow<Message>(what: string, decode: () => Message): Message {
   try {
     return decode();

@@ -103,9 +103,9 @@ export async function removeStaleSnapshots(folder: string): Promise<void> {
 }
 
 /**
- * Writes a snapshot to a new file as it arrives; the file is verified and synced when the promise resolves. At most a few
- * messages are in memory.
- * @throws ClusterError snapshot-damaged, disk-full, connection-failed; the file is then removed
+ * Writes a snapshot to a new file as it arrives; the file is verified and synced when the promise resolves. At most a
+ * few messages are in memory.
+ * @throws {@link ClusterError} `snapshot-damaged`, `disk-full`, `connection-failed`; the file is then removed
  */
 export async function receiveSnapshot(stream: PeerStream, peer: Peer, folder: string): Promise<ReceivedSnapshot> {
   await mkdir(folder, { recursive: true, mode: 0o700 });

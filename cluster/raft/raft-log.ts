@@ -167,7 +167,8 @@ interface Write {
 }
 
 /**
- * Tracks up to which index the log is durable while several writes are in flight. Writes finish in the order they were taken.
+ * Tracks up to which index the log is durable while several writes are in flight. Writes finish in the order they were
+ * taken.
  *
  * Example:
  *

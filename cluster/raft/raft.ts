@@ -124,8 +124,8 @@ export class Raft {
   }
 
   /**
-   * A follower forwards the request to its leader. The leader appends no proposals during a transfer, and gives up after
-   * an election timeout.
+   * A follower forwards the request to its leader. The leader appends no proposals during a transfer, and gives up
+   * after an election timeout.
    */
   transferLeadership(to: MemberId): void {
     this.#behaviour.transferLeadership(to);
@@ -195,8 +195,8 @@ export class Raft {
   }
 
   /**
-   * Reports that a member's process seems to have ended. If it was the leader, the election starts at once. A wrong report is harmless:
-   * members that still hear the leader grant no pre-vote.
+   * Reports that a member's process seems to have ended. If it was the leader, the election starts at once. A wrong
+   * report is harmless: members that still hear the leader grant no pre-vote.
    */
   reportStopped(id: MemberId): void {
     if (this.#leading !== undefined || id !== this.#core.leader) return;
@@ -204,7 +204,10 @@ export class Raft {
     else this.#follow(this.#core.term, noMember);
   }
 
-  /** Reports that applying an entry took this many ticks. The other members may be silent for longer (README.md, "Slow entries"). */
+  /**
+   * Reports that applying an entry took this many ticks. The other members may be silent for longer (README.md, "Slow
+   * entries").
+   */
   reportSlowEntry(ticks: number): void {
     if (this.#core.leader !== noMember) this.#core.timer.suspend(slowEntryPatience * ticks);
   }

@@ -163,8 +163,8 @@ export function isMemberChain(chain: readonly CertificateId[], authorities: read
 }
 
 /**
- * Verifies the signatures up to a trusted CA again: Node reports a chain by names alone, so the other side could send a decoy that
- * hides the CA which OpenSSL has verified.
+ * Verifies the signatures up to a trusted CA again: Node reports a chain by names alone, so the other side could send a
+ * decoy that hides the CA which OpenSSL has verified.
  */
 export function isSignedChain(chain: readonly CertificateId[], authorities: readonly X509Certificate[]): boolean {
   const certificates = chain.map(({ raw }) => new X509Certificate(raw));
@@ -181,8 +181,8 @@ export function isSignedChain(chain: readonly CertificateId[], authorities: read
 export const replacedCaPrefix = '51756F72';
 
 /**
- * The number under which a revocation list names a CA that its issuer has replaced. Only the root could revoke the real serial
- * number, which may also be too short to be unique.
+ * The number under which a revocation list names a CA that its issuer has replaced. Only the root could revoke the real
+ * serial number, which may also be too short to be unique.
  */
 export const replacedCaSerial = ({ holder }: CertificateId): string =>
   replacedCaPrefix + Buffer.from(holder, 'base64').toString('hex', 0, 16).toUpperCase();

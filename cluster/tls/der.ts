@@ -19,7 +19,10 @@ const malformed = (): never => {
   throw new Error('it is not DER');
 };
 
-/** Reads the value at `offset`. @throws Error when there is none */
+/**
+ * Reads the value at `offset`.
+ * @throws Error when there is none
+ */
 function valueAt(bytes: Buffer, offset: number): DerValue {
   const tag = bytes[offset] ?? malformed();
   if ((tag & 0x1f) === 0x1f) malformed();
@@ -34,13 +37,19 @@ function valueAt(bytes: Buffer, offset: number): DerValue {
   return { tag, content: bytes.subarray(start, start + length), whole: bytes.subarray(offset, start + length) };
 }
 
-/** Reads exactly one value. @throws Error */
+/**
+ * Reads exactly one value.
+ * @throws Error
+ */
 export function readDer(bytes: Buffer): DerValue {
   const value = valueAt(bytes, 0);
   return value.whole.length === bytes.length ? value : malformed();
 }
 
-/** The values inside another one. @throws Error */
+/**
+ * The values inside another one.
+ * @throws Error
+ */
 export function derItems({ content }: DerValue): readonly DerValue[] {
   const items: DerValue[] = [];
   for (let offset = 0; offset < content.length; ) {
@@ -51,7 +60,10 @@ export function derItems({ content }: DerValue): readonly DerValue[] {
   return items;
 }
 
-/** The items of a sequence. @throws Error when the value is not a sequence */
+/**
+ * The items of a sequence.
+ * @throws Error when the value is not a sequence
+ */
 export const derSequence = (value: DerValue | undefined): readonly DerValue[] =>
   value?.tag === derTags.sequence ? derItems(value) : malformed();
 

@@ -54,7 +54,7 @@ export function describeHandshakeFailure(error: NodeJS.ErrnoException, socket?: 
 /**
  * With TLS 1.2, OpenSSL also finds no shared cipher suite if the client does not offer the curve of the server's key
  * (RFC 8422, section 5.1).
- * @param certificate the server's, in PEM
+ * @param certificate - the server's, in PEM
  * @returns undefined for other failures and other types of keys
  */
 export function describeCurveFailure({ code }: NodeJS.ErrnoException, certificate: string): string | undefined {

@@ -33,7 +33,7 @@ export class TlsMaterial {
   #state: string;
   #broken: { readonly reason: string; told: boolean } | undefined;
 
-  /** @throws ClusterError certificate-refused */
+  /** @throws {@link ClusterError} `certificate-refused` */
   constructor(files: TlsFiles, options: TlsMaterialOptions) {
     this.files = files;
     this.#logger = options.logger;

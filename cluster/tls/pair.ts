@@ -24,7 +24,7 @@ type Part = keyof TlsFiles;
 const refuse = (file: string, reason: string, hint: string, cause?: unknown): ClusterError =>
   new ClusterError('certificate-refused', `${file}: ${reason}`, { file, reason, hint, cause });
 
-/** @throws ClusterError certificate-refused with the file and its problem */
+/** @throws {@link ClusterError} `certificate-refused` with the file and its problem */
 export function readTlsPair(files: TlsFiles, protocol: TlsProtocol): TlsPair {
   const cert = read(files, 'cert');
   const key = read(files, 'key');

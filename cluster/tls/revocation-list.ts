@@ -23,7 +23,7 @@ interface Crl {
 
 /**
  * Reads and verifies all revocation lists in a file: one in DER, or any number in PEM.
- * @param authorities the CAs whose lists are accepted
+ * @param authorities - the CAs whose lists are accepted
  * @throws Error with a reason for the user
  */
 export function readCrls(content: Buffer, authorities: readonly X509Certificate[]): readonly Crl[] {

@@ -41,14 +41,15 @@ interface Slice {
 }
 
 /**
- * Unsynced watchers: they started in the past, or their client did not read for a while. They get their events from the history,
- * in slices between which other work runs. Watchers at the same position share a slice:
+ * Unsynced watchers: they started in the past, or their client did not read for a while. They get their events from the
+ * history, in slices between which other work runs. Watchers at the same position share a slice:
  *
  *     history      1 ──────────── 40 ──────────────── 90
  *     watchers     A from 1       B from 35        C from 88
  *     slices       [1..20] A   [88..90] C   [21..40] A B   [41..60] A B   …
  *
- * Every other slice is for the watchers near the end, so that a client that reconnects need not wait for one that reads all.
+ * Every other slice is for the watchers near the end, so that a client that reconnects need not wait for one that reads
+ * all.
  */
 export class UnsyncedWatchers {
   readonly #options: CatchUpOptions;

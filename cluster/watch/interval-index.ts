@@ -1,5 +1,6 @@
-// An interval tree: finds the intervals that contain a key without visiting the others. It is a treap: sorted by `from`, then
-// `to`, and a heap by random weights, which keeps it shallow for any insertion order. Each node stores the last end below it:
+// An interval tree: finds the intervals that contain a key without visiting the others. It is a treap: sorted by
+// `from`, then `to`, and a heap by random weights, which keeps it shallow for any insertion order. Each node stores the
+// last end below it:
 //
 //                 [c, e) last k                 visit f: only the right branch, because nothing on the left
 //          [a, c) last d      [d, k) last k     ends after f
@@ -24,7 +25,7 @@ type Branch<Item> = Node<Item> | undefined;
 export class IntervalIndex<Item> {
   #root: Branch<Item>;
 
-  /** @param to exclusive; `unboundedEnd` for a range without end */
+  /** @param to - exclusive; `unboundedEnd` for a range without end */
   add(from: string, to: string, item: Item): void {
     this.#root = insert(this.#root, from, to, item);
   }

@@ -28,8 +28,8 @@ const defaultLimits: WatchLimits = {
 };
 
 /**
- * Distributes changes to watchers. Synced watchers get all changes applied in the same event loop turn in one response, at its
- * end. Unsynced ones are handled by `UnsyncedWatchers`.
+ * Distributes changes to watchers. Synced watchers get all changes applied in the same event loop turn in one response,
+ * at its end. Unsynced ones are handled by `UnsyncedWatchers`.
  *
  * ```text
  *   apply 7, 8, 9 ──note──▶ watchers of these keys collect ──end of the turn──▶ one response each, revision 9

@@ -165,7 +165,8 @@ export class WatchStream implements WatchEventSink, AsyncIterableIterator<WatchM
 
   /**
    * Passes each response to `take` as soon as there is one and `take` is ready. Resolves at the end of the stream.
-   * @param take returns undefined when it is ready for the next response, otherwise a promise that resolves when it is
+   * @param take - returns undefined when it is ready for the next response, otherwise a promise that resolves when it
+   * is
    * @throws the error passed to `fail`, and what `take` rejects with
    */
   async deliver(take: (answer: WatchMessage) => Promise<unknown> | undefined): Promise<void> {

@@ -1,7 +1,10 @@
 import test from 'ava';
 import { TurnBudget } from '../../cluster/turn-budget.js';
 
-/** Runs jobs of four steps on a simulated clock. Returns the jobs in the order of their steps, and the steps in each turn. */
+/**
+ * Runs jobs of four steps on a simulated clock. Returns the jobs in the order of their steps, and the steps in each
+ * turn.
+ */
 async function run(jobs: number, stepMs: number, otherWorkMs: number) {
   let now = 0;
   const budget = new TurnBudget(() => now);

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { WriteDebt } from '../../cluster/write-debt.js';
 
-/** @param done how much of a payment the job does */
+/** @param done - how much of a payment the job does */
 function createDebt(done = (work: number): number => work) {
   const immediates: (() => void)[] = [];
   const payments: number[] = [];

@@ -5,7 +5,7 @@ import type { Answer, Server } from './server.js';
 
 const isChange = (command: object): command is Change => 'fields' in command;
 
-/** @param latest the server's revision before the command */
+/** @param latest - the server's revision before the command */
 export function askAuth(server: Server, command: AuthCommand, latest: number): Promise<Answer> {
   if (command.kind === 'authenticate') return signIn(server, command);
   const { user, command: inner } = command;

@@ -3,7 +3,7 @@ import type { KeyCommand } from './key-commands.js';
 import { deleteRequest, putRequest, rangeRequest, txnRequest } from './key-requests.js';
 import type { Answer, Server } from './server.js';
 
-/** @param latest the server's revision before the command */
+/** @param latest - the server's revision before the command */
 export function askKeys(server: Server, command: KeyCommand, latest: number, user?: string): Promise<Answer> {
   switch (command.kind) {
     case 'range':

@@ -9,8 +9,8 @@ import { plain, relative } from './plain.js';
 import type { Server } from './server.js';
 import { startBoth } from './servers.js';
 
-// What the API server of Kubernetes asks of its store, call by call: lists in pages, writes that are guarded by the revision that was read,
-// leases for events, watches from a revision with progress, and its own compactions.
+// What the API server of Kubernetes asks of its store, call by call: lists in pages, writes that are guarded by the
+// revision that was read, leases for events, watches from a revision with progress, and its own compactions.
 
 type Txn = etcdserverpb.TxnRequest.$Properties;
 

@@ -1,7 +1,8 @@
 import { fc } from '../support/fast-check.js';
 import { type KeyCommand, keyCommand } from './key-commands.js';
 
-// What can be asked of leases, as data. None is so short that it ends meanwhile. Puts of key-commands.ts attach keys to 101 and 102.
+// What can be asked of leases, as data. None is so short that it ends meanwhile. Puts of key-commands.ts attach keys to
+// 101 and 102.
 
 const id = fc.constantFrom(101, 102, 102, 77);
 

@@ -3,7 +3,7 @@ import { askKeys } from './keys.js';
 import type { LeaseCommand } from './lease-commands.js';
 import type { Answer, Server } from './server.js';
 
-/** @param latest the server's revision before the command */
+/** @param latest - the server's revision before the command */
 export function askLeases(server: Server, command: LeaseCommand, latest: number): Promise<Answer> {
   switch (command.kind) {
     case 'leaseGrant':

@@ -14,7 +14,9 @@ const isEmptyList = (value: unknown): boolean => Array.isArray(value) && value.l
 /** Rounded: seconds pass between one server's answer and the other's. */
 const timeLeft = (seconds: number): number => (seconds > 10 ? Math.round(seconds / 50) * 50 : seconds);
 
-/** A real etcd lists leases by the time they have left, on a follower in no order, and a lease's keys in no order ever. */
+/**
+ * A real etcd lists leases by the time they have left, on a follower in no order, and a lease's keys in no order ever.
+ */
 const unordered = new Set(['leases', 'keys']);
 
 function fieldOf(name: string, field: unknown): unknown {
@@ -25,7 +27,10 @@ function fieldOf(name: string, field: unknown): unknown {
 
 const byText = (a: unknown, b: unknown): number => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1);
 
-/** Without fields that have their default, which servers may write or leave out; bytes as text, 64-bit numbers as numbers. */
+/**
+ * Without fields that have their default, which servers may write or leave out; bytes as text, 64-bit numbers as
+ * numbers.
+ */
 export function plain(value: unknown): unknown {
   if (Long.isLong(value)) return value.toNumber();
   if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');

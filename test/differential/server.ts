@@ -19,7 +19,7 @@ export class Server {
     });
   }
 
-  /** @param user in whose name, once `signIn` has been called for it; undefined: nobody's */
+  /** @param user - in whose name, once `signIn` has been called for it; undefined: nobody's */
   call<Request, Response>(
     method: Method<Request, unknown, never, Response>,
     request: Request,

@@ -13,7 +13,10 @@ const sentinel = Buffer.from('sentinel');
 const sentinelId = 1000;
 const deadlineMs = 10_000;
 
-/** One watch stream of a server, and what came on it for each watch: its creation, events, however they were put together in responses, its end. */
+/**
+ * One watch stream of a server, and what came on it for each watch: its creation, events, however they were put
+ * together in responses, its end.
+ */
 export class Watches {
   readonly seen = new Map<number, unknown[]>();
   readonly #server: Server;
@@ -46,7 +49,10 @@ export class Watches {
     else this.#stream.write(request);
   }
 
-  /** Resolves once everything up to now has come: a change on a key of its own arrives after it on every watch that keeps up. */
+  /**
+   * Resolves once everything up to now has come: a change on a key of its own arrives after it on every watch that
+   * keeps up.
+   */
   async settle(): Promise<void> {
     await this.#ask({ createRequest: { key: sentinel, watchId: sentinelId } });
     await this.#server.ask(kvMethods.put, { key: sentinel });

@@ -116,7 +116,10 @@ export class Cluster {
       expectExit(command, await this.site.quorate([...command.split(' ').slice(1), '--yes']), code);
   }
 
-  /** Runs a shell command on the administrator's machine, where clients run too. @returns its output */
+  /**
+   * Runs a shell command on the administrator's machine, where clients run too.
+   * @returns its output
+   */
   async shell(command: string): Promise<string> {
     const output = await execute(this.site.onAdminMachine('timeout', '30', 'sh', '-ec', command), { no_proxy: '*' });
     return expectExit(command, output, 0).stdout;

@@ -22,7 +22,10 @@ export const newKit = (cluster: Cluster, user: string): Kit => kitIn(join(cluste
 
 export const clientUrl = ({ host, clientPort }: Member): string => `https://${host}:${clientPort}`;
 
-/** Sends a request to every member. @returns the responses */
+/**
+ * Sends a request to every member.
+ * @returns the responses
+ */
 export function request(cluster: Cluster, kit: Kit, words: string, expected: Outcome = 'allowed'): Promise<string[]> {
   return cluster.atEveryMember(async (member) => {
     const credentials = { ...kit, endpoints: [clientUrl(member)] };

@@ -17,7 +17,10 @@ export const firstPortal = (cluster: Cluster): object => ({
 export const fetchPage = (cluster: Cluster, url: string, ca = cluster.file('kits/app/ca.crt')): Promise<string> =>
   cluster.shell(`curl -sS --fail-with-body --cacert ${ca} '${url}'`);
 
-/** Asks for a certificate for a new key. @param proof an invitation's code, or a job's token */
+/**
+ * Asks for a certificate for a new key.
+ * @param proof - an invitation's code, or a job's token
+ */
 export async function enrol(cluster: Cluster, url: string, proof: object): Promise<X509Certificate> {
   const key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ type: 'spki', format: 'pem' });
   const body = JSON.stringify({ ...proof, key });
@@ -34,7 +37,10 @@ export async function installedSettings(cluster: Cluster): Promise<string> {
   return cluster.onHost('m1', `cat ${join(folder, 'portal/portal.json')}`);
 }
 
-/** Writes NAME.crt and NAME.key outside DIR. @param altName such as `IP:127.0.0.1` */
+/**
+ * Writes NAME.crt and NAME.key outside DIR.
+ * @param altName - such as `IP:127.0.0.1`
+ */
 export function createSelfSigned(cluster: Cluster, name: string, altName: string): Promise<string> {
   const key = `-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${cluster.file(`${name}.key`)}`;
   const subject = `-subj /CN=${name} -addext subjectAltName=${altName}`;

@@ -1,4 +1,5 @@
-// node provider-process.js SETTINGS: OIDC providers, and an HTTP proxy in front of them, on the administrator's machine.
+// node provider-process.js SETTINGS: OIDC providers, and an HTTP proxy in front of them, on the administrator's
+// machine.
 
 import { once } from 'node:events';
 import { appendFileSync, readFileSync } from 'node:fs';

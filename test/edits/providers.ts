@@ -44,7 +44,10 @@ export async function startProviders(cluster: Cluster): Promise<void> {
   assert.equal(message, 'listening');
 }
 
-/** Signs in as a browser would. @returns the name in the certificate, or undefined if the portal denies access */
+/**
+ * Signs in as a browser would.
+ * @returns the name in the certificate, or undefined if the portal denies access
+ */
 export async function signIn(cluster: Cluster, claims: object): Promise<string | undefined> {
   const account = Buffer.from(JSON.stringify(claims)).toString('base64url');
   const cookies = cluster.file(randomUUID());

@@ -53,7 +53,7 @@ export interface Round {
   readonly rows: readonly Row[];
   /**
    * What the user does after `apply`: the steps left to them, or the command that the fields configure.
-   * @param printed the output of `apply`
+   * @param printed - the output of `apply`
    */
   readonly followUp?: (cluster: Cluster, printed: string) => Promise<unknown>;
 }

@@ -2,7 +2,8 @@ import Long from 'long';
 import protobuf from 'protobufjs';
 import { fc } from '../support/fast-check.js';
 
-// Arbitrary messages of any type that the .proto files describe: sensible, extreme and senseless values, each field or none.
+// Arbitrary messages of any type that the .proto files describe: sensible, extreme and senseless values, each field or
+// none.
 
 const maxDepth = 4;
 

@@ -26,8 +26,8 @@ interface Store {
 
 /**
  * Does not wait until it is ready.
- * @param folder for its own files
- * @param wrapper a command that runs it elsewhere
+ * @param folder - for its own files
+ * @param wrapper - a command that runs it elsewhere
  */
 export async function startApiServer(
   folder: string,

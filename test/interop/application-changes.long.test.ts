@@ -27,7 +27,7 @@ interface Journey {
   change?(line: string): Promise<unknown>;
   /** Starts or restarts the application. */
   restart(kit: InstalledKit): Promise<void>;
-  /** @param round differs in each call */
+  /** @param round - differs in each call */
   check(round: number): Promise<void>;
 }
 

@@ -12,7 +12,10 @@ export type StoreKind = 'included' | 'etcd' | 'adopted';
 
 export interface ApplicationStore {
   readonly dir: string;
-  /** Runs a command, and checks its exit code. @returns its output */
+  /**
+   * Runs a command, and checks its exit code.
+   * @returns its output
+   */
   run(line: string, code?: number): Promise<string>;
 }
 

@@ -57,7 +57,7 @@ export class Application {
 
   /**
    * Runs the application as the user `app` during `work`.
-   * @param pauseMs after each count; ten times as long after each use of the lock
+   * @param pauseMs - after each count; ten times as long after each use of the lock
    */
   static async run(
     cluster: LocalCluster,

@@ -18,8 +18,8 @@ import type { LocalCluster } from './local-cluster.js';
 const comparison = new Comparison(requires('etcd'), 3);
 
 /**
- * Seconds, for leases, locks and elections. If a keep-alive response arrives after a revocation, etcd3 leaves a timer of
- * one TTL running. Its default of 30 would exceed the time that test/support/worker.ts allows a file to exit.
+ * Seconds, for leases, locks and elections. If a keep-alive response arrives after a revocation, etcd3 leaves a timer
+ * of one TTL running. Its default of 30 would exceed the time that test/support/worker.ts allows a file to exit.
  */
 const ttl = 15;
 

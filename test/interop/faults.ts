@@ -36,7 +36,7 @@ export async function startAgain(cluster: LocalCluster, member: string, program:
 
 /**
  * Restarts all members in turn, once for each program.
- * @param programs the Quorate builds that start the members again
+ * @param programs - the Quorate builds that start the members again
  */
 export function rollingRestarts(cluster: LocalCluster, programs: readonly string[]): Promise<ApplicationReport> {
   return Application.run(cluster, pauseMs, async (application) => {
@@ -67,7 +67,7 @@ export type Outage = keyof typeof outages;
 
 /**
  * One run of the application, during which the leader is out for a few seconds.
- * @param run its number, which varies the length of the outage
+ * @param run - its number, which varies the length of the outage
  */
 export function leaderOutage(cluster: LocalCluster, outage: Outage, run: number): Promise<ApplicationReport> {
   return Application.run(cluster, pauseMs, async (application) => {

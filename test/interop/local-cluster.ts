@@ -109,7 +109,7 @@ export class LocalCluster {
 
   /**
    * What comes of asking as this user, with our own client.
-   * @param members to ask; all when not given
+   * @param members - to ask; all when not given
    */
   async as<Result>(
     user: string,
@@ -142,7 +142,7 @@ export class LocalCluster {
 
   /**
    * Starts a member that does not run, as `quorate up` does, with further settings.
-   * @param program the Quorate build that runs a member of the included store
+   * @param program - the Quorate build that runs a member of the included store
    */
   async startMember(name: string, settings: Readonly<Record<string, string>>, program = main): Promise<void> {
     const member = this.plan.members.find((each) => each.name === name);
@@ -159,7 +159,8 @@ export class LocalCluster {
 
   /** A command line in a shell that has sourced the user's kit; `KITS` is the folder of all of them. */
   async shell(user: string, command: string, variables: Readonly<Record<string, string>> = {}): Promise<Ended> {
-    // A wrong password is checked by each member in turn, which on a busy machine takes longer than etcdctl's two seconds.
+    // A wrong password is checked by each member in turn, which on a busy machine takes longer than etcdctl's two
+    // seconds.
     const env = { PATH: process.env.PATH, KITS: this.kits, ETCDCTL_DIAL_TIMEOUT: '30s', ...variables };
     const script = `. "$0"; ${command}`;
     const child = spawn('sh', ['-c', script, join(this.dir, kitFiles(user).environment)], {

@@ -8,7 +8,10 @@ export interface Page {
   readonly body: string;
 }
 
-/** What an endpoint answers over HTTPS: to a GET, or to a POST of `sent`. @throws the error of a connection that does not come about */
+/**
+ * What an endpoint answers over HTTPS: to a GET, or to a POST of `sent`.
+ * @throws the error of a connection that does not come about
+ */
 export async function page(endpoint: string, path: string, tls: RequestOptions, sent?: object): Promise<Page> {
   const method = sent === undefined ? 'GET' : 'POST';
   const asked = request(new URL(path, endpoint), { ...tls, method, agent: false });

@@ -18,8 +18,8 @@ async function outgoingConnections(pid: number, ports: readonly number[]): Promi
 /**
  * Drops the packets between a member and its peers during `work`, while its clients still reach it. Needs root and nft.
  *
- * All members have the same address, so a new connection can't be attributed to one. None is possible meanwhile, and the
- * other members keep the connections that they have.
+ * All members have the same address, so a new connection can't be attributed to one. None is possible meanwhile, and
+ * the other members keep the connections that they have.
  */
 export async function whileCutOff(cluster: LocalCluster, member: string, work: () => Promise<void>): Promise<void> {
   const peerPorts = cluster.plan.members.map(({ peerPort }) => peerPort);

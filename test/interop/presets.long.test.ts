@@ -17,7 +17,7 @@ import { startApiServer } from './api-server.js';
 import { passedProbe, type StoreKind, startStore } from './application-stores.js';
 import { installKit } from './installed-kit.js';
 
-/** @param grant options of `user add`; none for the preset */
+/** @param grant - options of `user add`; none for the preset */
 async function withKit(t: ExecutionContext, kind: StoreKind, user: string, grant: string, host?: string) {
   const { dir, run } = await startStore(t, kind, host);
   const added = await run(`user add ${user} --for ${user} ${grant}`.trim());

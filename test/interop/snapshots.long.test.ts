@@ -11,7 +11,8 @@ import { LocalCluster } from './local-cluster.js';
 
 // conformance: Maintenance.Snapshot Maintenance.HashKV
 
-// Snapshots by command, of both engines and from one to the other, as users do it. The tests go on with each other's clusters.
+// Snapshots by command, of both engines and from one to the other, as users do it. The tests go on with each other's
+// clusters.
 
 const etcd = requires('etcd', 'etcdctl');
 let ours: LocalCluster;

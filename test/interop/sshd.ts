@@ -15,7 +15,10 @@ export interface Sshd {
   readonly port: number;
   /** A file in its folder. The keys `key` and `encrypted` are authorized, and `other1` to `other3` are not. */
   at(name: string): string;
-  /** Writes a client configuration in which every name leads to this server. @returns its path */
+  /**
+   * Writes a client configuration in which every name leads to this server.
+   * @returns its path
+   */
   configure(lines: string): string;
 }
 

@@ -51,7 +51,10 @@ async function startSite(t: ExecutionContext, engine: 'included' | 'etcd', setti
   return { kit, port, url: `https://127.0.0.1:${port}` };
 }
 
-/** Runs a line in the kit's folder. @returns all that it prints */
+/**
+ * Runs a line in the kit's folder.
+ * @returns all that it prints
+ */
 async function run({ kit }: Site, line: string): Promise<string> {
   const { stdout, stderr } = await shell(`cd ${kit} && ${line}`, { no_proxy: '*' });
   return stdout + stderr;

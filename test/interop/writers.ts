@@ -13,9 +13,9 @@ export class Writers {
   readonly #work: Promise<unknown>;
 
   /**
-   * @param prefix of the keys; a key's value is the key
-   * @param clients connections of their own, each with `putsAtOnce` on their way
-   * @param intervalMs the pause after each put, which leaves CPU time to the commands under test
+   * @param prefix - of the keys; a key's value is the key
+   * @param clients - connections of their own, each with `putsAtOnce` on their way
+   * @param intervalMs - the pause after each put, which leaves CPU time to the commands under test
    */
   constructor(cluster: LocalCluster, prefix: string, clients: number, putsAtOnce = 1, intervalMs = 0) {
     const loop = async (client: EtcdClient, name: string): Promise<void> => {
@@ -49,7 +49,10 @@ export class Writers {
     }
   }
 
-  /** Resolves once so many more puts are acknowledged. @throws Error after 30 s */
+  /**
+   * Resolves once so many more puts are acknowledged.
+   * @throws Error after 30 s
+   */
   async progress(more: number): Promise<void> {
     const goal = this.acknowledged.size + more;
     const deadline = Date.now() + 30_000;

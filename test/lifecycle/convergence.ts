@@ -1,4 +1,5 @@
-// The invariant of convergence. Each member is asked on its own, because a second cluster looks healthy from the inside.
+// The invariant of convergence. Each member is asked on its own, because a second cluster looks healthy from the
+// inside.
 
 import { credentialsOf } from './clients.js';
 import { describeResponse, etcdctlWithRetries } from './etcdctl.js';

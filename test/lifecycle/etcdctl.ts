@@ -31,7 +31,9 @@ export function etcdctl(
 /** Enough for an election on a busy machine. */
 const timeoutsSeconds = [2, 3, 5, 10, 10];
 
-/** Retries while the cluster is unavailable, and once after a rejection, which a member that exits can cause as well. */
+/**
+ * Retries while the cluster is unavailable, and once after a rejection, which a member that exits can cause as well.
+ */
 export async function etcdctlWithRetries(
   site: Pick<Site, 'onAdminMachine'>,
   credentials: Credentials,

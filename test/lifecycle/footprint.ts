@@ -69,7 +69,10 @@ const observers = {
   },
 };
 
-/** @param what names the work in the message @throws Violation `scope` */
+/**
+ * @param what - names the work in the message
+ * @throws Violation `scope`
+ */
 export async function expectUnchanged(
   world: World,
   what: string,

@@ -38,8 +38,8 @@ function candidates(site: SiteKind, model: Model, position: number): OperationNa
 }
 
 /**
- * Sequences in which every step is possible. Each sequence favours a random third of the operations, so that those meet more often
- * than they would by chance (Groce et al., "Swarm Testing", 2012).
+ * Sequences in which every step is possible. Each sequence favours a random third of the operations, so that those meet
+ * more often than they would by chance (Groce et al., "Swarm Testing", 2012).
  */
 export class SequenceArbitrary extends StepsArbitrary<Sequence> {
   readonly #options: GeneratorOptions;

@@ -1,4 +1,5 @@
-// The invariants of docs/reference/guarantees.md, checked with etcdctl. Hints are checked by operator.ts, which follows them.
+// The invariants of docs/reference/guarantees.md, checked with etcdctl. Hints are checked by operator.ts, which follows
+// them.
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -66,7 +67,10 @@ async function checkAccess(world: World, kit: Kit): Promise<void> {
   world.written.add(key);
 }
 
-/** The certificates that the holder of an ended kit can get for its key: its own, a renewed one, and the public one in DIR. */
+/**
+ * The certificates that the holder of an ended kit can get for its key: its own, a renewed one, and the public one in
+ * DIR.
+ */
 async function* certificatesFor(world: World, kit: EndedKit, own: Credentials): AsyncGenerator<string> {
   // Before the renewal, which makes the portal check an SSO user.
   yield own.certificate;
@@ -164,7 +168,10 @@ export const checkAfterFailure = (world: World): Promise<void> =>
 /** Each takes three seconds. Together they allow for an election or a member's restart on a busy machine. */
 const maxUnansweredWrites = 8;
 
-/** Writes on new connections until the signal is aborted. Members never reject the client, and are only briefly unavailable. */
+/**
+ * Writes on new connections until the signal is aborted. Members never reject the client, and are only briefly
+ * unavailable.
+ */
 export async function checkContinuously(world: World, signal: AbortSignal): Promise<void> {
   for (let [rejections, failures] = [0, 0]; ; ) {
     await delay(1_000, undefined, { signal }).catch(() => undefined);

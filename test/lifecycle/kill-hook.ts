@@ -1,6 +1,6 @@
-// `node --import kill-hook.js`: kills the process before its Nth side effect, N being KILL_AT. Side effects are renames and links, by
-// which files are written, child processes, and requests to the store. Counting hits the same place in a replay, as a timer would not.
-// With KILL_AFTER, kills it once it has printed that text.
+// `node --import kill-hook.js`: kills the process before its Nth side effect, N being KILL_AT. Side effects are renames
+// and links, by which files are written, child processes, and requests to the store. Counting hits the same place in a
+// replay, as a timer would not. With KILL_AFTER, kills it once it has printed that text.
 import childProcess from 'node:child_process';
 import fs from 'node:fs';
 import http2 from 'node:http2';

@@ -83,7 +83,10 @@ export class OpenConnections {
     this.#watches.push(watch);
   }
 
-  /** Leaves no key behind. @returns the value that watches have received */
+  /**
+   * Leaves no key behind.
+   * @returns the value that watches have received
+   */
   async #write(): Promise<string> {
     const value = crypto.randomUUID();
     await this.#world.askAsRoot('honesty', ['put', key, value]);

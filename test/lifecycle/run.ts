@@ -12,7 +12,9 @@ import { allChecks, type Invariant, Violation } from './violation.js';
 import { type Builds, World } from './world.js';
 
 export interface Failure {
-  /** `released`: a command of the previous release failed while it prepared the cluster. `test`: anything unforeseen. */
+  /**
+   * `released`: a command of the previous release failed while it prepared the cluster. `test`: anything unforeseen.
+   */
   readonly kind: Invariant | 'released' | 'test';
   readonly message: string;
   readonly transcript: string;

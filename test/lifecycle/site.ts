@@ -32,7 +32,10 @@ export interface Site {
   runCommand(args: readonly string[], dir: string): Promise<Output>;
   /** Like a power cut. */
   stopHost(member: string, host: number): Promise<void>;
-  /** Cuts a member off without closing its connections: a server from the other servers, a local process from everything. */
+  /**
+   * Cuts a member off without closing its connections: a server from the other servers, a local process from
+   * everything.
+   */
   partition(member: string, host: number): Promise<void>;
   /** Ends partitions, and powers on the hosts that are off. On servers, that starts their members. */
   bootHosts(): Promise<void>;
@@ -40,13 +43,18 @@ export interface Site {
   isRunning(member: string, host: number): Promise<boolean>;
   /** Undefined if the member does not run. */
   processId(member: string, host: number): Promise<number | undefined>;
-  /** Whether a restart of the member has ended its partition, which happens where a suspended process stands in for one. */
+  /**
+   * Whether a restart of the member has ended its partition, which happens where a suspended process stands in for one.
+   */
   hasLeftPartition?(member: string): Promise<boolean>;
   /** Empties the member's data folder. */
   loseDisk(member: string, host: number): Promise<void>;
   /** Stops and disables what a former member left on a host, and moves its files away. */
   freeHost?(host: number): Promise<void>;
-  /** Starts the host's upkeep, as its timer does. @returns the names of its backups */
+  /**
+   * Starts the host's upkeep, as its timer does.
+   * @returns the names of its backups
+   */
   runUpkeep?(host: number): Promise<readonly string[]>;
   /** undefined if that can't be seen now. */
   installation(member: string, host: number): Promise<Installation | undefined>;

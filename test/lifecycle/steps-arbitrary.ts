@@ -41,7 +41,10 @@ export abstract class StepsArbitrary<Sequence extends HasSteps> extends Arbitrar
     return false;
   }
 
-  /** The context is the position from which steps are still to be tried without: a run takes too long to begin again each time. */
+  /**
+   * The context is the position from which steps are still to be tried without: a run takes too long to begin again
+   * each time.
+   */
   shrink(sequence: Sequence, context: unknown): Stream<Value<Sequence>> {
     return new Stream(this.#simpler(sequence, typeof context === 'number' ? context : 0));
   }

@@ -92,7 +92,9 @@ async function report<Sequence extends HasSteps>(
   process.stderr.write(`${lines.join('\n    ')}\n`);
 }
 
-/** The ordered pairs of operations in the sequences: `adjacent` ones, and those with any number of steps between them. */
+/**
+ * The ordered pairs of operations in the sequences: `adjacent` ones, and those with any number of steps between them.
+ */
 function pairsOf(sequences: readonly HasSteps[]): { adjacent: number; anyDistance: number } {
   const adjacent = new Set<string>();
   const anyDistance = new Set<string>();

@@ -50,7 +50,10 @@ export class World {
   /** Keys that the snapshot must have, and keys that it may have: those written while it was saved. */
   inSnapshot: ReadonlySet<string> = new Set();
   lastKeyOfSnapshot = 0;
-  /** Certificates of invited users when the snapshot was saved, and later ones that the previous release lost in a restore. */
+  /**
+   * Certificates of invited users when the snapshot was saved, and later ones that the previous release lost in a
+   * restore.
+   */
   certificatesInSnapshot: readonly string[] = [];
   readonly unrecordedCertificates = new Set<string>();
   /** Names of expected failures, once for each time. */
@@ -132,7 +135,9 @@ export class World {
     this.lastKeyOfSnapshot = this.#keyCount;
   }
 
-  /** Call it when the store has gone back to an earlier state, which has these keys. By default that is the snapshot. */
+  /**
+   * Call it when the store has gone back to an earlier state, which has these keys. By default that is the snapshot.
+   */
   rollBack(written = this.inSnapshot): void {
     this.isRestoring = written === this.inSnapshot;
     this.written = new Set(written);
@@ -205,7 +210,10 @@ export class World {
     this.operator.main = this.#builds.underTest;
   }
 
-  /** After the previous release has failed at a step. @returns false if it is not the one in use */
+  /**
+   * After the previous release has failed at a step.
+   * @returns false if it is not the one in use
+   */
   async leavePreviousRelease(): Promise<boolean> {
     if (this.operator.main === this.#builds.underTest) return false;
     this.operator.main = this.#builds.underTest;
@@ -300,7 +308,11 @@ export class World {
     return { ...root, endpoints: members.map(([, host]) => this.site.endpoint(host)) };
   }
 
-  /** Runs etcdctl. @returns the lines of the response @throws Violation of this invariant if there is none */
+  /**
+   * Runs etcdctl.
+   * @returns the lines of the response
+   * @throws Violation of this invariant if there is none
+   */
   async askAsRoot(invariant: Invariant, args: readonly string[], members = this.servingMembers()): Promise<string[]> {
     const response = await etcdctlWithRetries(this.site, await this.rootCredentials(members), args);
     if (response.outcome === 'allowed') return response.stdout.split('\n').filter((line) => line !== '');

@@ -1,4 +1,5 @@
-// Runs the commands of the README and the guide as they are written, at a terminal that answers every question with yes.
+// Runs the commands of the README and the guide as they are written, at a terminal that answers every question with
+// yes.
 
 import { readFileSync } from 'node:fs';
 import { mkdir, symlink } from 'node:fs/promises';
@@ -16,7 +17,10 @@ import { requires } from '../support/required-tools.js';
 const isolated = 'unshare --map-root-user --net --pid --fork --kill-child --mount-proc';
 const withTools = requires('etcdctl', 'unshare', 'ip', 'script');
 
-/** @returns the screen @throws if a command fails */
+/**
+ * @returns the screen
+ * @throws if a command fails
+ */
 async function run(t: ExecutionContext, commands: string): Promise<string> {
   const folder = temporaryFolder(t);
   const [bin, home] = [join(folder, 'bin'), join(folder, 'home')];

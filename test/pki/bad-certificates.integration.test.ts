@@ -1,5 +1,5 @@
-// Certificates that are no good: refused by a member of either engine as a client's, and by etcd's client and Node's as a
-// member's.
+// Certificates that are no good: refused by a member of either engine as a client's, and by etcd's client and Node's as
+// a member's.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -20,7 +20,7 @@ export const derSequence = (...contents: readonly Uint8Array[]): Buffer => der(d
 export const derBits = (octets: Uint8Array, unused = 0): Buffer =>
   der(derTags.bitString, Buffer.from([unused]), octets);
 
-/** @param dotted such as `2.5.4.3` */
+/** @param dotted - such as `2.5.4.3` */
 export function derOid(dotted: string): Buffer {
   const [root = 0, second = 0, ...rest] = dotted.split('.').map(Number);
   return der(derTags.oid, Buffer.from([root * 40 + second, ...rest].flatMap(base128)));

@@ -3,7 +3,8 @@ import fs from 'node:fs';
 import promises from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
 
-// Puts itself between pki/files/write-files.ts and Node's file functions. Tests that use it must be serial and alone in their process.
+// Puts itself between pki/files/write-files.ts and Node's file functions. Tests that use it must be serial and alone in
+// their process.
 
 const syncCalls = [
   'mkdirSync',

@@ -19,8 +19,8 @@ const secrets = (ca: string, { chainPem, keyPem }: Identity): SecureContextOptio
 });
 
 /**
- * A TLS server of Node's for one client, and whether both sides were content. It presents weak keys too: the other side is
- * to refuse them.
+ * A TLS server of Node's for one client, and whether both sides were content. It presents weak keys too: the other side
+ * is to refuse them.
  */
 export async function listen(t: ExecutionContext, ca: string, identity: Identity) {
   const options = { ...secrets(ca, identity), ciphers: 'DEFAULT@SECLEVEL=0', requestCert: true };
@@ -40,8 +40,8 @@ export async function listen(t: ExecutionContext, ca: string, identity: Identity
 }
 
 /**
- * What a member's client port answers to whoever has this certificate; undefined when one side refuses the other. At level 0
- * the client presents and takes whatever there is, at level 2 nothing weak.
+ * What a member's client port answers to whoever has this certificate; undefined when one side refuses the other. At
+ * level 0 the client presents and takes whatever there is, at level 2 nothing weak.
  */
 export function askHealth(port: number, ca: string, identity: Identity, level = 0): Promise<string | undefined> {
   return new Promise((resolve) => {
@@ -56,7 +56,10 @@ export function askHealth(port: number, ca: string, identity: Identity, level = 
   });
 }
 
-/** Starts a member of either engine with m1.crt and m1.key. @returns its client port */
+/**
+ * Starts a member of either engine with m1.crt and m1.key.
+ * @returns its client port
+ */
 export async function startServing(
   t: ExecutionContext,
   setting: Bench,

@@ -1,5 +1,5 @@
-// Run by ledger.test.ts as a process that is killed: issues until there is no end, four at once, and prints each serial once the
-// certificate could be handed out; or N, one after the other, and prints what stopped it.
+// Run by ledger.test.ts as a process that is killed: issues until there is no end, four at once, and prints each serial
+// once the certificate could be handed out; or N, one after the other, and prints what stopped it.
 import { type Authority, openAuthority, PkiError } from '#pki';
 
 const [folder = '', count = ''] = process.argv.slice(2);

@@ -1,5 +1,5 @@
-// Every profile with every type of key, judged as a server's certificate and as a client's: what it is for is accepted, all
-// else refused.
+// Every profile with every type of key, judged as a server's certificate and as a client's: what it is for is accepted,
+// all else refused.
 import assert from 'node:assert';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

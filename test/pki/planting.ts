@@ -1,7 +1,8 @@
 import { derTags, readChildren, readValue } from '../../pki/x509/der.js';
 import { der, derOid, derSequence } from './der-write.js';
 
-// Faults that no tool makes, planted into what one has made. The signatures do not hold any more, which is no linter's business.
+// Faults that no tool makes, planted into what one has made. The signatures do not hold any more, which is no linter's
+// business.
 
 const partsIn = (value: Buffer): Buffer[] =>
   readChildren(readValue(value), value[0] ?? 0, 'it').map(({ whole }) => whole);

@@ -1,5 +1,5 @@
-// Requests as `step certificate create --csr` makes them: by go.step.sm/crypto 0.24's x509util, with its default template.
-// Debian packages the library and not the command, so they are kept here.
+// Requests as `step certificate create --csr` makes them: by go.step.sm/crypto 0.24's x509util, with its default
+// template. Debian packages the library and not the command, so they are kept here.
 
 export const stepRequests = {
   'ecdsa-p256': `-----BEGIN CERTIFICATE REQUEST-----

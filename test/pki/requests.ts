@@ -29,7 +29,10 @@ export const certify = (
     csr: parseCertificateRequest(Buffer.from(csr), 'app.csr'),
   });
 
-/** Lets openssl write a request with these options. @returns the request and its key */
+/**
+ * Lets openssl write a request with these options.
+ * @returns the request and its key
+ */
 export function byOpenssl(
   folder: string,
   options: readonly string[],

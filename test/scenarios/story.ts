@@ -5,8 +5,8 @@ import type { SimulatedMember } from '../cluster/raft/simulated-member.js';
 import { logText, messageText, readyLines, statusLines } from './words.js';
 
 /**
- * Plays a story: a command in, what comes of it out. After each command every member that is up does what it can without news
- * from others; messages wait until they are delivered. The commands are listed in README.md.
+ * Plays a story: a command in, what comes of it out. After each command every member that is up does what it can
+ * without news from others; messages wait until they are delivered. The commands are listed in README.md.
  */
 export class Story {
   #cluster = new SimulatedCluster(0);

@@ -17,7 +17,10 @@ const writer = fileURLToPath(new URL('../edits/writer-process.js', import.meta.u
 const readWritten = (cluster: Cluster): Promise<string[]> =>
   request(cluster, oldKit(cluster, 'app'), 'get --prefix /app/written/ --print-value-only');
 
-/** Writes with a kit and endpoints from before `work`. @returns the number of acknowledged puts; 0 if one failed */
+/**
+ * Writes with a kit and endpoints from before `work`.
+ * @returns the number of acknowledged puts; 0 if one failed
+ */
 async function writeDuring(cluster: Cluster, work: () => Promise<unknown>): Promise<number> {
   const args = [writer, cluster.file('kits/app'), ...cluster.members.map(clientUrl)];
   const child = spawn(...cluster.site.onAdminMachine(process.execPath, ...args), {

@@ -34,7 +34,10 @@ type Tuple<Count extends number, Item, Found extends Item[] = []> = Found['lengt
 
 export interface Servers<Count extends number> {
   readonly servers: Readonly<Tuple<Count, Server>>;
-  /** For `ssh -F`: user, key and host keys of all servers, by name and address. On the admin's machine, ssh uses it anyway. */
+  /**
+   * For `ssh -F`: user, key and host keys of all servers, by name and address. On the admin's machine, ssh uses it
+   * anyway.
+   */
   readonly sshConfig: string;
   /** The command that runs a program on the admin's machine, in the current folder. */
   admin(program: string, ...args: readonly string[]): [program: string, args: string[]];

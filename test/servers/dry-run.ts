@@ -18,7 +18,10 @@ const readHost = (host: Server): Promise<string> =>
     "find /etc /opt /usr/local /run/quorate* -printf '%p %C@\\n' | sha256sum; ls -A /tmp /var/tmp /var/lib | grep -v systemd",
   );
 
-/** Runs install.sh with and without --dry-run, and asserts that the first predicts the second. @returns the prediction */
+/**
+ * Runs install.sh with and without --dry-run, and asserts that the first predicts the second.
+ * @returns the prediction
+ */
 export async function installAsPredicted(t: ExecutionContext, host: Server): Promise<string> {
   const [files, invocation, whole] = await Promise.all([listFiles(host), readProcess(host), readHost(host)]);
   const prediction = await host.run('sh install.sh --dry-run 2>&1');

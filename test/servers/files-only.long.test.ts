@@ -28,7 +28,10 @@ const guideFolder = `${dir}/members`;
 const inbox = '/root/inbox';
 const sshLog = '/root/ssh-was-run';
 
-/** Under the strict umask of a hardened host. @returns stdout and stderr */
+/**
+ * Under the strict umask of a hardened host.
+ * @returns stdout and stderr
+ */
 const runIn = (machine: Server, folder: string, script = 'false'): Promise<string> =>
   machine.run(`umask 077; cd ${folder} && sh -ec ${quoteShell(script)} 2>&1`);
 
@@ -49,7 +52,10 @@ async function copyFiles(guide: string, laptop: Server, host: Server): Promise<n
   return files.length;
 }
 
-/** Makes each active timer of Quorate elapse now, and waits for its service. @returns their number */
+/**
+ * Makes each active timer of Quorate elapse now, and waits for its service.
+ * @returns their number
+ */
 async function fireTimers(machine: Server): Promise<number> {
   const listed = await machine.run("systemctl list-units --plain --no-legend --state=active 'quorate*.timer'");
   const names = listed.match(/^\S+(?=\.timer)/gm) ?? [];

@@ -8,7 +8,10 @@ import { bootServers, onServers, type Servers } from './servers.js';
 
 const engine = testEngine();
 
-/** Loses the connection to h2 in the step that the file `step` names: the host gets the beginning of the input, and no answer comes back. */
+/**
+ * Loses the connection to h2 in the step that the file `step` names: the host gets the beginning of the input, and no
+ * answer comes back.
+ */
 const losingSsh = `#!/bin/sh
 step=$(cat "$(dirname "$0")/step")
 PATH=\${PATH#*:}

@@ -16,7 +16,10 @@ async function bootHost(t: ExecutionContext, engine: EngineName) {
   const admin = await folderWithPlan(t, network, { engine, run: 'systemd, filesOnly: true' });
   const planFile = join(admin.dir, 'quorate.yaml');
   const plan = await readFile(planFile, 'utf8');
-  /** Leaves install.sh on the host. @param fields of `cluster` */
+  /**
+   * Leaves install.sh on the host.
+   * @param fields - of `cluster`
+   */
   const write = async (fields = '', writer = admin): Promise<void> => {
     await writeFile(planFile, plan.replace('cluster: {', `$& ${fields}`));
     await copyInstaller(writer, host, 'install.sh', ...programOf(engine));

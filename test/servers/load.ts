@@ -1,7 +1,8 @@
 import { once } from 'node:events';
 import { load, RetryingClient } from '../support/retrying-client.js';
 
-// node load.js KIT USER ENDPOINT…: a program for the admin's machine. Puts and reads back until its standard input ends, then prints what became of it.
+// node load.js KIT USER ENDPOINT…: a program for the admin's machine. Puts and reads back until its standard input
+// ends, then prints what became of it.
 
 const [kit = '', user = '', ...endpoints] = process.argv.slice(2);
 const client = new RetryingClient(kit, user, endpoints);

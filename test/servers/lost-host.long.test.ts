@@ -13,7 +13,10 @@ const engine = testEngine();
 const runUpkeep = (hosts: readonly Server[]): Promise<unknown> =>
   Promise.all(hosts.map((host) => host.run('systemctl start quorate-upkeep.service')));
 
-/** Powers off the leader's host. @returns the name of its member, and the other hosts */
+/**
+ * Powers off the leader's host.
+ * @returns the name of its member, and the other hosts
+ */
 async function loseLeader(t: ExecutionContext, { quorate }: Admin, hosts: readonly Server[]) {
   const { members } = JSON.parse((await quorate('status', '--json')).stdout);
   const at = members.findIndex(({ state }: { state: string }) => state === 'leader');

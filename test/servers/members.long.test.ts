@@ -44,7 +44,10 @@ async function installProgram(engine: EngineName, servers: readonly Server[]): P
   await Promise.all(servers.map((server) => server.run(switchReleaseCommand(version()))));
 }
 
-/** Makes the files of a cluster. @returns DIR */
+/**
+ * Makes the files of a cluster.
+ * @returns DIR
+ */
 async function apply(t: ExecutionContext, engine: EngineName, members: readonly string[]): Promise<string> {
   const dir = temporaryFolder(t);
   const plan = `version: 1

@@ -1,4 +1,5 @@
-// A Kubernetes node in the network of the admin's machine: a real kubelet, and if wanted a control plane that kubeadm sets up.
+// A Kubernetes node in the network of the admin's machine: a real kubelet, and if wanted a control plane that kubeadm
+// sets up.
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -57,13 +58,16 @@ async function reserveControlGroups(t: ExecutionContext): Promise<void> {
   t.teardown(async () => void (await execute('sh', [script, 'clean'])));
 }
 
-/** @param version of Kubernetes; without it the kubelet runs without an API server */
+/** @param version - of Kubernetes; without it the kubelet runs without an API server */
 export async function startKubelet(t: ExecutionContext, network: Network, version = ''): Promise<void> {
   await reserveControlGroups(t);
   return startHost(t, network, nodeAddress, version);
 }
 
-/** Hosts with a kubelet each, and no API server. @returns their addresses */
+/**
+ * Hosts with a kubelet each, and no API server.
+ * @returns their addresses
+ */
 export async function startKubelets(t: ExecutionContext, network: Network, count: number): Promise<readonly string[]> {
   await reserveControlGroups(t);
   const addresses = Array.from({ length: count }, (_, at) => `10.78.0.${101 + at}`);
@@ -90,7 +94,10 @@ export interface KubernetesNode {
   run(command: string): Promise<string>;
   /** Runs a shell command on the admin's machine, where kubectl reaches this cluster. */
   shell(command: string): Promise<string>;
-  /** Runs kubeadm's phases, and waits until the node is ready. @param etcd the section of kubeadm's configuration */
+  /**
+   * Runs kubeadm's phases, and waits until the node is ready.
+   * @param etcd - the section of kubeadm's configuration
+   */
   init(etcd?: object): Promise<void>;
   /** Does what `crictl stop` does to the API server's container, and waits for the next one. */
   restartApiServer(): Promise<void>;
@@ -146,7 +153,10 @@ export async function startNode(t: ExecutionContext, network: Network): Promise<
   };
 }
 
-/** Creates and reads an object every 200 ms while `work` runs. @returns the errors */
+/**
+ * Creates and reads an object every 200 ms while `work` runs.
+ * @returns the errors
+ */
 export async function whileWriting({ shell }: KubernetesNode, work: () => Promise<unknown>): Promise<string[]> {
   const errors: string[] = [];
   let isDone = false;

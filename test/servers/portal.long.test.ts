@@ -47,7 +47,8 @@ onServers.serial(`deploy runs the portal beside a member, moves it, and removes 
   t.regex(await done('deploy'), /m2 \(10\.78\.0\.12\): up to date\n/);
 });
 
-// Nobody signs in, so the provider need not run. Without a warning, the running portal has reported the plan's settings.
+// Nobody signs in, so the provider need not run. Without a warning, the running portal has reported the plan's
+// settings.
 onServers.serial(`apply uploads the roles of groups to the portal, and no other change: ${engine}`, async (t) => {
   const booted = await bootServers(t, 1);
   const [h1] = booted.servers;

@@ -22,7 +22,10 @@ export interface Admin {
   readonly dir: string;
   /** Runs quorate on the admin's machine. */
   quorate(...args: readonly string[]): Promise<Output>;
-  /** The same, which has to succeed. @returns what it says on stderr */
+  /**
+   * The same, which has to succeed.
+   * @returns what it says on stderr
+   */
   done(...args: readonly string[]): Promise<string>;
 }
 
@@ -31,7 +34,10 @@ export interface AdminMachine extends Pick<Servers<0>, 'admin'> {
   readonly runCommand?: (args: readonly string[], environment?: NodeJS.ProcessEnv) => Promise<Output>;
 }
 
-/** Like `runHere`: all commands share one process on the administrator's machine, which also packs the release only once. */
+/**
+ * Like `runHere`: all commands share one process on the administrator's machine, which also packs the release only
+ * once.
+ */
 export function withCommandHost<Network extends AdminMachine>(
   t: ExecutionContext,
   network: Network,
@@ -86,7 +92,7 @@ export async function adminIn(t: ExecutionContext, machine: AdminMachine): Promi
   return adminAt(t, needsHost ? withCommandHost(t, machine) : machine, temporaryFolder(t));
 }
 
-/** @param bin the release of Quorate to run */
+/** @param bin - the release of Quorate to run */
 export function adminAt(t: ExecutionContext, { admin, runCommand }: AdminMachine, dir: string, bin = main): Admin {
   const quorate = async (...args: readonly string[]): Promise<Output> => {
     if (runCommand !== undefined && bin === main) return runCommand(['--dir', dir, ...args]);

@@ -29,7 +29,8 @@ async function alterValue(engine: string, path: string): Promise<void> {
   const altered = (bytes: Uint8Array): Buffer =>
     Buffer.from(Buffer.from(bytes).toString('latin1').replaceAll('original', 'modified'), 'latin1');
   if (engine === 'etcd') return writeFile(path, altered(await readFile(path)));
-  // The included store would notice a wrong checksum. This also leaves a lock file of root, which the member must replace.
+  // The included store would notice a wrong checksum. This also leaves a lock file of root, which the member must
+  // replace.
   const backend = await Backend.open({ path });
   const table = backend.table('revisions');
   backend.transact(backend.appliedIndex, () => {
@@ -138,7 +139,10 @@ onServers.test(`recover repairs expired certificates, a full store and single me
   await done('status');
 });
 
-/** SeaweedFS on the admin's machine. @returns rclone's name for a bucket */
+/**
+ * SeaweedFS on the admin's machine.
+ * @returns rclone's name for a bucket
+ */
 async function startS3(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>): Promise<string> {
   const folder = temporaryFolder(t);
   const identity = {

@@ -20,7 +20,10 @@ async function waitFor(what: string, holds: () => Promise<boolean>): Promise<voi
   }
 }
 
-/** Creates an account. @returns what logs in over SSH, runs a command, and logs out */
+/**
+ * Creates an account.
+ * @returns what logs in over SSH, runs a command, and logs out
+ */
 async function addAccount({ admin }: Pick<Servers<0>, 'admin'>, machine: Server, user: string) {
   if (user !== 'root')
     await machine.run(`useradd -m ${user} && cp -r /root/.ssh ~${user} && chown -R ${user}: ~${user}`);

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { type Requirement, requires, unavailable } from '../support/required-tools.js';
 import { bootTimeoutMs, script } from './boot.js';
 
-// Servers for tests: containers on this machine that boot systemd and sshd in about two seconds, each with an address of its own.
+// Servers for tests: containers on this machine that boot systemd and sshd in about two seconds, each with an address
+// of its own.
 //
 //   onServers.test('a member starts', async (t) => {
 //     const { servers: [h1], sshConfig, admin } = await bootServers(t, 1);
@@ -15,17 +16,20 @@ import { bootTimeoutMs, script } from './boot.js';
 //     await h1.stop();                                                 // like a power cut; h1.boot() starts it again with the same disk
 //   });
 //
-// A server is a Debian like this machine, with its /usr and /etc, but without Node.js, etcd, and what is in /usr/local, /opt, /home and
-// /var. It reaches the other servers and the admin's machine (10.78.0.1), and nothing else. All of them know the names h1, h2, … and,
-// for IPv6 only, h1-ipv6, … `ssh admin@h1` signs in a user who may use sudo. Disks are in memory. Everything is gone after the test,
-// also when its process was killed.
+// A server is a Debian like this machine, with its /usr and /etc, but without Node.js, etcd, and what is in /usr/local,
+// /opt, /home and /var. It reaches the other servers and the admin's machine (10.78.0.1), and nothing else. All of them
+// know the names h1, h2, … and, for IPv6 only, h1-ipv6, … `ssh admin@h1` signs in a user who may use sudo. Disks are in
+// memory. Everything is gone after the test, also when its process was killed.
 
 export { bootServers, type Server, type Servers } from './boot.js';
 
 /** What tests with servers need. `.ci/run` installs it. */
 const programs = requires('systemd-nspawn', 'sshd', 'sudo', 'ip', 'unshare', 'etcd');
 
-/** Containers need root, and more than many a container gives to root. Runs one that does nothing. @returns why that failed */
+/**
+ * Containers need root, and more than many a container gives to root. Runs one that does nothing.
+ * @returns why that failed
+ */
 function obstacle(): string | undefined {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'));
   try {

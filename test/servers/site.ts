@@ -72,7 +72,10 @@ export async function copyInstaller(
   await copyFile(join(admin.dir, 'scripts/install-m1.sh'), join(server.disk, 'root', name));
 }
 
-/** Asserts that a command fails. @returns what it says on stderr */
+/**
+ * Asserts that a command fails.
+ * @returns what it says on stderr
+ */
 export async function refused(t: ExecutionContext, { quorate }: Admin, ...args: readonly string[]): Promise<string> {
   const { code, stderr } = await quorate(...args);
   t.is(code, 1, `${args.join(' ')}: ${stderr}`);
@@ -85,7 +88,10 @@ export const stateOf = (server: Server): Promise<string> =>
     'find /etc/quorate* /etc/systemd/system -type f -exec sha256sum {} + | sort; systemctl show -p InvocationID quorate etcd',
   );
 
-/** Asserts that `doctor` has found no problem but the age of this machine's Node.js, which servers get without a network. */
+/**
+ * Asserts that `doctor` has found no problem but the age of this machine's Node.js, which servers get without a
+ * network.
+ */
 export function assertNoProblems(t: ExecutionContext, output: string): void {
   const outdated = output.match(/on\s+(the\s+outdated\s+Node\.js|Node\.js\s+\S+\s+whose)/g)?.length;
   t.regex(output, outdated === undefined ? /^no problems found/m : new RegExp(`^0 errors, ${outdated} warning`, 'm'));

@@ -5,7 +5,10 @@ import type { Server } from './servers.js';
 export interface TakeoverCase {
   readonly title: string;
   readonly count: number;
-  /** The files of a member, by path. @param cluster the value of --initial-cluster */
+  /**
+   * The files of a member, by path.
+   * @param cluster - the value of --initial-cluster
+   */
   files(server: Server, cluster: string): Readonly<Record<string, string>>;
   /** Clients that work before and after. */
   readonly kept: readonly ClientName[];

@@ -12,9 +12,10 @@ const logCommand = (since: number): string =>
   `journalctl --since=@${Math.floor(since / 1000)} --no-pager -q -o short-precise -u 'quorate*' -u 'etcd*'`;
 
 /**
- * Does this while a retrying client writes and reads. No request may fail, and systemd may not have to restart a member.
- * @param dir the cluster's
- * @param since the time from which restarts count; by default, all do
+ * Does this while a retrying client writes and reads. No request may fail, and systemd may not have to restart a
+ * member.
+ * @param dir - the cluster's
+ * @param since - the time from which restarts count; by default, all do
  */
 export async function underLoad(
   t: ExecutionContext,

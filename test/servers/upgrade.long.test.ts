@@ -13,7 +13,9 @@ import { underLoad } from './under-load.js';
 
 const newerVersion = '99.0.0';
 
-/** Two installations of Quorate on the admin's machine, as its archive makes them. They differ in their version only. */
+/**
+ * Two installations of Quorate on the admin's machine, as its archive makes them. They differ in their version only.
+ */
 async function twoVersions(t: ExecutionContext): Promise<readonly [older: string, newer: string, archive: string]> {
   const folder = temporaryFolder(t);
   const archive = join(folder, 'program.tar.gz');

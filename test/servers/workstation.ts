@@ -36,7 +36,10 @@ export async function giveKey(machine: Server, servers: readonly Server[], passp
 export interface Shell extends Pane {
   /** Clears the screen, and starts a command. */
   start(command: string): Promise<void>;
-  /** Waits until it has ended with this exit code. @returns the screen */
+  /**
+   * Waits until it has ended with this exit code.
+   * @returns the screen
+   */
   ends(code?: number): Promise<string>;
   run(command: string, code?: number): Promise<string>;
   /** Waits until a question is the last thing on the screen, and answers it. */

@@ -18,7 +18,9 @@ export interface ChangerOptions {
   newHost(self: Member): SimulatedHost;
 }
 
-/** Whoever looks after the cluster: adds, promotes and removes members, the leader among them, whatever else goes wrong. */
+/**
+ * Whoever looks after the cluster: adds, promotes and removes members, the leader among them, whatever else goes wrong.
+ */
 export class Changer {
   readonly figures = { added: 0, promoted: 0, removed: 0, 'leader removed': 0 };
   readonly #options: ChangerOptions;

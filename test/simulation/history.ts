@@ -17,7 +17,10 @@ export interface Answer {
   readonly revision?: Revision;
 }
 
-/** Moments as the schedule counts them: of two operations one was first when it ended in a moment before the other began. */
+/**
+ * Moments as the schedule counts them: of two operations one was first when it ended in a moment before the other
+ * began.
+ */
 export interface Operation {
   readonly key: string;
   readonly call: Call;

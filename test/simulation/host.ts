@@ -53,9 +53,9 @@ interface Life {
 }
 
 /**
- * A machine with one member on it: what of its data survives depends on how a life ends. A crash takes everything that the
- * log has not synced and the store has not committed. (A commit of the store is one step here, so it needs no copy that a
- * power cut would go back to: the one it would go back to is the last one that was committed.)
+ * A machine with one member on it: what of its data survives depends on how a life ends. A crash takes everything that
+ * the log has not synced and the store has not committed. (A commit of the store is one step here, so it needs no copy
+ * that a power cut would go back to: the one it would go back to is the last one that was committed.)
  */
 export class SimulatedHost {
   readonly options: HostOptions;
@@ -111,7 +111,7 @@ export class SimulatedHost {
     return this.#life !== undefined || this.#isStarting;
   }
 
-  /** @param isForced with --force-new-cluster */
+  /** @param isForced - with --force-new-cluster */
   start(isForced = false): void {
     if (this.#isGone || this.isUp) return;
     this.#isStarting = true;

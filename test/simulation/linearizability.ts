@@ -23,9 +23,9 @@ export const agree = (said: Answer, expected: Answer): boolean =>
   said.changed === expected.changed && (!('value' in expected) || said.value === expected.value);
 
 /**
- * Whether there is an order of the operations on one key in which each took effect at once, between its beginning and its
- * end, and all answers are right (Wing & Gong 1993, with Lowe's memory of configurations that lead nowhere). An operation
- * without an answer took effect at any time after it began, or never.
+ * Whether there is an order of the operations on one key in which each took effect at once, between its beginning and
+ * its end, and all answers are right (Wing & Gong 1993, with Lowe's memory of configurations that lead nowhere). An
+ * operation without an answer took effect at any time after it began, or never.
  */
 export function isLinearizable(operations: readonly Operation[]): boolean {
   return new Search(operations).succeeds();
@@ -80,8 +80,9 @@ class Search {
   }
 
   /**
-   * Yields the value after `operation`, once for each sequence of unanswered writes that explains its answer. They are marked
-   * as used meanwhile. If `value` explains the answer, none is tried: the result would be the same, with fewer writes left.
+   * Yields the value after `operation`, once for each sequence of unanswered writes that explains its answer. They are
+   * marked as used meanwhile. If `value` explains the answer, none is tried: the result would be the same, with fewer
+   * writes left.
    */
   *#outcomes(operation: Answered, value: Value, firstEnd: number, isFirstWrite = true): Generator<Value> {
     const [after, expected] = effect(value, operation.call);

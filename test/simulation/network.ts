@@ -162,7 +162,10 @@ export class SimulatedNetwork {
     this.#connected.delete(id);
   }
 
-  /** The host of `id` refuses connections, as after the end of its process. @param to by default all that reach it */
+  /**
+   * The host of `id` refuses connections, as after the end of its process.
+   * @param to - by default all that reach it
+   */
   refuse(id: MemberId, to?: MemberId): void {
     for (const life of this.#connected.values()) {
       const { place, receiver, peers } = life;

@@ -7,8 +7,8 @@ interface Event {
 
 /**
  * Virtual time. Events run one by one, and time moves on only when everything that the last one set going has come to
- * rest: promises, and the real files that a member reads and writes. Events of the same moment run by owner, then in the
- * order in which that owner asked for them; so it makes no difference which of two members' files was done first.
+ * rest: promises, and the real files that a member reads and writes. Events of the same moment run by owner, then in
+ * the order in which that owner asked for them; so it makes no difference which of two members' files was done first.
  */
 export class Schedule {
   readonly #heap: Event[] = [];

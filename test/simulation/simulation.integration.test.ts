@@ -11,7 +11,9 @@ import { Simulation, type SimulationOptions, type SimulationResult } from './sim
 //   SIMULATION_SEEDS=42 npm test -- test/simulation/simulation.integration.test.ts          one seed, with everything that happened
 
 const fixed = { first: 1, last: sized(24, 240) };
-/** 52 detects a paused leader that serves reads without asking a quorum. 1080237 leaves 27 writes to one key unanswered. */
+/**
+ * 52 detects a paused leader that serves reads without asking a quorum. 1080237 leaves 27 writes to one key unanswered.
+ */
 const regressions: readonly number[] = [52, 1_080_237];
 /** Loses a disk of which others remember something. */
 const forgetting = 2;
@@ -53,8 +55,9 @@ test.serial(
 );
 
 /**
- * 6153 removes the leader of two members, and kills the other one at once. In 40660 the only member that is left was a learner
- * when a removed one last heard of it. In 1130084 the remaining member loses power before its new term is durable.
+ * 6153 removes the leader of two members, and kills the other one at once. In 40660 the only member that is left was a
+ * learner when a removed one last heard of it. In 1130084 the remaining member loses power before its new term is
+ * durable.
  */
 const removing: readonly number[] = [6153, 40_660, 1_130_084];
 /** Lose a disk while the cluster begins: before anybody takes part, and while one member has yet to. */

@@ -178,7 +178,10 @@ export class Simulation {
     if (this.#faults.length === 0 && !this.#isAtRest()) this.#fault(`no rest after ${calmMs} ms of peace`);
   }
 
-  /** The one excuse for making no progress (docs/reference/guarantees.md): a voter can't join, and those with data are no majority without it. */
+  /**
+   * The one excuse for making no progress (docs/reference/guarantees.md): a voter can't join, and those with data are
+   * no majority without it.
+   */
   get #isStandstill(): boolean {
     const voters = this.#membersNow().filter(({ isLearner }) => !isLearner);
     const hosts = this.#memberHosts.filter(({ options }) => voters.some(({ id }) => id === options.self.id));
@@ -309,8 +312,8 @@ export class Simulation {
   }
 
   /**
-   * The only voter leads before its vote is durable, and can forget the term in a power cut. That is safe as long as it has
-   * neither sent nor committed anything in that term.
+   * The only voter leads before its vote is durable, and can forget the term in a power cut. That is safe as long as it
+   * has neither sent nor committed anything in that term.
    */
   #leadsWithoutEffect({ state, consensus, leadership }: Replica): boolean {
     if (state.membership.voters.length > 1) return false;

@@ -26,7 +26,9 @@ const browserOf = shared(async (t) => {
   return browser;
 });
 
-/** A private window of Debian's Chromium, as wide as a phone, closed after the test. Use it with `judge('chromium')`. */
+/**
+ * A private window of Debian's Chromium, as wide as a phone, closed after the test. Use it with `judge('chromium')`.
+ */
 export async function browserWindow(t: ExecutionContext, options: BrowserContextOptions = {}): Promise<BrowserContext> {
   const browser = await browserOf(t);
   const window = await browser.newContext({

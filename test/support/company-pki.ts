@@ -37,7 +37,10 @@ export class CompanyPki {
     return execFileSync('openssl', words.split(' '), { cwd: this.folder, encoding: 'utf8', stdio: 'pipe' });
   }
 
-  /** Writes NAME.crt and NAME.key. @returns the options of `cert rotate-ca` for them */
+  /**
+   * Writes NAME.crt and NAME.key.
+   * @returns the options of `cert rotate-ca` for them
+   */
   issue(name: string, options: CaOptions = {}): string[] {
     const { commonName = 'Corp-Issuing' } = options;
     this.openssl(`req -new ${newKey} -keyout ${name}.key -out ${name}.csr -subj /O=Corp/CN=${commonName}`);

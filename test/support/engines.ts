@@ -8,7 +8,7 @@ const requested = process.env.QUORATE_TEST_ENGINE;
 const selected = bothEngines.find((engine) => engine === requested);
 if (requested && selected === undefined) throw new Error(`QUORATE_TEST_ENGINE is included or etcd, not ${requested}`);
 
-/** @param byDefault `etcd` for a journey with steps that only etcd needs */
+/** @param byDefault - `etcd` for a journey with steps that only etcd needs */
 export const testEngine = (byDefault: EngineName = 'included'): EngineName => selected ?? byDefault;
 
 /** The rows of a table use the engines in turn. */

@@ -28,7 +28,10 @@ export interface EtcdctlOptions {
   readonly detectRejection?: boolean;
 }
 
-/** `denied`: by the store. `rejected`: in the TLS handshake, by either side. `unavailable`: a timeout or any other error. */
+/**
+ * `denied`: by the store. `rejected`: in the TLS handshake, by either side. `unavailable`: a timeout or any other
+ * error.
+ */
 export type Outcome = 'allowed' | 'denied' | 'rejected' | 'unavailable';
 
 export interface EtcdctlResult {
@@ -40,11 +43,14 @@ export interface EtcdctlResult {
 const denial =
   /etcdserver: (permission denied|user name not found|user name is empty|authentication failed)|authentication failed, password was given/;
 
-// etcdctl retries a rejected handshake, and then reports a timeout. From 3.5 on, that report has the cause. gRPC's debug
-// log has it at once, and in 3.4 too.
+// etcdctl retries a rejected handshake, and then reports a timeout. From 3.5 on, that report has the cause. gRPC's
+// debug log has it at once, and in 3.4 too.
 const handshakeFailed =
   /(failed to connect to .* Err|latest balancer error): (?!all SubConns|.*(while dialing|context|timeout|timed out|use of closed)).*\n/;
-/** All that 3.4 logs if the member closes the connection after the client's handshake: with TLS 1.3 or a revocation list. */
+/**
+ * All that 3.4 logs if the member closes the connection after the client's handshake: with TLS 1.3 or a revocation
+ * list.
+ */
 const closedAfterHandshake = /loopyWriter\.run returning/;
 const acceptedOrSilent = /Connectivity change to READY|didn't receive server preface in time/;
 const allEndpointsFailed = 'Channel Connectivity change to TRANSIENT_FAILURE';
@@ -109,7 +115,10 @@ export async function runEtcdctl(options: EtcdctlOptions, ...args: readonly stri
   }
 }
 
-/** False if the request is denied or rejected. @throws after a timeout or any other error, which proves neither */
+/**
+ * False if the request is denied or rejected.
+ * @throws after a timeout or any other error, which proves neither
+ */
 export async function isAllowed(options: EtcdctlOptions, ...args: readonly string[]): Promise<boolean> {
   const { outcome, stderr } = await runEtcdctl(options, ...args);
   if (outcome === 'unavailable') throw new Error(`etcdctl ${args.join(' ')} is neither allowed nor refused: ${stderr}`);

@@ -10,7 +10,10 @@ export function keyTypesOfText(text: string): string[] {
   return [...new Set(keys.map((key) => key.asymmetricKeyDetails?.namedCurve ?? String(key.asymmetricKeyType)))].sort();
 }
 
-/** The same for all files below a folder. @param except matches the relative paths to leave out */
+/**
+ * The same for all files below a folder.
+ * @param except - matches the relative paths to leave out
+ */
 export function keyTypesIn(folder: string, except?: RegExp): string[] {
   const texts = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())

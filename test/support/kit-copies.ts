@@ -15,7 +15,10 @@ export interface KitCopy {
 
 export { kitIn };
 
-/** Copies a folder of DIR, as an operator does who hands it out. @returns the copy */
+/**
+ * Copies a folder of DIR, as an operator does who hands it out.
+ * @returns the copy
+ */
 export function copyOut(cluster: Pick<TestCluster, 'at'>, path: string): string {
   const copy = mkdtempSync(cluster.at('../copy-'));
   cpSync(cluster.at(path), copy, { recursive: true, filter: (from) => from !== cluster.at('data') });
@@ -24,7 +27,10 @@ export function copyOut(cluster: Pick<TestCluster, 'at'>, path: string): string 
 
 export const copyKit = (cluster: TestCluster, user: string): KitCopy => kitIn(copyOut(cluster, `users/${user}`), user);
 
-/** Whether etcdctl can write through every member, on new connections. @throws if one is unavailable */
+/**
+ * Whether etcdctl can write through every member, on new connections.
+ * @throws if one is unavailable
+ */
 export async function canWrite(
   { members }: Pick<TestCluster, 'members'>,
   kit: KitCopy,

@@ -26,7 +26,9 @@ export function rootClient(t: ExecutionContext, { at, members }: TestCluster, on
   return client;
 }
 
-/** A DIR with a plan for members on this machine, at ports that were free a moment ago; all is stopped after the test. */
+/**
+ * A DIR with a plan for members on this machine, at ports that were free a moment ago; all is stopped after the test.
+ */
 export interface TestCluster {
   readonly dir: string;
   readonly members: readonly { readonly name: string; readonly clientPort: number; readonly peerPort: number }[];

@@ -25,7 +25,10 @@ export class OpensslCa {
     return join(this.folder, name);
   }
 
-  /** Writes NAME.crt and NAME.key: for a member if it has `names`, otherwise for a client. @returns its serial number */
+  /**
+   * Writes NAME.crt and NAME.key: for a member if it has `names`, otherwise for a client.
+   * @returns its serial number
+   */
   issue(name: string, { names = '', days = 365 } = {}): string {
     const forServers = names === '' ? '' : `,serverAuth\nsubjectAltName=${names}`;
     writeFileSync(this.path('leaf.ext'), `extendedKeyUsage=clientAuth${forServers}\n`);
@@ -34,7 +37,7 @@ export class OpensslCa {
     return new X509Certificate(readFileSync(this.path(`${name}.crt`))).serialNumber;
   }
 
-  /** @param list the path of the revocation list to write */
+  /** @param list - the path of the revocation list to write */
   revoke(name: string, list: string): void {
     const ca = 'ca -config ca.cnf -cert ca.crt -keyfile ca.key';
     this.#openssl(`${ca} -revoke ${name}.crt -crl_reason keyCompromise`);

@@ -3,7 +3,8 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
-// Below what the system hands out to outgoing connections, which would take them: a member that was killed finds its port free again.
+// Below what the system hands out to outgoing connections, which would take them: a member that was killed finds its
+// port free again.
 const lowest = 12_000;
 const blockSize = 50;
 const blocks = 400;

@@ -52,6 +52,9 @@ export function startStoppable(
   return { output: () => output, stop };
 }
 
-/** Runs a server until the test ends. @returns what it has printed so far */
+/**
+ * Runs a server until the test ends.
+ * @returns what it has printed so far
+ */
 export const startProgram = (...args: Parameters<typeof startStoppable>): (() => string) =>
   startStoppable(...args).output;

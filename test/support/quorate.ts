@@ -83,9 +83,9 @@ function gathered(): { readonly stream: NodeJS.WriteStream; readonly text: () =>
 /**
  * Runs a command in this process, which takes a fraction of the time of a new one.
  * Tests of signals, standard input, locks between processes and the bundle need `quorate` instead.
- * @param daysAhead moves the command's clock; members and TLS keep the real one
- * @param environment QUORATE_ variables; it does not change `process.env`
- * @param onViolation see `watchDir`
+ * @param daysAhead - moves the command's clock; members and TLS keep the real one
+ * @param environment - QUORATE_ variables; it does not change `process.env`
+ * @param onViolation - see `watchDir`
  */
 export async function runHere(
   args: readonly string[],

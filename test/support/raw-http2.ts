@@ -59,7 +59,9 @@ export function opening(window: 'largest' | 'none'): Buffer {
   return Buffer.concat([preface, frame('settings', 0, 0, settings), ...(window === 'none' ? [] : [all])]);
 }
 
-/** A connection whose TLS handshake, if it has one, is done; the client has said nothing yet. Errors on it are nobody's. */
+/**
+ * A connection whose TLS handshake, if it has one, is done; the client has said nothing yet. Errors on it are nobody's.
+ */
 export async function rawConnection(url: string, tls: ConnectionOptions = {}): Promise<Socket> {
   const { protocol, hostname: host, port } = new URL(url);
   const isSecure = protocol === 'https:';

@@ -32,7 +32,10 @@ const observations = ['localMembers', 'hasRun', 'lineage', 'unconfirmedRevocatio
 
 const ledgers = ['pki/ledger.mdb', 'pki-old/ledger.mdb', 'pki-next/ledger.mdb'];
 
-/** Commands copy a portal's new records into these before they decide. Their own changes also show in kits, the CRL or the plan. */
+/**
+ * Commands copy a portal's new records into these before they decide. Their own changes also show in kits, the CRL or
+ * the plan.
+ */
 const portalCopies = [historyFile, `${stateFile} portalKeys`, ...ledgers];
 
 const roster = `${stateFile} users`;
@@ -114,7 +117,7 @@ function begin(dir: string): Command {
 
 /**
  * Call it before a command starts.
- * @param onViolation called if the command refused and changed DIR
+ * @param onViolation - called if the command refused and changed DIR
  * @returns a function to call with the command's failure, if any
  */
 export function watchDir(

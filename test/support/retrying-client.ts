@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient } from '#cluster';
 
-/** As a program does that is told of new certificates: a request that fails is sent again with what the kit holds by then. */
+/**
+ * As a program does that is told of new certificates: a request that fails is sent again with what the kit holds by
+ * then.
+ */
 export class RetryingClient {
   readonly #kit: string;
   readonly #user: string;
@@ -11,7 +14,7 @@ export class RetryingClient {
   #client: EtcdClient;
   retried = 0;
 
-  /** @param kit the user's folder */
+  /** @param kit - the user's folder */
   constructor(kit: string, user: string, endpoints: readonly string[]) {
     this.#kit = kit;
     this.#user = user;

@@ -28,8 +28,8 @@ export const withoutChances = (screen: string): string =>
     .replace(/(?<=\S) {2,}/g, '  ');
 
 /**
- * @param dir stands as DIR in what is kept
- * @param also is done to each screen before it is kept
+ * @param dir - stands as DIR in what is kept
+ * @param also - is done to each screen before it is kept
  */
 export function film(
   t: ExecutionContext,

@@ -1,7 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
 
 /**
- * A fixture for several tests of a file that do not damage it. The first one creates it, and it is torn down after the last.
+ * A fixture for several tests of a file that do not damage it. The first one creates it, and it is torn down after the
+ * last.
  * @example
  * const portalOf = shared((t) => runningPortal(t));
  * test('a user joins', async (t) => { const portal = await portalOf(t); … });

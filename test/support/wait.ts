@@ -15,7 +15,10 @@ async function poll<Value>(what: string, look: Look<Value>, isDone: (value: Valu
   }
 }
 
-/** Waits until a condition holds. @returns its truthy value */
+/**
+ * Waits until a condition holds.
+ * @returns its truthy value
+ */
 export const until = <Value>(what: string, condition: Look<Value>, timeoutMs = 60_000) =>
   poll(what, condition, Boolean, timeoutMs);
 

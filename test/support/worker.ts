@@ -28,8 +28,8 @@ function startProgramsWith(node: string): void {
 }
 
 /**
- * Gives this process, with everything that it starts, the same share of the CPU as the other tests. Otherwise a test that starts
- * twenty processes at once makes the requests of its neighbours time out.
+ * Gives this process, with everything that it starts, the same share of the CPU as the other tests. Otherwise a test
+ * that starts twenty processes at once makes the requests of its neighbours time out.
  */
 function takeEqualCpuShare(parent: string): void {
   const group = mkdtempSync(join(parent, 'file-'));

@@ -5,7 +5,10 @@ import { join } from 'node:path';
 
 const programs = ['quorate', 'etcd', 'systemd-sysusers', 'install', 'mv', 'sh', 'sleep', 'timeout', 'systemctl'];
 
-/** systemd's own opinion on units, by file name, in a file system that holds nothing but systemd's units and the programs. */
+/**
+ * systemd's own opinion on units, by file name, in a file system that holds nothing but systemd's units and the
+ * programs.
+ */
 export function verified(units: Readonly<Record<string, string>>): {
   readonly status: number | null;
   readonly said: string;

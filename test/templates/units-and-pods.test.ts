@@ -145,7 +145,7 @@ const probesAt = (target: object) => ({
   livenessProbe: { httpGet: { ...target, scheme: 'HTTP', path: '/livez' } },
 });
 
-/** @param readable the files that the member's process can open */
+/** @param readable - the files that the member's process can open */
 function checkSettings(
   t: ExecutionContext,
   variables: Variables,

@@ -34,7 +34,10 @@ function openShell(t: ExecutionContext, folder: string): Pane {
 
 const openQuestion = /(?:\((?:y\/N|Y\/n)\)|⏎ select)\s*$/;
 
-/** Answers every question with Yes. @param position how many commands have run before it */
+/**
+ * Answers every question with Yes.
+ * @param position - how many commands have run before it
+ */
 async function typeCommand(pane: Pane, command: string, position: number): Promise<string> {
   const nextPrompt = new RegExp(`^(?:\\$ .*\\n(?:(?!\\$).*\\n)*){${position + 1}}\\$\\s*$`);
   const pause = new RegExp(`${nextPrompt.source}|${openQuestion.source}`);

@@ -124,7 +124,10 @@ function groupBy<Item>(
 
 const maxLines = 20;
 
-/** The changes as sentences, such as `ann gains read prefix /a/, write prefix /b/`. Users with the same change share one. */
+/**
+ * The changes as sentences, such as `ann gains read prefix /a/, write prefix /b/`. Users with the same change share
+ * one.
+ */
 export function describeDifference(difference: readonly AccessDifference[]): readonly string[] {
   const entries = difference.filter((entry) => !limitsPermanentAccess(entry));
   const changes = groupBy(entries, (entry) => [entry.change, entry.access, describeEnd(entry)]).map((same) => ({

@@ -83,7 +83,8 @@ async function findMissingFolders(artifacts: readonly Artifact[], dir: string): 
 
 /**
  * Compares the artifacts with what exists in DIR.
- * @throws PkiError `authority-broken`, or a file system error · WizardError `authority-incomplete`, `authority-differs`
+ * @throws {@link PkiError} `authority-broken`, or a file system error
+ * @throws {@link WizardError} `authority-incomplete`, `authority-differs`
  */
 async function stepsFor(artifacts: readonly Artifact[], dir: string, now: Date): Promise<readonly ApplyStep[]> {
   const reference = await readPkiState(dir, now);
@@ -120,9 +121,11 @@ function cancelled(done: number, all: number): WizardError {
 }
 
 /**
- * Makes DIR match the plan and returns the steps it took, none if DIR was up to date. If it is killed, the next run continues.
+ * Makes DIR match the plan and returns the steps it took, none if DIR was up to date. If it is killed, the next run
+ * continues.
  *
- * @throws WizardError `busy`, `cancelled`, `authority-incomplete` · PkiError
+ * @throws {@link WizardError} `busy`, `cancelled`, `authority-incomplete`
+ * @throws {@link PkiError}
  */
 export async function applyArtifacts(options: ApplyOptions): Promise<readonly ApplyStep[]> {
   const lock = await takeLock(options.dir);
@@ -196,7 +199,7 @@ async function checkMemberSettings({ plan, dir, scope }: CheckOptions): Promise<
 
 /**
  * Runs only the checks of `applyArtifacts`, which then does not ask for the passphrase again. Needs DIR's lock.
- * @param newCsr the path of a request that will be replaced before then
+ * @param newCsr - the path of a request that will be replaced before then
  */
 export async function checkArtifacts(options: CheckOptions, newCsr?: string): Promise<void> {
   const { plan, dir, now } = options;
@@ -212,7 +215,9 @@ export async function checkArtifacts(options: CheckOptions, newCsr?: string): Pr
 const createsNamelessCertificate = ({ action, artifact }: ApplyStep): boolean =>
   action === 'create' && 'request' in artifact && artifact.request.commonName === '';
 
-/** Before anything is written: checks that the certificates can be issued, and asks for the passphrase of the CA key. */
+/**
+ * Before anything is written: checks that the certificates can be issued, and asks for the passphrase of the CA key.
+ */
 async function prepare(options: CheckOptions, run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {
   if (steps.some(createsNamelessCertificate)) await checkNamelessCertificate(options);
   const made = steps.filter(({ action }) => action !== 'restrict').map(({ artifact }) => handlerOf(artifact));

@@ -4,8 +4,8 @@ import { ignoresModes } from '../util/file-modes.js';
 import type { PkiState } from './reference.js';
 import type { ArtifactRunContext } from './run-context.js';
 
-// An artifact is a file or folder that a plan needs in DIR: enough to compare and to create it, without secrets. Its `path` is relative
-// to DIR. Each kind has a file in kinds/, and kinds.ts lists them.
+// An artifact is a file or folder that a plan needs in DIR: enough to compare and to create it, without secrets. Its
+// `path` is relative to DIR. Each kind has a file in kinds/, and kinds.ts lists them.
 
 export const privateFolderMode = 0o700;
 export const publicFolderMode = 0o755;
@@ -32,7 +32,10 @@ export interface ArtifactChange {
   readonly because: string;
   /** For files that follow from the plan: the difference between the existing and the new content. */
   readonly diff?: readonly string[];
-  /** The serial number of an expired certificate. Revocation lists omit those, so the ledger has to be asked whether it was revoked. */
+  /**
+   * The serial number of an expired certificate. Revocation lists omit those, so the ledger has to be asked whether it
+   * was revoked.
+   */
   readonly expiredSerial?: string;
 }
 
@@ -57,13 +60,18 @@ export interface ArtifactKind<Artifact, Seen> {
   readonly observe: (dir: string, artifact: Artifact) => Promise<Seen | undefined>;
   /** Returns the change that makes it match the plan. Pure. File modes are compared afterwards. */
   readonly compare: (artifact: Artifact, seen: Seen, reference: PkiState) => ArtifactChange | undefined;
-  /** Throws if `make` would refuse the key. Called before anything is written, for every step that issues a certificate. */
+  /**
+   * Throws if `make` would refuse the key. Called before anything is written, for every step that issues a certificate.
+   */
   readonly checkKey?: (dir: string, artifact: Artifact, compromised: ReadonlySet<string>) => Promise<void>;
   /** Throws if `make` would lack a file. Called before anything is written, with the paths that the run will write. */
   readonly checkInput?: (dir: string, artifact: Artifact, written: ReadonlySet<string>) => Promise<void>;
   /** Prompts for secrets. Called before anything is written, for the first step that needs them. */
   readonly prepare?: (run: ArtifactRunContext, artifact: Artifact) => Promise<unknown>;
-  /** Creates, replaces or removes it. If the process is killed, it is complete or absent. @returns notes for the user, if any */
+  /**
+   * Creates, replaces or removes it. If the process is killed, it is complete or absent.
+   * @returns notes for the user, if any
+   */
   readonly make: (run: ArtifactRunContext, artifact: Artifact) => Promise<readonly string[] | undefined>;
 }
 
@@ -81,7 +89,10 @@ export function createHandler<Artifact extends { readonly path: string }, Seen>(
     called,
     modes,
     title: kind.title(artifact),
-    /** Reads what exists in DIR. @returns the comparison with it */
+    /**
+     * Reads what exists in DIR.
+     * @returns the comparison with it
+     */
     observe: async (dir: string) => {
       const seen = await kind.observe(dir, artifact);
       const restricted = await modeChange(dir, modes);

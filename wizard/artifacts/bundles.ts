@@ -3,7 +3,10 @@ import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { updateApplicationKits } from './application-kit.js';
 
-/** Updates the files of DIR that are copies of its certificates and passwords. Call it with DIR's lock, after any of them may have changed. */
+/**
+ * Updates the files of DIR that are copies of its certificates and passwords. Call it with DIR's lock, after any of
+ * them may have changed.
+ */
 export async function updateBundles(plan: Plan, dir: string): Promise<void> {
   await updateKubeadmFiles(dir);
   await updateApplicationKits(plan, dir);

@@ -24,7 +24,7 @@ function permittedOf(plan: Plan): readonly Subtree[] | undefined {
   return [...new Map(subtrees.map((subtree) => [subtree.value, subtree])).values()];
 }
 
-/** @param issues paths of the certificates that it issues */
+/** @param issues - paths of the certificates that it issues */
 export function authorityArtifact(plan: Plan, issues: readonly string[] = []): AuthorityArtifact {
   const { cluster, pki } = plan;
   const { keyType, caDays, authority } = pki;
@@ -46,11 +46,11 @@ export function authorityArtifact(plan: Plan, issues: readonly string[] = []): A
 }
 
 /**
- * All files and folders that a plan needs in DIR, in the order in which they can be created: the CA before its certificates, folders
- * before their files, passwords before their hashes. Pure.
+ * All files and folders that a plan needs in DIR, in the order in which they can be created: the CA before its
+ * certificates, folders before their files, passwords before their hashes. Pure.
  *
- * @param dir absolute, because client kits and local members refer to files in it
- * @param changed the users whose client kits are included; all if absent
+ * @param dir - absolute, because client kits and local members refer to files in it
+ * @param changed - the users whose client kits are included; all if absent
  */
 export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<string>): readonly Artifact[] {
   const runtime = runtimeFor(plan);

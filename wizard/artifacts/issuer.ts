@@ -25,8 +25,8 @@ interface Requested {
 }
 
 /**
- * Whether clients verify this certificate, so that it stays with the old CA until `--finish`. With `--new-keys` the portal's does not:
- * invited users enrol again, and pin its new key.
+ * Whether clients verify this certificate, so that it stays with the old CA until `--finish`. With `--new-keys` the
+ * portal's does not: invited users enrol again, and pin its new key.
  */
 export function isSignedByServerCa({ path, request: { profile } }: Requested, withNewKeys: boolean): boolean {
   if (path.startsWith(issuedFolder('')) || (profile !== 'server' && profile !== 'peer')) return false;
@@ -43,7 +43,7 @@ export const openIssuer = async (run: ArtifactRunContext, artifact: Requested): 
 /**
  * Whether the existing key must not be certified by `issuer`. The new CA of a rotation with `--new-keys` certifies no
  * old key, and no CA certifies the key of a revoked certificate, which a rotation leaves in place.
- * @param path of the certificate, relative to DIR
+ * @param path - of the certificate, relative to DIR
  */
 export async function needsNewKey(run: ArtifactRunContext, path: string, issuer: Authority): Promise<boolean> {
   const { dir } = run;
@@ -58,8 +58,8 @@ export async function needsNewKey(run: ArtifactRunContext, path: string, issuer:
 }
 
 /**
- * Whether the key's access was revoked: its latest certificate is revoked, and no other is valid. A new certificate would let
- * the holder of a lost key back in, because certificates are not secret.
+ * Whether the key's access was revoked: its latest certificate is revoked, and no other is valid. A new certificate
+ * would let the holder of a lost key back in, because certificates are not secret.
  */
 export function isRevokedKey(ledger: Ledger, subject: string, key: KeyObject, now: Date): boolean {
   const all = [...ledger.select({ now, subject })];
@@ -72,7 +72,10 @@ export function isRevokedKey(ledger: Ledger, subject: string, key: KeyObject, no
   return latest?.revocation !== undefined && own.every((entry) => stateOf(entry, now) !== 'issued');
 }
 
-/** Whether `issuer` would refuse this private key. @param path names it in errors */
+/**
+ * Whether `issuer` would refuse this private key.
+ * @param path - names it in errors
+ */
 export async function isCompromised(issuer: Authority, keyPem: string, path: string): Promise<boolean> {
   const ids = (await issuer.otherCompromisedKeys?.()) ?? issuer.ledger.compromisedKeys();
   return ids.size > 0 && ids.has(keyIdOf(keyFromPem(keyPem, path)));

@@ -81,7 +81,7 @@ export const kitReadmeArtifact = (plan: Plan, user: User, dir: string): Artifact
   content: kitReadme(kitOf(plan, user, dir)),
 });
 
-/** @param dir absolute */
+/** @param dir - absolute */
 export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
   const files = kitFiles(user.name);
   const kit = kitOf(plan, user, dir);

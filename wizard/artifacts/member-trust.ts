@@ -6,11 +6,15 @@ import { enginesByName } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import type { EngineName } from '../plan/plan.js';
 
-// The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs. etcd reads one
-// list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store applies a list only to certificates
-// of the CA that signed it, so it needs every list, in PEM, and the certificates to verify them.
+// The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs.
+// etcd reads one list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store
+// applies a list only to certificates of the CA that signed it, so it needs every list, in PEM, and the certificates to
+// verify them.
 
-/** The content of a member's revocation file. @throws PkiError `file-missing`, or another file system error */
+/**
+ * The content of a member's revocation file.
+ * @throws {@link PkiError} `file-missing`, or another file system error
+ */
 export async function readMemberCrl(dir: string, engine: EngineName): Promise<Buffer> {
   const outgoing = await outgoingCaFolders(dir);
   const [oldest] = outgoing;
@@ -30,7 +34,10 @@ async function readList(path: string): Promise<Buffer> {
   }
 }
 
-/** The intermediate CAs that sign revocation lists during a rotation, in PEM. At other times a member has the only one in its chain. */
+/**
+ * The intermediate CAs that sign revocation lists during a rotation, in PEM. At other times a member has the only one
+ * in its chain.
+ */
 export async function readCrlSigners(dir: string): Promise<string> {
   const folders = await trustedCaFolders(dir);
   if (folders.length === 1) return '';

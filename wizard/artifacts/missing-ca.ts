@@ -18,7 +18,7 @@ export async function needsCaImport(plan: Plan, dir: string): Promise<boolean> {
 export const importCaHint = (): string =>
   `${command('cert ca-import CA-CERTIFICATE CA-KEY')}, then ${command('apply')}`;
 
-/** @throws WizardError `authority-incomplete` */
+/** @throws {@link WizardError} `authority-incomplete` */
 export async function requireCa(plan: Plan, dir: string): Promise<void> {
   if (!(await needsCaImport(plan, dir))) return;
   throw new WizardError('authority-incomplete', "this needs the key of the cluster's CA, which was not imported", {

@@ -34,7 +34,10 @@ export interface PkiState {
   readonly revokedSerials: ReadonlySet<string>;
 }
 
-/** Reads the CA of DIR. @throws PkiError for file system errors */
+/**
+ * Reads the CA of DIR.
+ * @throws {@link PkiError} for file system errors
+ */
 export async function readPkiState(dir: string, now: Date): Promise<PkiState> {
   const authority = await authorityState(join(dir, pkiFolder));
   const isWhole = authority.state === 'whole';

@@ -52,7 +52,7 @@ export function planInScope(plan: Plan, scope: FileScope): Plan {
 
 /**
  * Whether a certificate lasts as long as it can, which shows that `longLived` has been applied.
- * @param path relative to DIR
+ * @param path - relative to DIR
  * @returns undefined if it can't be read
  */
 export async function isLongLivedFile(dir: string, path: string): Promise<boolean | undefined> {

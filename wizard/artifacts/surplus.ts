@@ -28,8 +28,8 @@ interface Candidate extends Omit<SurplusArtifact, 'kind'> {
 }
 
 /**
- * Finds files in DIR that only an earlier plan needed: client kits, members' trees, and files for another engine or run mode. Leaves
- * out members that still run here, and files that quorate did not create.
+ * Finds files in DIR that only an earlier plan needed: client kits, members' trees, and files for another engine or run
+ * mode. Leaves out members that still run here, and files that quorate did not create.
  */
 export async function findSurplusArtifacts(
   plan: Plan,

@@ -26,7 +26,7 @@ function mergeEntries<Entry extends { readonly name: string }>(
 
 /**
  * Takes the changed users and roles from the artifact, and all others from its existing file.
- * @param newFiles the paths that are written first. A password without a file is left out.
+ * @param newFiles - the paths that are written first. A password without a file is left out.
  * @returns undefined if the file is missing or damaged, which only an apply repairs
  */
 export async function mergeInitialAccess(

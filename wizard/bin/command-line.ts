@@ -115,8 +115,8 @@ function warnOfRepeatedOptions(parser: Parser, { terminal }: Invocation): void {
 
 /**
  * Keeps `invite list` from inviting a user named "list". A script that uses a command's own name keeps working.
- * @param isSynonym whether the command was typed in other words
- * @throws WizardError `usage`
+ * @param isSynonym - whether the command was typed in other words
+ * @throws {@link WizardError} `usage`
  */
 async function checkFirstArgument(
   { terminal }: Invocation,
@@ -259,7 +259,10 @@ function refuseStrayValues({ words, rest }: Line): void {
     );
 }
 
-/** Parses a command line and runs its command. @throws what the command throws */
+/**
+ * Parses a command line and runs its command.
+ * @throws what the command throws
+ */
 export async function parseAndRun(invocation: Invocation): Promise<ExitCode> {
   const { terminal, environment } = invocation;
   const typed = withHelpOption(splitLine(invocation.args));

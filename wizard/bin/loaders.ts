@@ -1,4 +1,5 @@
-// Imports each command's code when it runs. This is not part of the catalogue, because the code takes its types from there.
+// Imports each command's code when it runs. This is not part of the catalogue, because the code takes its types from
+// there.
 
 import type { CommandName, Options } from '../cli/catalogue/options.js';
 import type { Context, GlobalOptions, Operands, ParsedCommand } from '../cli/command.js';

@@ -84,7 +84,10 @@ export async function findLiveConflicts(
   return conflicts.flat();
 }
 
-/** Checks that a rotation to this CA can be completed. @throws WizardError `rotation` */
+/**
+ * Checks that a rotation to this CA can be completed.
+ * @throws {@link WizardError} `rotation`
+ */
 export async function requireSuccessor(plan: Plan, dir: string, next: AuthorityChain): Promise<void> {
   const refuse = (why: string, hint: string): never => {
     throw new WizardError('rotation', `can't rotate to ${next.certificate.commonName}: ${why}`, {
@@ -147,7 +150,10 @@ export const hasOwnRoot = async (dir: string, { certificate, issuers }: Authorit
     ? isCreatedByQuorate(certificate)
     : pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate));
 
-/** Warns if a rotation leaves a root that was created elsewhere. @param next undefined if Quorate creates it */
+/**
+ * Warns if a rotation leaves a root that was created elsewhere.
+ * @param next - undefined if Quorate creates it
+ */
 export async function leavingRootWarnings(
   dir: string,
   present: AuthorityChain,

@@ -110,7 +110,11 @@ export async function importRevocations(
   });
 }
 
-/** Call once DIR has both an adopted cluster and its CA. @param caFile as it was given @returns lines for the user */
+/**
+ * Call once DIR has both an adopted cluster and its CA.
+ * @param caFile - as it was given
+ * @returns lines for the user
+ */
 export async function importCaHistory(session: CaSession, plan: Plan, caFile: string): Promise<readonly string[]> {
   const { dir, now } = session;
   const ca = (await isAdopted(dir)) ? await readSigningCertificate(dir) : undefined;
@@ -133,7 +137,10 @@ export async function importCaHistory(session: CaSession, plan: Plan, caFile: st
   return lines;
 }
 
-/** @returns its serial number @throws WizardError `not-revocable` */
+/**
+ * @returns its serial number
+ * @throws {@link WizardError} `not-revocable`
+ */
 async function recordFile(dir: string, path: string, now: Date): Promise<string> {
   const chain = await readCertificates(path);
   const [certificate] = chain;
@@ -158,7 +165,8 @@ async function recordFile(dir: string, path: string, now: Date): Promise<string>
 /**
  * Replaces the paths of certificate files by their serial numbers, and adds those certificates to the ledger.
  * A name in the ledger takes precedence over a file.
- * @throws WizardError `not-revocable` · PkiError
+ * @throws {@link WizardError} `not-revocable`
+ * @throws {@link PkiError}
  */
 export async function resolveCertificateFiles(
   { dir, now }: Pick<Session, 'dir' | 'now'>,

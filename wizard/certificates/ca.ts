@@ -57,7 +57,10 @@ const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) =
     return change(join(dir, pkiFolder));
   });
 
-/** @throws WizardError `rotation` if DIR has none · PkiError */
+/**
+ * @throws {@link WizardError} `rotation` if DIR has none
+ * @throws {@link PkiError}
+ */
 export async function readSigningCa(dir: string) {
   const existing = await authorityState(join(dir, pkiFolder));
   if (existing.state === 'absent')
@@ -104,7 +107,10 @@ export async function fitPlanToCa(dir: string, plan: Plan): Promise<Plan> {
   return ca.state === 'whole' ? withNeededPeerDomain(plan, ca) : plan;
 }
 
-/** Adapts the plan file to the CA of DIR. @returns notes */
+/**
+ * Adapts the plan file to the CA of DIR.
+ * @returns notes
+ */
 async function adaptPlanFile(dir: string, plan: Plan | undefined): Promise<readonly string[]> {
   if (plan === undefined) return [];
   const ca = await readSigningCa(dir);
@@ -122,7 +128,10 @@ interface CaChecks {
   readonly confirmWarnings: ConfirmWarnings;
 }
 
-/** Imports a CA that was created elsewhere. @returns notes about its limits */
+/**
+ * Imports a CA that was created elsewhere.
+ * @returns notes about its limits
+ */
 export const importCa = (
   session: CaSession,
   ca: SuppliedCa & Pick<ImportOptions, 'passphrase'>,
@@ -142,7 +151,10 @@ export const importCa = (
     return [...(await importAuthority({ ...ca, folder, now })), ...(await adaptPlanFile(dir, plan))];
   });
 
-/** Creates a root CA for certificates that belong to no cluster, unless DIR has one. @returns whether it did */
+/**
+ * Creates a root CA for certificates that belong to no cluster, unless DIR has one.
+ * @returns whether it did
+ */
 export const ensureCa = (session: CaSession, plan: Plan): Promise<boolean> =>
   changeCa(session, async (folder) => {
     // Certificates without a CA mean that the CA was lost. Opening it reports that.
@@ -175,7 +187,7 @@ export const createCaCsr = (session: CaSession, plan: Plan): Promise<string> =>
     return createAuthorityCsr({ ...order, passphrase });
   });
 
-/** @throws WizardError `rotation` if the plan names the token key of the present CA */
+/** @throws {@link WizardError} `rotation` if the plan names the token key of the present CA */
 export function requireOtherTokenKey(uri: string | undefined, present: string | undefined): void {
   if (uri === undefined || uri !== present) return;
   const hint = 'set pki.key in the plan to another object on the token, for the new key';
@@ -189,7 +201,9 @@ interface InstalledCa {
   readonly notes: readonly string[];
 }
 
-/** Installs a certificate that the offline root signed: the first one, a renewed one, or that of a requested successor. */
+/**
+ * Installs a certificate that the offline root signed: the first one, a renewed one, or that of a requested successor.
+ */
 export const installCa = (
   session: CaSession,
   certificates: SuppliedCa['certificates'],
@@ -219,7 +233,7 @@ async function readRequestedKey(folder: string): Promise<KeyObject> {
 
 /**
  * Changes the passphrase of every CA key in use: during a rotation, commands open all of them with one passphrase.
- * @param next undefined stores the keys unencrypted
+ * @param next - undefined stores the keys unencrypted
  */
 export const changeCaPassphrase = (session: CaSession, next: string | undefined): Promise<void> =>
   changeCa(session, async (folder) => {

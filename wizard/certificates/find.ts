@@ -27,8 +27,9 @@ export const findCertificatePem = (ledgers: readonly Ledger[], serial: string): 
   ledgers.map((ledger) => ledger.certificateOf(serial)).find(Boolean);
 
 /**
- * Finds the certificate with a serial number, in any notation, or else all valid certificates with a name, or else its latest one.
- * @throws WizardError `no-such-certificate`
+ * Finds the certificate with a serial number, in any notation, or else all valid certificates with a name, or else its
+ * latest one.
+ * @throws {@link WizardError} `no-such-certificate`
  */
 export function findLedgerEntries(ledgers: readonly Ledger[], wanted: string, now: Date): readonly LedgerEntry[] {
   const serial = parseSerial(wanted);

@@ -53,9 +53,11 @@ interface IssuedOne {
 }
 
 /**
- * Issues a certificate to FOLDER/NAME.crt, with FOLDER/NAME.key for a new key. If one of the files exists, nothing is signed.
+ * Issues a certificate to FOLDER/NAME.crt, with FOLDER/NAME.key for a new key. If one of the files exists, nothing is
+ * signed.
  *
- * @throws PkiError `file-exists`, `request-unreadable`, `request-refused` with all reasons, or a file system error
+ * @throws {@link PkiError} `file-exists`, `request-unreadable`, `request-refused` with all reasons, or a file system
+ * error
  */
 export async function issueAdHocCertificate({
   authority,
@@ -87,7 +89,8 @@ async function refuseTaken(...paths: readonly string[]): Promise<void> {
 }
 
 /**
- * Who a certificate is for: a member, whose name clients verify; a user, who signs in with it; or none of them, if it has no common name.
+ * Who a certificate is for: a member, whose name clients verify; a user, who signs in with it; or none of them, if it
+ * has no common name.
  */
 export type CertificateHolder = 'member' | 'user' | 'none';
 
@@ -101,8 +104,8 @@ function hostNameRule(name: string): Finding | undefined {
 }
 
 /**
- * Refuses names that are too similar to another user's or member's. With auth enabled, members' and users' certificates both sign in
- * as the user with their common name.
+ * Refuses names that are too similar to another user's or member's. With auth enabled, members' and users' certificates
+ * both sign in as the user with their common name.
  */
 export function checkHolderName(holder: CertificateHolder, name: string, plan: Plan): Finding | undefined {
   const rule = holder === 'user' ? userNameRule : hostNameRule;

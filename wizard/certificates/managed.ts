@@ -58,14 +58,20 @@ export async function listCertificates(plan: Plan, dir: string): Promise<readonl
   }));
 }
 
-/** Reads all certificates. @throws PkiError for file system errors */
+/**
+ * Reads all certificates.
+ * @throws {@link PkiError} for file system errors
+ */
 export const readManagedCertificates = async (
   plan: Plan,
   dir: string,
   now: Date,
 ): Promise<readonly ManagedCertificate[]> => readCertificates(await listCertificates(plan, dir), dir, now);
 
-/** Reads the listed certificates. @throws PkiError for file system errors */
+/**
+ * Reads the listed certificates.
+ * @throws {@link PkiError} for file system errors
+ */
 export async function readCertificates(
   listed: readonly CertificateRef[],
   dir: string,
@@ -124,7 +130,9 @@ function observed(artifact: KeyPairArtifact | CertificateArtifact, dir: string):
     : readExistingCertificateAndCsr({ certificate, csr: join(dir, artifact.csrPath) });
 }
 
-/** The certificates that `cert issue` made and whose keys are beside them, as requests for the same certificates again. */
+/**
+ * The certificates that `cert issue` made and whose keys are beside them, as requests for the same certificates again.
+ */
 async function issuedArtifacts(plan: Plan, dir: string): Promise<readonly KeyPairArtifact[]> {
   const profiles = await listSubfolders(join(dir, issuedFolder('')));
   return (await Promise.all(profiles.map((profile) => ofProfile(plan, dir, profile)))).flat();
@@ -190,8 +198,9 @@ export function findByName<Named extends { readonly name: string }>(
 
 /**
  * Selects the named certificates.
- * @param names users, members (both certificates), `MEMBER/server`, `MEMBER/peer`, names that were given to `cert issue`
- * @throws WizardError `usage` with all unknown names
+ * @param names - users, members (both certificates), `MEMBER/server`, `MEMBER/peer`, names that were given to
+ * `cert issue`
+ * @throws {@link WizardError} `usage` with all unknown names
  */
 export function selectCertificatesByName<Named extends { readonly name: string }>(
   held: readonly Named[],

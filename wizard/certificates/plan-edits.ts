@@ -10,7 +10,8 @@ import { findPlanConflicts } from './ca-checks.js';
 
 /**
  * Call before a changed plan is written. Conflicts that the plan in DIR already has do not count.
- * @throws WizardError `answer-refused`, `plan-differs` · PkiError `request-refused`
+ * @throws {@link WizardError} `answer-refused`, `plan-differs`
+ * @throws {@link PkiError} `request-refused`
  */
 export async function requireIssuable(dir: string, before: Plan, next: Plan, now: Date): Promise<void> {
   const ca = await authorityState(join(dir, pkiFolder));

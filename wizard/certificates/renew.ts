@@ -40,7 +40,10 @@ interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'si
 
 // A certificate of `cert issue` is renewed for as long as it was valid, unless the expiry of its CA had shortened that.
 
-/** The validity of a certificate's successor. @throws PkiError `ledger-damaged` */
+/**
+ * The validity of a certificate's successor.
+ * @throws {@link PkiError} `ledger-damaged`
+ */
 async function renewalDays(dir: string, { artifact, certificate }: ManagedCertificate, now: Date): Promise<number> {
   const { days, profile, commonName: subject } = artifact.request;
   if (certificate === undefined || !artifact.path.startsWith(issuedFolder(''))) return days;
@@ -67,11 +70,12 @@ async function renewalDays(dir: string, { artifact, certificate }: ManagedCertif
 }
 
 /**
- * Renews certificates. Readers find either the old or the new certificate; with a new key there is a moment in which only the key
- * is new.
+ * Renews certificates. Readers find either the old or the new certificate; with a new key there is a moment in which
+ * only the key is new.
  *
  * @returns notes for the user
- * @throws WizardError `busy`, `usage`, `cancelled` · PkiError
+ * @throws {@link WizardError} `busy`, `usage`, `cancelled`
+ * @throws {@link PkiError}
  */
 export async function renewManagedCertificates(options: RenewOptions): Promise<readonly string[]> {
   const { dir, held, newKey, now, passphrases, signal, progress } = options;

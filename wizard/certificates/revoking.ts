@@ -38,7 +38,10 @@ export async function inspectCrlCopies(plan: Plan, dir: string): Promise<readonl
   );
 }
 
-/** Updates every member's copy. @returns those that were outdated */
+/**
+ * Updates every member's copy.
+ * @returns those that were outdated
+ */
 export async function distributeCrl(plan: Plan, dir: string): Promise<readonly MemberCrlCopy[]> {
   const stale = (await inspectCrlCopies(plan, dir)).filter(({ state }) => state !== 'current');
   for (const { path } of stale) await copyCrl(dir, path, plan.cluster.engine);
@@ -62,10 +65,11 @@ interface ListOutcome<Result> {
 }
 
 /**
- * Changes the ledger of the signing CA under DIR's lock, signs a new revocation list if needed, and copies it to the members' trees.
- * Revocations are recorded first, so after an interruption the same command continues.
+ * Changes the ledger of the signing CA under DIR's lock, signs a new revocation list if needed, and copies it to the
+ * members' trees. Revocations are recorded first, so after an interruption the same command continues.
  *
- * @throws WizardError `busy` · PkiError
+ * @throws {@link WizardError} `busy`
+ * @throws {@link PkiError}
  */
 export async function updateCrl<Result>(
   job: ListJob,
@@ -85,7 +89,10 @@ export interface RevocationResult extends ListOutcome<readonly string[]> {
   readonly later: readonly string[];
 }
 
-/** Revokes the certificates that `choose` finds in the ledger of any trusted CA. @throws like `updateCrl` */
+/**
+ * Revokes the certificates that `choose` finds in the ledger of any trusted CA.
+ * @throws The errors of `updateCrl`
+ */
 export async function revokeInAllCas(
   job: ListJob,
   choose: (ledger: Ledger) => readonly LedgerEntry[],
@@ -135,7 +142,8 @@ async function changeLedgers<Result>(
 }
 
 /**
- * Signs new lists if needed. All get the same number, so that the numbers that members see keep increasing when the CA changes.
+ * Signs new lists if needed. All get the same number, so that the numbers that members see keep increasing when the CA
+ * changes.
  * @returns the entries on the signing CA's list; undefined if no new one was needed
  */
 async function renewLists(job: ListJob, opened: readonly Opened[], always: boolean): Promise<number | undefined> {
@@ -169,7 +177,7 @@ export function findSameKeyCertificates(
   return findValidWithKey(others, entry.subject, own, now);
 }
 
-/** @param own a certificate with that key, as PEM */
+/** @param own - a certificate with that key, as PEM */
 export function findValidWithKey(ledgers: readonly Ledger[], subject: string, own: string, now: Date): LedgerEntry[] {
   return [...selectFromLedgers(ledgers, { now, subject })].filter((other) => {
     const pem = stateOf(other, now) === 'issued' ? findCertificatePem(ledgers, other.serial) : undefined;
@@ -179,7 +187,7 @@ export function findValidWithKey(ledgers: readonly Ledger[], subject: string, ow
 
 /**
  * Finds the certificates to revoke, without duplicates; includes those that are already revoked.
- * @throws WizardError `no-such-certificate`, `not-revocable`, listing all problems
+ * @throws {@link WizardError} `no-such-certificate`, `not-revocable`, listing all problems
  */
 export function selectLedgerEntries(
   ledgers: readonly Ledger[],

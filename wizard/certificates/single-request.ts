@@ -35,7 +35,10 @@ const help = 'quorate cert issue --help has examples';
 /** RFC 5280 appendix A.1. Clients verify the alternative names, which may be longer. */
 const maxCommonNameLength = 64;
 
-/** Validates the arguments against the plan and the profile. @throws WizardError `usage` listing all problems */
+/**
+ * Validates the arguments against the plan and the profile.
+ * @throws {@link WizardError} `usage` listing all problems
+ */
 export function parseIssueArguments(asked: IssueArguments, plan: Plan): AdHocIssueRequest {
   const found = findProfile(plan, asked.profile);
   const profile = found && resolveProfile(found.choice);

@@ -13,7 +13,7 @@ export function extractHost(text: string): string {
   return /^\[(.*)\](?::\d+)?$/.exec(address)?.[1] ?? address.replace(/^([^:]*):\d+$/, '$1');
 }
 
-/** @param allowsUris whether the profile has URIs among its names; otherwise a URL stands for its host */
+/** @param allowsUris - whether the profile has URIs among its names; otherwise a URL stands for its host */
 export const parseAltNames = (texts: readonly string[], allowsUris: boolean): string[] =>
   texts
     .flatMap((text) => (text === '' ? [text] : split(text)))

@@ -25,7 +25,7 @@ export const backupStampKey = (cluster: string): string => `${clusterUpkeepPrefi
 
 export const parseBackupStamp = (text: string | undefined): BackupStamp | undefined => parseJson(stampSchema, text);
 
-/** @param previous after a restore, the stamp that came with the snapshot */
+/** @param previous - after a restore, the stamp that came with the snapshot */
 export function nextBackupStamp(previous: BackupStamp | undefined, clusterId: string, now: Date): BackupStamp {
   const at = now.getTime();
   if (previous?.clusterId === clusterId) return { clusterId, since: previous.since, at };
@@ -33,7 +33,10 @@ export function nextBackupStamp(previous: BackupStamp | undefined, clusterId: st
   return { clusterId, since: Math.max(at, (previous?.since ?? 0) + 1), at };
 }
 
-/** Works without a leader. @throws ClusterError */
+/**
+ * Works without a leader.
+ * @throws {@link ClusterError}
+ */
 export async function readBackupStamp(
   client: EtcdClient,
   cluster: string,
@@ -44,7 +47,7 @@ export async function readBackupStamp(
   return found && parseBackupStamp(Buffer.from(found.value).toString());
 }
 
-/** @throws ClusterError */
+/** @throws {@link ClusterError} */
 export async function writeBackupStamp(
   client: EtcdClient,
   cluster: string,

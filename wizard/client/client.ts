@@ -20,7 +20,10 @@ function readTls(dir: string, files: AdminFiles): Promise<ClientFiles> {
   return readClientFiles({ ca: inDir(files.ca), certificate: inDir(files.certificate), key: inDir(files.key) });
 }
 
-/** What root connects with. @throws PkiError */
+/**
+ * What root connects with.
+ * @throws {@link PkiError}
+ */
 export const readAdminTls = async (dir: string): Promise<ClientFiles> => readTls(dir, await adminFiles(dir));
 
 async function loginOf(user: string, dir: string) {
@@ -54,8 +57,8 @@ async function readKit(user: string, dir: string, pool?: ChannelPool): Promise<L
 const sharedRoot = new AsyncLocalStorage<{ readonly dir: string; readonly kit: () => Promise<LoadedKit> }>();
 
 /**
- * During `work`, root's kit is read once, and its clients share one connection to each member. Only for work that changes
- * no certificate and restarts no member.
+ * During `work`, root's kit is read once, and its clients share one connection to each member. Only for work that
+ * changes no certificate and restarts no member.
  */
 export async function withSharedRoot<Result>(dir: string, work: () => Promise<Result>): Promise<Result> {
   const pool = new ChannelPool();
@@ -67,13 +70,19 @@ export async function withSharedRoot<Result>(dir: string, work: () => Promise<Re
   return sharedRoot.run({ dir, kit }, work).finally(() => pool.close());
 }
 
-/** The kit's password is used if its certificate does not sign in. @throws PkiError */
+/**
+ * The kit's password is used if its certificate does not sign in.
+ * @throws {@link PkiError}
+ */
 export function loadKit(user: string, dir: string): Promise<LoadedKit> {
   const shared = sharedRoot.getStore();
   return user === rootUserAndRole && shared?.dir === dir ? shared.kit() : readKit(user, dir);
 }
 
-/** Connects to the plan's cluster with a user's client kit in DIR. @throws PkiError */
+/**
+ * Connects to the plan's cluster with a user's client kit in DIR.
+ * @throws {@link PkiError}
+ */
 export const connectAs = async (user: string, plan: Plan, dir: string): Promise<EtcdClient> =>
   (await loadKit(user, dir)).connect(plan.members);
 
@@ -100,7 +109,7 @@ export async function connectToMembers(
 
 /**
  * Connects to the plan's cluster with root's certificate.
- * @throws WizardError files-refused when root's client kit is missing or incomplete
+ * @throws {@link WizardError} `files-refused` when root's client kit is missing or incomplete
  */
 export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient> {
   return connectAs(rootUserAndRole, plan, dir).catch(async (cause: Error) => {
@@ -109,7 +118,10 @@ export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient
   });
 }
 
-/** Runs `work` with a root client for the plan's cluster. @throws like `connectAsRoot`, and what `work` throws */
+/**
+ * Runs `work` with a root client for the plan's cluster.
+ * @throws The errors of `connectAsRoot`, and what `work` throws
+ */
 export async function withRootClient<Result>(
   plan: Plan,
   dir: string,

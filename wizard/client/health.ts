@@ -34,7 +34,7 @@ const passing = new Set<ClusterError['code']>([
 
 /**
  * Why the member is not healthy yet; undefined when it is.
- * @throws ClusterError for permanent errors
+ * @throws {@link ClusterError} for permanent errors
  */
 export async function checkHealth(
   client: EtcdClient,
@@ -54,7 +54,8 @@ export async function checkHealth(
 
 /**
  * Waits until every member serves its clients and knows the leader.
- * @returns those that don't in time, with the reason @throws the signal's reason; ClusterError when a member refuses root
+ * @returns those that don't in time, with the reason
+ * @throws the signal's reason; ClusterError when a member refuses root
  */
 export async function pollHealth(
   client: EtcdClient,
@@ -85,7 +86,10 @@ export function notHealthyError(reasons: ReadonlyMap<string, string>, dir: strin
   return new WizardError('unhealthy', `not healthy after ${timeoutMs / 1000} s: ${what}`, { hint });
 }
 
-/** Clients may have written since, so a later revision is fine. @throws WizardError `unverified` */
+/**
+ * Clients may have written since, so a later revision is fine.
+ * @throws {@link WizardError} `unverified`
+ */
 export async function verifyRestoredRevision(
   client: EtcdClient,
   members: readonly Member[],

@@ -1,6 +1,6 @@
-// After etcd has received a Raft snapshot, it counts that snapshot as unapplied until the next log entry, and may reject
-// all proposals with "too many requests". Since 3.6, this includes the proposal with which a starting member announces
-// itself. On an idle cluster, that member would never serve clients.
+// After etcd has received a Raft snapshot, it counts that snapshot as unapplied until the next log entry, and may
+// reject all proposals with "too many requests". Since 3.6, this includes the proposal with which a starting member
+// announces itself. On an idle cluster, that member would never serve clients.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Member, Plan } from '../plan/plan.js';
@@ -25,7 +25,7 @@ async function appendEntries(plan: Plan, dir: string, member: Member, signal: Ab
 
 /**
  * Keeps adding entries to etcd's log while members start.
- * @param wait waits for those members, with a time limit
+ * @param wait - waits for those members, with a time limit
  */
 export async function withAdvancingLog<Result>(plan: Plan, dir: string, wait: () => Promise<Result>): Promise<Result> {
   if (plan.cluster.engine !== 'etcd') return wait();

@@ -50,7 +50,7 @@ export const currentRevision = async (client: EtcdClient, signal: AbortSignal): 
 /**
  * Compacts the history up to a revision.
  * @returns false if it was already compacted
- * @throws ClusterError `future-revision`
+ * @throws {@link ClusterError} `future-revision`
  */
 export async function compactTo(client: EtcdClient, at: number, signal: AbortSignal): Promise<boolean> {
   try {
@@ -78,7 +78,8 @@ async function waitForAll(client: EtcdClient, signal: AbortSignal): Promise<void
 
 /**
  * Defragments one member at a time, the leader last, while all of the client's endpoints are healthy.
- * @throws WizardError `unhealthy` · ClusterError
+ * @throws {@link WizardError} `unhealthy`
+ * @throws {@link ClusterError}
  */
 export async function* defragmentSequentially(
   client: EtcdClient,

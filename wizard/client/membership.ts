@@ -22,7 +22,7 @@ export async function findLeader(client: EtcdClient, signal: AbortSignal): Promi
 
 /**
  * Checks that the remaining members have a quorum without one of them.
- * @throws WizardError `unhealthy` if not
+ * @throws {@link WizardError} `unhealthy` if not
  */
 export async function checkQuorumWithout(
   client: EtcdClient,
@@ -66,9 +66,9 @@ export interface RetryOptions {
 }
 
 /**
- * Makes a change to the cluster, with retries for up to 30 s. Checks `isDone` before each attempt, because a request that timed out may
- * have succeeded.
- * @throws ClusterError
+ * Makes a change to the cluster, with retries for up to 30 s. Checks `isDone` before each attempt, because a request
+ * that timed out may have succeeded.
+ * @throws {@link ClusterError}
  */
 export async function retryUntil(
   isDone: () => Promise<boolean>,
@@ -94,7 +94,10 @@ export async function retryUntil(
   }
 }
 
-/** Updates the members' peer URLs in the cluster. @throws ClusterError */
+/**
+ * Updates the members' peer URLs in the cluster.
+ * @throws {@link ClusterError}
+ */
 export async function updatePeerUrls(
   client: EtcdClient,
   members: readonly Member[],
@@ -128,7 +131,12 @@ export function isJoining(live: readonly MemberInfo[], member: Member): boolean 
 const promotionTimeoutMs = 120_000;
 const promotionPollMs = 200;
 
-/** Promotes a learner to a voter if it is up to date. @returns whether it is a voter now @throws WizardError `unhealthy` · ClusterError */
+/**
+ * Promotes a learner to a voter if it is up to date.
+ * @returns whether it is a voter now
+ * @throws {@link WizardError} `unhealthy`
+ * @throws {@link ClusterError}
+ */
 export async function tryPromote(client: EtcdClient, member: Member, signal: AbortSignal): Promise<boolean> {
   try {
     const live = findMemberInfo(await client.memberList({ signal }), member);
@@ -145,7 +153,10 @@ export async function tryPromote(client: EtcdClient, member: Member, signal: Abo
   }
 }
 
-/** Waits until a learner has copied the data, and promotes it. @throws like `tryPromote` */
+/**
+ * Waits until a learner has copied the data, and promotes it.
+ * @throws The errors of `tryPromote`
+ */
 export async function promoteLearner(
   client: EtcdClient,
   member: Member,
@@ -162,7 +173,10 @@ export async function promoteLearner(
   }
 }
 
-/** Does nothing if the cluster has a member at that address. @throws ClusterError */
+/**
+ * Does nothing if the cluster has a member at that address.
+ * @throws {@link ClusterError}
+ */
 export function addLearner(client: EtcdClient, member: Member, options: RetryOptions): Promise<void> {
   const { signal, progress } = options;
   progress(`adding ${member.name} as a learner`);
@@ -176,7 +190,10 @@ export function addLearner(client: EtcdClient, member: Member, options: RetryOpt
   );
 }
 
-/** The value of --initial-cluster with which a member can join. @param live may not list it yet */
+/**
+ * The value of --initial-cluster with which a member can join.
+ * @param live - may not list it yet
+ */
 export function initialClusterFor(member: Member, live: readonly MemberInfo[]): string {
   const others = live.filter((entry) => entry !== findMemberInfo(live, member));
   const entries = others.flatMap(({ id, name, peerUrls }) =>

@@ -12,7 +12,10 @@ export interface TlsCredentials {
   readonly key?: string;
 }
 
-/** Fetches a page from a member's client port, such as its metrics. @param post the body of a POST request */
+/**
+ * Fetches a page from a member's client port, such as its metrics.
+ * @param post - the body of a POST request
+ */
 export async function fetchPage(
   url: string,
   tls: TlsCredentials,

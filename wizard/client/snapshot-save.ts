@@ -34,7 +34,7 @@ const pieceWithinMs = 300_000;
 
 /**
  * Saves a snapshot of a member to a file that appears complete, verified and synced, or not at all.
- * @throws WizardError files-refused, ClusterError
+ * @throws {@link WizardError} `files-refused`, ClusterError
  */
 export function saveSnapshot({ client, endpoint, progress, ...target }: SaveOptions): Promise<SnapshotStatus> {
   async function* download(): AsyncGenerator<Uint8Array> {
@@ -52,7 +52,11 @@ export function saveSnapshot({ client, endpoint, progress, ...target }: SaveOpti
   return writeSnapshot(download(), endpoint, target);
 }
 
-/** Like `saveSnapshot`, for any stream. @param source for messages @throws WizardError files-refused, ClusterError */
+/**
+ * Like `saveSnapshot`, for any stream.
+ * @param source - for messages
+ * @throws {@link WizardError} `files-refused`, ClusterError
+ */
 export async function writeSnapshot(
   chunks: AsyncIterable<Uint8Array>,
   source: string,
@@ -132,8 +136,9 @@ export interface SnapshotSource {
 }
 
 /**
- * The most up-to-date member of those that have a leader, or of all that respond when none has one: then a snapshot is needed
- * most. @throws ClusterError when none responds
+ * The most up-to-date member of those that have a leader, or of all that respond when none has one: then a snapshot is
+ * needed most.
+ * @throws {@link ClusterError} when none responds
  */
 export async function chooseSnapshotSource(client: EtcdClient, signal: AbortSignal): Promise<SnapshotSource> {
   const asked = client.endpoints.map(async (endpoint) => ({

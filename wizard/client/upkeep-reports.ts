@@ -29,7 +29,10 @@ const reportSchema = z.object({
 
 export type UpkeepReport = z.infer<typeof reportSchema>;
 
-/** Works without a leader. @throws ClusterError */
+/**
+ * Works without a leader.
+ * @throws {@link ClusterError}
+ */
 export async function readUpkeepReports(
   client: EtcdClient,
   cluster: string,
@@ -40,7 +43,7 @@ export async function readUpkeepReports(
   return kvs.flatMap(({ value }) => parseJson(reportSchema, Buffer.from(value).toString()) ?? []);
 }
 
-/** @throws ClusterError */
+/** @throws {@link ClusterError} */
 export async function writeUpkeepReport(
   client: EtcdClient,
   cluster: string,
@@ -50,7 +53,7 @@ export async function writeUpkeepReport(
   await client.put(`${clusterUpkeepPrefix(cluster)}${report.member}`, JSON.stringify(report), { signal });
 }
 
-/** @throws ClusterError */
+/** @throws {@link ClusterError} */
 export async function deleteUpkeepReport(
   client: EtcdClient,
   cluster: string,

@@ -13,8 +13,10 @@ export interface VerifyOptions {
 }
 
 /**
- * Writes a key and reads it back. The key is outside of what applications use, which may watch their keys, and is deleted again.
- * @throws WizardError `unverified` · ClusterError why the cluster refuses it
+ * Writes a key and reads it back. The key is outside of what applications use, which may watch their keys, and is
+ * deleted again.
+ * @throws {@link WizardError} `unverified`
+ * @throws {@link ClusterError} why the cluster refuses it
  */
 export async function verifyWrites(plan: Plan, options: VerifyOptions): Promise<void> {
   const client = await connectAsRoot(plan, options.dir);

@@ -22,7 +22,9 @@ export async function rootTls(dir: string): Promise<TlsCredentials> {
   return { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
 }
 
-/** The versions of Quorate and Node.js that members run, by name. Members that run etcd or do not respond are left out. */
+/**
+ * The versions of Quorate and Node.js that members run, by name. Members that run etcd or do not respond are left out.
+ */
 export async function quorateVersions(
   plan: Plan,
   dir: string,

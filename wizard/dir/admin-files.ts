@@ -19,7 +19,10 @@ export const adoptedFiles = {
 
 const kit = kitFiles(rootUserAndRole);
 
-/** The files that commands connect with: root's client kit, or until there is one, those that the cluster was adopted with. */
+/**
+ * The files that commands connect with: root's client kit, or until there is one, those that the cluster was adopted
+ * with.
+ */
 export async function adminFiles(dir: string): Promise<AdminFiles> {
   const has = (path: string): Promise<boolean> => pathExists(join(dir, path));
   if (await has(kit.certificate)) return kit;

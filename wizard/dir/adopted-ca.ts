@@ -19,7 +19,10 @@ async function readFirstPresent(dir: string, files: readonly string[]) {
   return undefined;
 }
 
-/** Call before a CA is imported. @throws WizardError `authority-differs` */
+/**
+ * Call before a CA is imported.
+ * @throws {@link WizardError} `authority-differs`
+ */
 export async function requireAdoptedCa(dir: string, chain: readonly [Certificate, ...Certificate[]]): Promise<void> {
   if (!(await isAdopted(dir))) return;
   const trusted = await readFirstPresent(dir, [adoptedFiles.ca, (await adminFiles(dir)).ca]);
@@ -35,8 +38,9 @@ export async function requireAdoptedCa(dir: string, chain: readonly [Certificate
 
 /**
  * Does nothing if DIR has no CA certificate.
- * @param pem the CA certificates of a live cluster @param where names them in the message
- * @throws WizardError `authority-differs`
+ * @param pem - the CA certificates of a live cluster
+ * @param where - names them in the message
+ * @throws {@link WizardError} `authority-differs`
  */
 export async function requireSameCa(dir: string, pem: Buffer, where: string): Promise<void> {
   const own = await readFirstPresent(dir, [join(pkiFolder, authorityFiles.certificate), (await adminFiles(dir)).ca]);

@@ -37,7 +37,10 @@ export type AdoptedUser = z.infer<typeof userSchema>;
 /** The users that the store had at the adoption, and which of them were removed since. */
 const users = new StateSection('adoptedUsers', z.array(userSchema));
 
-/** Their certificates may be anywhere. @param names undefined once the adopted CA is no longer trusted */
+/**
+ * Their certificates may be anywhere.
+ * @param names - undefined once the adopted CA is no longer trusted
+ */
 export const recordAdoptedUsers = (dir: string, names: readonly string[] | undefined): Promise<void> =>
   users.write(
     dir,
@@ -68,7 +71,7 @@ export const recordClients = (dir: string, found: readonly KnownClient[]): Promi
 
 export const recordedClients = async (dir: string): Promise<readonly KnownClient[]> => (await clients.read(dir)) ?? [];
 
-/** @param names undefined once the adopted cluster is gone */
+/** @param names - undefined once the adopted cluster is gone */
 export const recordAdoptedMembers = (dir: string, names: readonly string[] | undefined): Promise<void> =>
   members.write(dir, names && [...names]);
 

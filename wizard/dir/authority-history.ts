@@ -34,7 +34,7 @@ export interface KnownAuthority {
 
 const crlNumberOid = '2.5.29.20';
 
-/** @throws PkiError `list-unreadable`, or a file error */
+/** @throws {@link PkiError} `list-unreadable`, or a file error */
 export async function readCrlSummary(path: string): Promise<CrlSummary> {
   const { issuer, revoked = [], extensions } = await readRevocationList(path);
   // A DER INTEGER: tag, length, value.
@@ -46,7 +46,10 @@ export async function readCrlSummary(path: string): Promise<CrlSummary> {
   };
 }
 
-/** The signing CA first. Needs no keys, which may be offline or deleted. @throws PkiError if a certificate can't be read */
+/**
+ * The signing CA first. Needs no keys, which may be offline or deleted.
+ * @throws {@link PkiError} if a certificate can't be read
+ */
 export async function knownAuthorities(dir: string): Promise<readonly KnownAuthority[]> {
   const folders = await knownCaFolders(dir);
   const found = await Promise.all(
@@ -61,7 +64,10 @@ export async function knownAuthorities(dir: string): Promise<readonly KnownAutho
   return found.flat();
 }
 
-/** The serials that DIR has revoked: those on its lists, and those that have left the lists because their certificates expired. */
+/**
+ * The serials that DIR has revoked: those on its lists, and those that have left the lists because their certificates
+ * expired.
+ */
 export async function revokedSerials(dir: string, known: readonly KnownAuthority[]): Promise<ReadonlySet<string>> {
   const serials = new Set(known.flatMap(({ list }) => [...(list?.serials ?? [])]));
   const now = new Date();

@@ -27,8 +27,9 @@ export interface AuthorityContext {
 
 /**
  * Opens the CA of DIR to sign certificates.
- * @throws PkiError `authority-absent`, `authority-broken`, `passphrase-needed`, `passphrase-wrong`, `ledger-damaged`, or a
- * file system error · WizardError `cancelled`
+ * @throws {@link PkiError} `authority-absent`, `authority-broken`, `passphrase-needed`, `passphrase-wrong`,
+ * `ledger-damaged`, or a file system error
+ * @throws {@link WizardError} `cancelled`
  */
 export async function openDirAuthority(
   { dir, passphrases = noPassphrases }: AuthorityContext,
@@ -44,7 +45,10 @@ export async function openDirAuthority(
   return authority;
 }
 
-/** Opens the CA of DIR for `work`, and closes it. @throws like `openDirAuthority`, and what `work` throws */
+/**
+ * Opens the CA of DIR for `work`, and closes it.
+ * @throws The errors of `openDirAuthority`, and what `work` throws
+ */
 export async function withDirAuthority<Result>(
   opener: AuthorityContext,
   folder: string,
@@ -54,7 +58,10 @@ export async function withDirAuthority<Result>(
   return work(authority).finally(() => authority.close());
 }
 
-/** Asks for the passphrase now, for a command that signs only after other changes. @throws like `openDirAuthority` */
+/**
+ * Asks for the passphrase now, for a command that signs only after other changes.
+ * @throws The errors of `openDirAuthority`
+ */
 export async function unlockCa(opener: AuthorityContext): Promise<void> {
   if (!(await pathExists(join(opener.dir, pkiFolder)))) return;
   for (const folder of await listCaFolders(opener.dir)) await (await openDirAuthority(opener, folder)).close();
@@ -62,7 +69,7 @@ export async function unlockCa(opener: AuthorityContext): Promise<void> {
 
 /**
  * Opens the ledger of the CA in DIR, which needs no key.
- * @throws PkiError `authority-absent`, `ledger-damaged`, or a file system error
+ * @throws {@link PkiError} `authority-absent`, `ledger-damaged`, or a file system error
  */
 export async function withDirLedger<Result>(
   { dir }: Pick<AuthorityContext, 'dir'>,
@@ -79,7 +86,7 @@ export async function withDirLedger<Result>(
 
 /**
  * Opens the ledgers of all CAs of DIR, the signing CA's first. There are several only during a rotation.
- * @throws like `withDirLedger`
+ * @throws The errors of `withDirLedger`
  */
 export async function withDirLedgers<Result>(
   { dir }: Pick<AuthorityContext, 'dir'>,

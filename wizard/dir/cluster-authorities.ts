@@ -1,4 +1,5 @@
-// The CAs under which this cluster's data has been served. They tell its backups from those of a cluster with the same name.
+// The CAs under which this cluster's data has been served. They tell its backups from those of a cluster with the same
+// name.
 
 import { hash, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
@@ -19,7 +20,10 @@ export async function readClusterAuthorities(dir: string): Promise<ReadonlySet<s
   return new Set([...present, ...((await section.read(dir)) ?? [])]);
 }
 
-/** Call it before a CA leaves DIR. @param inherited the CAs of a cluster whose data this one continues */
+/**
+ * Call it before a CA leaves DIR.
+ * @param inherited - the CAs of a cluster whose data this one continues
+ */
 export async function recordClusterAuthorities(dir: string, inherited: readonly string[] = []): Promise<void> {
   await section.write(dir, [...new Set([...(await readClusterAuthorities(dir)), ...inherited])]);
 }

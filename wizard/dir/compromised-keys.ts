@@ -10,8 +10,8 @@ const hasLedger = (dir: string, folder: string): Promise<boolean> =>
 
 /**
  * The `keyIdOf` of each compromised key. It includes retired CAs, because a rotation keeps the keys.
- * @param skipDamaged for ending access, which a damaged ledger of a retired CA must not prevent
- * @throws PkiError `ledger-damaged`, or a file error
+ * @param skipDamaged - for ending access, which a damaged ledger of a retired CA must not prevent
+ * @throws {@link PkiError} `ledger-damaged`, or a file error
  */
 export async function readCompromisedKeys(dir: string, { skipDamaged = false } = {}): Promise<ReadonlySet<string>> {
   const ids = new Set<string>();
@@ -35,7 +35,10 @@ async function readLedgerKeys(folder: string): Promise<ReadonlySet<string>> {
   }
 }
 
-/** `apply` learns from these lists which certificates it must not renew. @throws PkiError `list-unreadable`, or a file error */
+/**
+ * `apply` learns from these lists which certificates it must not renew.
+ * @throws {@link PkiError} `list-unreadable`, or a file error
+ */
 export async function requireReadableCrls(dir: string): Promise<void> {
   for (const folder of await trustedCaFolders(dir)) {
     if (!(await hasLedger(dir, folder))) continue;
@@ -49,7 +52,8 @@ export async function requireReadableCrls(dir: string): Promise<void> {
 
 /**
  * The CA calls this before it signs. Commands also call it before their first change, which needs no CA key.
- * @returns the compromised keys @throws PkiError if a ledger or a revocation list can't be read
+ * @returns the compromised keys
+ * @throws {@link PkiError} if a ledger or a revocation list can't be read
  */
 export async function requireRevocationRecords(dir: string): Promise<ReadonlySet<string>> {
   const ids = await readCompromisedKeys(dir);

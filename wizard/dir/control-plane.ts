@@ -89,7 +89,10 @@ export async function updateKubeadmFiles(dir: string): Promise<void> {
   }
 }
 
-/** The copies that are in use, as far as DIR knows. A host of the plan that has got none yet has the one that was copied by hand. */
+/**
+ * The copies that are in use, as far as DIR knows. A host of the plan that has got none yet has the one that was copied
+ * by hand.
+ */
 export async function controlPlaneCopiesInUse(
   plan: Plan,
   dir: string,

@@ -1,4 +1,5 @@
-// The format of a signed and encrypted copy of DIR: a line of JSON, its signature in a second line, and an age file with a .tar.gz.
+// The format of a signed and encrypted copy of DIR: a line of JSON, its signature in a second line, and an age file
+// with a .tar.gz.
 
 import { createPrivateKey, createPublicKey, hash, type KeyObject, sign, verify } from 'node:crypto';
 import { open } from 'node:fs/promises';

@@ -65,7 +65,7 @@ function onlyOwnFiles(dir: string, plan: Plan | undefined): string {
  * Creates DIR/.gitignore, unless it exists. It ignores everything but the plan. If DIR is the root of a repository or
  * contains other files, it lists quorate's paths instead, so that the user's files stay visible to git.
  * @returns whether it was created
- * @throws PkiError for file system errors
+ * @throws {@link PkiError} for file system errors
  */
 export async function protectFromGit(dir: string, plan?: Plan): Promise<boolean> {
   const path = join(dir, fileName);
@@ -87,7 +87,9 @@ const gitStatus = (dir: string, args: readonly string[]): Promise<unknown> =>
     ({ code }: { readonly code?: unknown }) => (typeof code === 'number' ? code : undefined),
   );
 
-/** A warning if git already tracks keys, or if the user's own .gitignore, which is never changed, does not cover them. */
+/**
+ * A warning if git already tracks keys, or if the user's own .gitignore, which is never changed, does not cover them.
+ */
 export async function gitExposureWarning(dir: string, plan: Plan): Promise<string | undefined> {
   const keys = [join(layout.pkiFolder, 'ca.key'), layout.kitFiles('root').key];
   for (const key of keys) {

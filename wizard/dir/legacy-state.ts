@@ -49,7 +49,10 @@ async function readJson(path: string): Promise<unknown> {
   }
 }
 
-/** Adds the files' contents to `sections`, which take precedence. @throws WizardError `files-refused` */
+/**
+ * Adds the files' contents to `sections`, which take precedence.
+ * @throws {@link WizardError} `files-refused`
+ */
 export async function importLegacyFiles(
   dir: string,
   files: readonly string[],

@@ -56,8 +56,8 @@ async function taken(path: string, content: string): Promise<boolean> {
 }
 
 /**
- * Removes the lock of a dead process. Since `stale` was read, another process may have removed it and taken the lock; its lock is then
- * put back.
+ * Removes the lock of a dead process. Since `stale` was read, another process may have removed it and taken the lock;
+ * its lock is then put back.
  */
 async function clear(path: string, stale: string): Promise<void> {
   const aside = `${path}.${process.pid}`;
@@ -78,7 +78,10 @@ function busy(dir: string, path: string, holder: Holder | undefined): WizardErro
   return new WizardError('busy', `${dir} is in use by ${who}`, { path, ...holder, hint });
 }
 
-/** Waits until the lock file is gone or has another content. @throws WizardError `busy` after `deadline` */
+/**
+ * Waits until the lock file is gone or has another content.
+ * @throws {@link WizardError} `busy` after `deadline`
+ */
 async function untilReleased(dir: string, path: string, content: string, deadline: number, signal?: AbortSignal) {
   while ((await readTextIfPresent(path)) === content) {
     if (performance.now() > deadline) throw busy(dir, path, parseJson(shape, content));
@@ -87,10 +90,10 @@ async function untilReleased(dir: string, path: string, content: string, deadlin
 }
 
 /**
- * Locks DIR for this process; waits for another one. The lock of a dead process is taken over. Within an operation that holds
- * the lock this succeeds at once.
+ * Locks DIR for this process; waits for another one. The lock of a dead process is taken over. Within an operation that
+ * holds the lock this succeeds at once.
  *
- * @throws WizardError `busy`
+ * @throws {@link WizardError} `busy`
  */
 export async function takeLock(dir: string, options: LockOptions = {}): Promise<Lock> {
   const held = heldHere.getStore()?.get(dir);
@@ -104,7 +107,10 @@ export async function takeLock(dir: string, options: LockOptions = {}): Promise<
   return { interrupted: lock.interrupted, release };
 }
 
-/** Runs one update of state.json. @throws WizardError `busy` */
+/**
+ * Runs one update of state.json.
+ * @throws {@link WizardError} `busy`
+ */
 export const withStateLock = (dir: string, update: () => Promise<void>): Promise<void> =>
   withDirOwnership(dir, async () => {
     const lock = await lockFile(dir, 'state.lock', {});
@@ -139,8 +145,9 @@ async function lockFile(dir: string, name: string, options: LockOptions): Promis
 }
 
 /**
- * Runs a whole operation under the lock of DIR, from reading the plan to writing the last file, so nothing changes in between.
- * @throws WizardError `busy`, and what `work` throws
+ * Runs a whole operation under the lock of DIR, from reading the plan to writing the last file, so nothing changes in
+ * between.
+ * @throws {@link WizardError} `busy`, and what `work` throws
  */
 export async function withLock<Result>(
   dir: string,

@@ -1,4 +1,5 @@
-// A certificate signs in as the user of its name. So a removed user's name is held until their certificates are rejected.
+// A certificate signs in as the user of its name. So a removed user's name is held until their certificates are
+// rejected.
 
 import { join } from 'node:path';
 import { pathExists, stateOf } from '#pki';
@@ -50,7 +51,10 @@ async function unconfirmedByName(
   });
 }
 
-/** Commands and the portal both decide by this. @returns nothing for the names that are safe to use */
+/**
+ * Commands and the portal both decide by this.
+ * @returns nothing for the names that are safe to use
+ */
 export async function findNameRisks(dir: string, names: readonly string[], now: Date): Promise<readonly NameRisk[]> {
   if (names.length === 0) return [];
   const adopted = new Map((await readAdoptedUsers(dir)).map((user) => [user.name, user]));

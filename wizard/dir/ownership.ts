@@ -51,7 +51,10 @@ export async function withDirOwnership<Result>(dir: string, work: () => Promise<
 /** Folders in which every command reads or writes. */
 const usedFolders = ['.', pkiFolder, runFolder, kitFolder('root')];
 
-/** The advice for a user whose DIR has files of another user, such as root's from an earlier version; undefined when it has none. */
+/**
+ * The advice for a user whose DIR has files of another user, such as root's from an earlier version; undefined when it
+ * has none.
+ */
 export async function ownerHint(dir: string): Promise<string | undefined> {
   const me = process.geteuid?.();
   const ownerAt = (path: string): Promise<number | undefined> =>

@@ -19,7 +19,10 @@ import {
 
 const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.pid`);
 
-/** Exists until the pid is recorded. If the command is killed before that, the process is found by the path of its certificate. */
+/**
+ * Exists until the pid is recorded. If the command is killed before that, the process is found by the path of its
+ * certificate.
+ */
 const startingPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.starting`);
 
 const certificatePath = (dir: string, name: string): string =>
@@ -78,7 +81,8 @@ export async function uncleanExitReason(
 
 /**
  * The pids of members that run, to start or stop them.
- * @throws WizardError `busy` naming all that were started on another machine, which a shared or copied DIR may record
+ * @throws {@link WizardError} `busy` naming all that were started on another machine, which a shared or copied DIR may
+ * record
  */
 export async function requireLocalPids(dir: string, names: readonly string[]): Promise<ReadonlyMap<string, number>> {
   const pids = new Map<string, number>();
@@ -109,7 +113,7 @@ export const requireLocalPid = async (dir: string, name: string): Promise<number
 export const recordStarting = (dir: string, name: string): Promise<void> =>
   replaceFile(startingPath(dir, name), '', privateMode);
 
-/** @param logFrom how long its log was before, in bytes */
+/** @param logFrom - how long its log was before, in bytes */
 export async function recordPid(dir: string, name: string, pid: number, logFrom: number): Promise<void> {
   await replaceFile(pidPath(dir, name), pidText(processIdentity(pid), logFrom), privateMode);
   await rm(startingPath(dir, name), { force: true });

@@ -8,7 +8,10 @@ import { readDirKeyType } from './key-type.js';
 import { membersFolder, planFile } from './layout.js';
 import type { Session } from './session.js';
 
-/** Returns the changed text of a plan, which is then checked. @throws WizardError `answer-refused` */
+/**
+ * Returns the changed text of a plan, which is then checked.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export type PlanEdit = (text: string, plan: Plan) => string;
 
 /** Optionally replaces a changed plan's validation error with a clearer one. */
@@ -26,7 +29,7 @@ export interface PlanDraft {
   readonly text: string | undefined;
 }
 
-/** @throws WizardError `plan-refused` */
+/** @throws {@link WizardError} `plan-refused` */
 export async function parseDirPlan({ dir, planView }: PlanReader, text: string): Promise<UsablePlan> {
   const path = join(dir, planFile);
   const keyType = await readDirKeyType(dir);
@@ -41,7 +44,10 @@ export async function parseDirPlan({ dir, planView }: PlanReader, text: string):
   }
 }
 
-/** @throws WizardError `answer-refused`, `plan-refused` · PkiError for file system errors */
+/**
+ * @throws {@link WizardError} `answer-refused`, `plan-refused`
+ * @throws {@link PkiError} for file system errors
+ */
 export async function draftPlan(reader: PlanReader, edit: PlanEdit, explain?: Explain): Promise<PlanDraft> {
   const original = (await readTextIfPresent(join(reader.dir, planFile))) ?? '';
   const { plan: before, skipped } = await parseDirPlan(reader, original);
@@ -58,6 +64,9 @@ export async function draftPlan(reader: PlanReader, edit: PlanEdit, explain?: Ex
   }
 }
 
-/** The plan file as `edit` would change it. @throws like `draftPlan` */
+/**
+ * The plan file as `edit` would change it.
+ * @throws The errors of `draftPlan`
+ */
 export const previewPlanEdit = async (dir: string, edit: PlanEdit): Promise<Plan> =>
   (await draftPlan({ dir, planView: 'edited' }, edit)).plan;

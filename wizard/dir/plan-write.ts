@@ -12,7 +12,7 @@ import type { PlanView } from './session.js';
 
 /**
  * Changes the plan file under DIR's lock, and returns the new plan. Adds no mistake to it.
- * @throws WizardError `busy`, and like `draftPlan`
+ * @throws {@link WizardError} `busy`, and like `draftPlan`
  */
 export function editPlan(dir: string, edit: PlanEdit, planView?: PlanView): Promise<Plan> {
   return withLock(dir, {}, async () => {

@@ -24,7 +24,9 @@ interface Stat {
 
 const bootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 
-/** Reads proc(5)'s stat, after the name in parentheses: field 3 is the state, 20 the threads, 22 the tick of the start. */
+/**
+ * Reads proc(5)'s stat, after the name in parentheses: field 3 is the state, 20 the threads, 22 the tick of the start.
+ */
 function statOf(pid: number): Stat | undefined {
   if (isMacos()) return readProcessStatus(pid);
   try {

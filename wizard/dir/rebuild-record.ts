@@ -1,4 +1,5 @@
-// Version 0.2.0 took members out of the plan during a recovery, and kept them in this record. A recovery puts them back.
+// Version 0.2.0 took members out of the plan during a recovery, and kept them in this record. A recovery puts them
+// back.
 
 import * as z from 'zod';
 import type { Plan } from '../plan/plan.js';

@@ -26,7 +26,10 @@ export const readRestoreRecord = (dir: string): Promise<RestoreRecord | undefine
 export const writeRestoreRecord = (dir: string, record: RestoreRecord | undefined): Promise<void> =>
   section.write(dir, record);
 
-/** Whether members run on restored data whose access was not reconciled yet. Data that awaits `deploy --restore` does not count. */
+/**
+ * Whether members run on restored data whose access was not reconciled yet. Data that awaits `deploy --restore` does
+ * not count.
+ */
 export const hasRestoredAccess = async (dir: string): Promise<boolean> =>
   (await readRestoreRecord(dir))?.accessPending === true && !(await pathExists(join(dir, restoredFolder)));
 

@@ -19,8 +19,8 @@ import { adminFiles, adoptedFiles } from './admin-files.js';
 import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
 
 /**
- * The stages of a CA rotation. The existing folders determine the stage, so that one rename changes it. An ordinary apply then
- * updates all other files:
+ * The stages of a CA rotation. The existing folders determine the stage, so that one rename changes it. An ordinary
+ * apply then updates all other files:
  *
  * | stage           | signs for clients | signs for servers           | trusted       | folders          |
  * |-----------------|-------------------|-----------------------------|---------------|------------------|
@@ -31,8 +31,8 @@ import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFol
  *
  * `--cancel` returns to both-trusted, and then moves the new CA to pki-dropped.
  *
- * If `--new-keys` is added in leaves-replaced, the new CA may have leaked too. The rotation then passes through both-trusted once more,
- * after which that CA is in pki-interim, and trusted for as long as pki-old is.
+ * If `--new-keys` is added in leaves-replaced, the new CA may have leaked too. The rotation then passes through
+ * both-trusted once more, after which that CA is in pki-interim, and trusted for as long as pki-old is.
  */
 export type RotationStage = 'none' | 'both-trusted' | 'leaves-replaced' | 'old-dropped';
 
@@ -97,7 +97,10 @@ export const trustedCaFolders = async (dir: string): Promise<readonly string[]> 
 /** The folder of the second trusted CA, if there is one. */
 export const secondTrustedCaDir = async (dir: string): Promise<string | undefined> => (await trustedCaFolders(dir))[1];
 
-/** The trusted root certificates in PEM, the signing CA's first. @throws PkiError `authority-absent`, `authority-broken` */
+/**
+ * The trusted root certificates in PEM, the signing CA's first.
+ * @throws {@link PkiError} `authority-absent`, `authority-broken`
+ */
 export async function readTrustBundle(dir: string): Promise<string> {
   const folders = await trustedCaFolders(dir);
   return [...new Set(await Promise.all(folders.map((folder) => readRootPem(join(dir, folder)))))].join('');
@@ -150,8 +153,8 @@ export const rotationReplacesKeys = async (dir: string): Promise<boolean> =>
   (await firstMarked(dir, 'leaked')) !== undefined;
 
 /**
- * The folder of the CA that signs the certificates of members. Clients that have not received the new CA can only verify the old one.
- * A rotation begun by an earlier release has no marker: its members already use the new CA.
+ * The folder of the CA that signs the certificates of members. Clients that have not received the new CA can only
+ * verify the old one. A rotation begun by an earlier release has no marker: its members already use the new CA.
  */
 export const serverCaFolder = async (dir: string): Promise<string> =>
   (await firstMarked(dir, 'signs-servers')) ?? pkiFolder;

@@ -13,7 +13,7 @@ export async function freeRetiredPath(dir: string, path: string, now: Date): Pro
 
 /**
  * Moves a file or folder of DIR to DIR/retired. It may contain keys, which are never deleted.
- * @param path relative to DIR
+ * @param path - relative to DIR
  * @returns its new path, relative to DIR; undefined if it did not exist
  */
 export async function moveToRetired(dir: string, path: string, now: Date): Promise<string | undefined> {

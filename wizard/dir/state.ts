@@ -77,7 +77,7 @@ export class StateSection<Value> {
     return this.#parse(dir, { ...imported, ...(await readSaved(dir)) });
   }
 
-  /** @param change is pure, and returns undefined to delete the section. Nothing is written if it changes nothing. */
+  /** @param change - is pure, and returns undefined to delete the section. Nothing is written if it changes nothing. */
   async update(dir: string, change: (value: Value | undefined) => Value | undefined): Promise<void> {
     const before = await this.read(dir);
     if (isDeepStrictEqual(before, change(before))) return;

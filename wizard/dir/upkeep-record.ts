@@ -72,7 +72,9 @@ export async function isUpkeepDue(plan: Plan, dir: string, now: Date): Promise<b
   return upkeepTasksOf(plan).some((name) => isDue(results[name]));
 }
 
-/** Tasks that have failed more than once in a row or were not run for twice the usual time; none before the first run. */
+/**
+ * Tasks that have failed more than once in a row or were not run for twice the usual time; none before the first run.
+ */
 export async function overdueTasks(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {
   const everyMs = backupSettings(plan).everyHours * 3_600_000;
   const ago = (time: string): number => now.getTime() - Date.parse(time);

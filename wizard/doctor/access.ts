@@ -20,7 +20,7 @@ import {
 
 // Compares users and roles of the store with the plan and with the issued certificates.
 
-/** @param isKubernetes whether a Kubernetes API server uses this store */
+/** @param isKubernetes - whether a Kubernetes API server uses this store */
 export const authFindings = (authIsOn: boolean, plan: Plan | undefined, isKubernetes: boolean): DoctorFinding[] => {
   if (authIsOn) return [];
   // Without a user of its own the API server would be rejected once auth is enabled.
@@ -105,7 +105,7 @@ export function userFindings(facts: AccessFacts): DoctorFinding[] {
 /** Names that no certificate of this CA can have. */
 const isUncertifiable = (name: string): boolean => userNameRule(name) !== undefined;
 
-/** @param ledger of the CA that signs client certificates */
+/** @param ledger - of the CA that signs client certificates */
 export function userCertificateFindings(
   live: UsersAndRoles,
   ledger: Pick<Ledger, 'select'>,

@@ -16,7 +16,7 @@ const alarmRemedies = {
   NOSPACE: 'quorate compact and quorate defrag with the same options, then etcdctl alarm disarm',
 } as const;
 
-/** @param repair replaces the advice for a cluster without a plan */
+/** @param repair - replaces the advice for a cluster without a plan */
 export function availabilityFindings(members: readonly MemberAvailability[], repair?: Hint): DoctorFinding[] {
   const leaderless = members.filter(({ lacksLeader }) => lacksLeader);
   const kinds = [...new Set(members.flatMap(({ alarms }) => alarms))];

@@ -1,4 +1,5 @@
-// Reports a failed connection once, by its cause. The TLS checks, the client's certificate and the requests all show it.
+// Reports a failed connection once, by its cause. The TLS checks, the client's certificate and the requests all show
+// it.
 
 import type { Finding } from '#pki';
 import { parseEndpoints } from '../certificates/verify/endpoints.js';

@@ -43,7 +43,9 @@ import { withIntendedRevocations } from './revoked.js';
 import { servedFindings } from './served.js';
 import { unneededCertificateFindings } from './unneeded.js';
 
-/** The slower checks of DIR's certificates, this machine, and the cluster if it runs. `findProblems` adds the others. */
+/**
+ * The slower checks of DIR's certificates, this machine, and the cluster if it runs. `findProblems` adds the others.
+ */
 export async function examineManagedCluster(plan: Plan, around: DoctorContext): Promise<readonly DoctorFinding[]> {
   const { dir, now } = around;
   if (await needsCaImport(plan, dir)) return examineWithoutCa(plan, around);

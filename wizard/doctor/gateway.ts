@@ -31,7 +31,7 @@ export function isGatewayDisconnected(body: string): boolean {
 
 /**
  * These are notes, since most clusters have no client of the gateway.
- * @param commonName that of the client certificate, unless it is an administrator's
+ * @param commonName - that of the client certificate, unless it is an administrator's
  */
 export async function gatewayFindings(
   endpoint: string,

@@ -45,7 +45,10 @@ export async function caFileKeyTypeFindings(path: string): Promise<DoctorFinding
   return datedCaFindings(authorities, path, 'when you next replace this CA, give the new one a P-384 key');
 }
 
-/** One note if the CA, or a CA above it, has a key type that is no longer recommended; otherwise one for each such key in issued/. */
+/**
+ * One note if the CA, or a CA above it, has a key type that is no longer recommended; otherwise one for each such key
+ * in issued/.
+ */
 export async function keyTypeFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const ca = await authorityState(join(dir, pkiFolder));
   if (ca.state !== 'whole') return [];

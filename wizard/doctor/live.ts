@@ -134,7 +134,10 @@ const withStartHint = (found: DoctorFinding, plan: Plan): DoctorFinding =>
 const withoutMetrics = (endpoint: string): DoctorFinding =>
   doctorInfoFinding('figures-unread', endpoint, 'metrics are not available', `check ${endpoint}/metrics`);
 
-/** Reports a request that the cluster rejects, so that other checks continue. @param late aborted at the timeout */
+/**
+ * Reports a request that the cluster rejects, so that other checks continue.
+ * @param late - aborted at the timeout
+ */
 async function asFarAsAllowed(
   signal: AbortSignal,
   late: AbortSignal,

@@ -77,7 +77,9 @@ export function uncontactedMemberFindings(
     );
 }
 
-/** The advertised URLs of members that the client's endpoints don't include; none if the member list is not available. */
+/**
+ * The advertised URLs of members that the client's endpoints don't include; none if the member list is not available.
+ */
 export async function otherEndpoints(
   client: Pick<EtcdClient, 'endpoints' | 'status' | 'memberList'>,
   signal: AbortSignal,
@@ -161,7 +163,10 @@ function versionFindings(seen: readonly MemberStatusResponse[]): DoctorFinding[]
   ];
 }
 
-/** @param plan undefined for a cluster without one @param asked number of endpoints; a plan names those of all members */
+/**
+ * @param plan - undefined for a cluster without one
+ * @param asked - number of endpoints; a plan names those of all members
+ */
 export function membershipFindings(
   members: readonly MemberInfo[],
   seen: readonly MemberStatusResponse[],

@@ -29,7 +29,9 @@ export function parseMetrics(text: string): Figures {
   return new Map(lines.map(([, name = '', value]) => [name, Number(value)]));
 }
 
-/** The lower bound of the histogram bucket with the 99th percentile, in seconds. Undefined if there are too few samples. */
+/**
+ * The lower bound of the histogram bucket with the 99th percentile, in seconds. Undefined if there are too few samples.
+ */
 export function percentile99(figures: Figures, histogram: string): number | undefined {
   const buckets = [...figures].flatMap(([name, count]) => {
     const [, bound] = new RegExp(`^${histogram}_bucket\\{.*le="([^"]+)"`).exec(name) ?? [];

@@ -6,7 +6,7 @@ import { type DoctorFinding, doctorErrorFinding, toDoctorFindings } from './find
 
 /**
  * The findings of the TLS checks of members. A failed connection is reported for the port, not for its certificate.
- * @param isManaged whether `quorate recover` can inspect the members' disks and logs
+ * @param isManaged - whether `quorate recover` can inspect the members' disks and logs
  */
 export function servedFindings(
   results: readonly VerificationResult[],

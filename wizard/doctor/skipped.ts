@@ -3,7 +3,9 @@
 import type { SkippedCheck } from '../errors/skipped.js';
 import type { DoctorCode, DoctorFinding } from './finding.js';
 
-/** Findings that only say that a check did not run, with that check. Their codes are released, so they stay in `found`. */
+/**
+ * Findings that only say that a check did not run, with that check. Their codes are released, so they stay in `found`.
+ */
 const checksOfNotes: Readonly<Partial<Record<DoctorCode, string>>> = {
   'agreement-unknown': 'comparison with the other members',
   'backups-unknown': 'backups',

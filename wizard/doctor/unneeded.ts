@@ -1,4 +1,5 @@
-// Valid certificates whose keys belong to no current member, portal or user. Only a revocation ends them before they expire.
+// Valid certificates whose keys belong to no current member, portal or user. Only a revocation ends them before they
+// expire.
 
 import { join } from 'node:path';
 import { type Certificate, haveSameKey, type Ledger, type LedgerEntry, PkiError, readCertificate } from '#pki';

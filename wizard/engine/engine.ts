@@ -44,7 +44,10 @@ export interface Engine {
   };
   /** Whether a member reports the flags that it was started with. */
   readonly reportsSettings: boolean;
-  /** Whether a running member reads changed CA certificates. Both engines reload their own certificates and revocation lists. */
+  /**
+   * Whether a running member reads changed CA certificates. Both engines reload their own certificates and revocation
+   * lists.
+   */
   readonly reloadsCa: boolean;
   /** Whether it closes the watches of a removed user. */
   readonly closesRevokedConnections: boolean;
@@ -63,16 +66,22 @@ export interface Engine {
   /** What to do for a host that lacks the engine; undefined if Quorate always has a release for it. */
   readonly installHint: string | undefined;
 
-  /** @param certificates the folder with the member's files, as the member sees it */
+  /** @param certificates - the folder with the member's files, as the member sees it */
   settings(certificates: string, peerDomain: string | undefined): Variables;
-  /** @param repository the name of images that Quorate builds */
+  /** @param repository - the name of images that Quorate builds */
   defaultImage(repository: string): string;
-  /** Runs a member on this machine. @throws WizardError `engine-missing` */
+  /**
+   * Runs a member on this machine.
+   * @throws {@link WizardError} `engine-missing`
+   */
   executable(): Promise<Executable>;
   /** The version of `executable`; undefined if it is unknown. */
   localVersion(): Promise<string | undefined>;
 
-  /** The release to install with systemd; undefined if hosts keep what they have. @throws WizardError `engine-missing`, `usage` */
+  /**
+   * The release to install with systemd; undefined if hosts keep what they have.
+   * @throws {@link WizardError} `engine-missing`, `usage`
+   */
   release(request: ReleaseRequest): Promise<Release | undefined>;
   /** Builds `defaultImage`; undefined if the kubelet pulls it. */
   image(request: ReleaseRequest): Promise<Release | undefined>;
@@ -92,15 +101,24 @@ export interface Engine {
   /** Relative to the data folder. */
   readonly raftLogFolder: string;
   hasData(folder: string): Promise<boolean>;
-  /** In hexadecimal. @throws if the data is damaged */
+  /**
+   * In hexadecimal.
+   * @throws if the data is damaged
+   */
   clusterId(folder: string): Promise<string | undefined>;
-  /** The last Raft log entry of a stopped member. @throws if the data is damaged */
+  /**
+   * The last Raft log entry of a stopped member.
+   * @throws if the data is damaged
+   */
   lastEntry(folder: string): Promise<LastEntry | undefined>;
   /** The IDs of a stopped member's learners, in hexadecimal. Absent if its store is right about them. */
   learners?(folder: string): Promise<ReadonlySet<string>>;
   /** What makes --force-new-cluster keep the whole log of a stopped member. Absent if it does anyway. */
   commitWholeLog?(folder: string): Promise<LogPatch | undefined>;
-  /** A snapshot of a stopped member's store. @param scratch a folder for temporary files */
+  /**
+   * A snapshot of a stopped member's store.
+   * @param scratch - a folder for temporary files
+   */
   snapshotOfData(folder: string, scratch: string): AsyncIterable<Uint8Array>;
   /** The format of restored data; '' if every version reads it. */
   storageVersion(folder: string): Promise<string>;

@@ -19,7 +19,11 @@ export async function findEtcdTool(name: string): Promise<string | undefined> {
   return (await findInPath(name)) ?? ((await pathExists(installed)) ? installed : undefined);
 }
 
-/** The binaries for this machine. @param source a path, or a version to download @throws WizardError `engine-missing` */
+/**
+ * The binaries for this machine.
+ * @param source - a path, or a version to download
+ * @throws {@link WizardError} `engine-missing`
+ */
 export async function readLocalEtcd(source: string, options: DownloadOptions): Promise<readonly TarEntry[]> {
   if (process.platform !== 'linux')
     throw new WizardError('engine-missing', 'there is no etcd in PATH, and Quorate installs it only on Linux', {
@@ -29,7 +33,10 @@ export async function readLocalEtcd(source: string, options: DownloadOptions): P
   return (await readEtcd(source, { ...options, architecture: undefined })).binaries;
 }
 
-/** @returns their folder @throws like `readLocalEtcd` */
+/**
+ * @returns their folder
+ * @throws The errors of `readLocalEtcd`
+ */
 export async function installEtcdTools(source: string, options: DownloadOptions): Promise<string> {
   const binaries = await readLocalEtcd(source, options);
   await ensureFolder(toolsFolder());

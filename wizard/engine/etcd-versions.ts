@@ -1,4 +1,5 @@
-// The conditions of etcd's upgrade guides (https://etcd.io/docs/latest/upgrades/), and the security fixes of its changelogs.
+// The conditions of etcd's upgrade guides (https://etcd.io/docs/latest/upgrades/), and the security fixes of its
+// changelogs.
 
 import coerce from 'semver/functions/coerce.js';
 import type { Finding } from '../errors/finding.js';
@@ -25,7 +26,9 @@ export const installHint =
 export const checkVersion = (version: string): readonly Finding[] =>
   coerce(version)?.compare('3.4.0') === -1 ? [{ what: `etcd ${version} is older than 3.4`, hint: installHint }] : [];
 
-/** By minor version: the first release in which permission to read one key does not allow watching all keys after it. */
+/**
+ * By minor version: the first release in which permission to read one key does not allow watching all keys after it.
+ */
 const fixedWatchPermissions: Readonly<Record<number, string>> = { 5: '3.5.33', 6: '3.6.14', 7: '3.7.1' };
 
 export function versionWarnings(version: string): readonly Finding[] {
@@ -77,7 +80,10 @@ export function checkUpgrade(change: VersionChange): readonly Finding[] {
   ];
 }
 
-/** etcd 3.4 and 3.5 ignore the storage version, and read the format of 3.6. Later versions exit if it is above their own. */
+/**
+ * etcd 3.4 and 3.5 ignore the storage version, and read the format of 3.6. Later versions exit if it is above their
+ * own.
+ */
 export function checkRestoredData(storageVersion: string, version: string): readonly Finding[] {
   const stored = coerce(storageVersion);
   const reader = coerce(version);

@@ -6,9 +6,9 @@ import type { Engine } from './engine.js';
 
 /**
  * Call before any member stops.
- * @param folder a member's restored data
- * @param version of the engine that will run on it; undefined if it is unknown
- * @throws WizardError `files-refused` if that version can't start on the data
+ * @param folder - a member's restored data
+ * @param version - of the engine that will run on it; undefined if it is unknown
+ * @throws {@link WizardError} `files-refused` if that version can't start on the data
  */
 export async function requireReadableData(engine: Engine, folder: string, version: string | undefined): Promise<void> {
   if (version === undefined) return;
@@ -17,7 +17,10 @@ export async function requireReadableData(engine: Engine, folder: string, versio
     throw new WizardError('files-refused', `${finding.what}; no member was changed`, { hint: finding.hint });
 }
 
-/** Call once all members have the restored data, and before they start. @param folder one member's copy */
+/**
+ * Call once all members have the restored data, and before they start.
+ * @param folder - one member's copy
+ */
 export async function recordRestoredData(
   { dir, now, engine }: Pick<Session, 'dir' | 'now'> & { readonly engine: Engine },
   folder: string,

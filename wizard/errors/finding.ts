@@ -28,7 +28,7 @@ const of =
 export const errorFinding = of('error');
 export const warningFinding = of('warning');
 
-/** @param when `with run: local` */
+/** @param when - `with run: local` */
 export const unusedFieldFinding = (path: PlanPath, when: string): PlanFinding => ({
   ...warningFinding(path, `has no effect ${when}`),
   hasNoEffect: true,

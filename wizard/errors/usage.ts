@@ -8,7 +8,10 @@ import type { Hint } from './hints.js';
 /** What is wrong, and what to type instead. */
 export const usageError = (message: string, hint?: Hint): WizardError => new WizardError('usage', message, { hint });
 
-/** Combines all findings into one error. @param help the hint if they have none */
+/**
+ * Combines all findings into one error.
+ * @param help - the hint if they have none
+ */
 export function usageErrorFromFindings(findings: readonly (Finding | undefined)[], help?: string): WizardError {
   const all = findings.filter((each) => each !== undefined);
   const hints = new Set(all.flatMap(({ hint }) => (hint === undefined ? [] : [hint])));

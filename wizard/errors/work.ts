@@ -43,7 +43,10 @@ function remarkOnRefusal(error: Error): void {
     error.message = error.message.replace(/:?$/m, `; ${unchanged}$&`);
 }
 
-/** Runs a command, or a call of the library. @param mayChange whether a refusal says that nothing was changed */
+/**
+ * Runs a command, or a call of the library.
+ * @param mayChange - whether a refusal says that nothing was changed
+ */
 export async function trackWork<Result>(mayChange: boolean, run: () => Promise<Result>): Promise<Result> {
   const work: Work = { hasBegun: false, outer: current.getStore() };
   try {

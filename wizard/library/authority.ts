@@ -72,14 +72,20 @@ const createOptions = objectWith<pki.CreateAuthorityOptions>({
   permitted: optional,
 });
 
-/** Creates a CA and its folder. @throws PkiError `authority-exists`, `request-refused`, `passphrase-refused` */
+/**
+ * Creates a CA and its folder.
+ * @throws {@link PkiError} `authority-exists`, `request-refused`, `passphrase-refused`
+ */
 export const createAuthority: typeof pki.createAuthority = checker.async(
   'createAuthority',
   [createOptions],
   async (options) => checkCalls(await pki.createAuthority(options)),
 );
 
-/** Opens an existing CA. @throws PkiError `authority-absent`, `passphrase-needed`, `passphrase-wrong` */
+/**
+ * Opens an existing CA.
+ * @throws {@link PkiError} `authority-absent`, `passphrase-needed`, `passphrase-wrong`
+ */
 export const openAuthority: typeof pki.openAuthority = checker.async(
   'openAuthority',
   [textArgument('folder'), ifGiven(textArgument('passphrase'))],

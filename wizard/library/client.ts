@@ -141,7 +141,10 @@ const connectOptions = objectWith<cluster.ConnectOptions & Pick<ClientKit, 'file
   difference: optional,
 });
 
-/** Creates a client, which connects on the first call. @throws ClusterError `invalid-argument` */
+/**
+ * Creates a client, which connects on the first call.
+ * @throws {@link ClusterError} `invalid-argument`
+ */
 export const connect: typeof cluster.connect = checker.sync('connect', [connectOptions], (options) =>
   checkCalls(cluster.connect(options)),
 );

@@ -41,6 +41,6 @@ async function open(options: OpenClusterOptions): Promise<Cluster> {
 
 /**
  * Opens the cluster in a folder. Nothing is started or changed, apart from the plan file, until `apply` is called.
- * @throws WizardError `usage`, `plan-missing`, `plan-refused`
+ * @throws {@link WizardError} `usage`, `plan-missing`, `plan-refused`
  */
 export const openCluster = checker.async('openCluster', [openOptions], open);

@@ -7,7 +7,7 @@ export interface OptionProblem {
   readonly hint?: string | undefined;
 }
 
-/** @param path the name of the value in messages; empty for the options themselves */
+/** @param path - the name of the value in messages; empty for the options themselves */
 export type Check = (value: unknown, path: string) => OptionProblem | undefined;
 
 /** The compiler requires an entry for each field of the type. */

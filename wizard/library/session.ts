@@ -33,7 +33,7 @@ function reporterOf(warn: (text: string) => void): Reporter {
   return { ...silentReporter, warn, warnOnce };
 }
 
-/** @param options with an absolute `dir` */
+/** @param options - with an absolute `dir` */
 export function withSession<Result>(
   options: OpenClusterOptions,
   call: OperationOptions,
@@ -61,7 +61,7 @@ export function withSession<Result>(
   });
 }
 
-/** @throws WizardError `plan-missing`, `plan-refused` */
+/** @throws {@link WizardError} `plan-missing`, `plan-refused` */
 export async function readWorkspace(session: Session): Promise<Workspace> {
   const path = join(session.dir, planFile);
   if (!(await pathExists(path)))

@@ -53,7 +53,7 @@ interface Prepared extends Omit<RestoreResult, 'restored'> {
 
 /**
  * Reads the snapshot and computes the revision bump. Nothing is written until the result's `run` is called.
- * @param usedRevision The revision at which an earlier restore started. Clients may have cached later revisions.
+ * @param usedRevision - The revision at which an earlier restore started. Clients may have cached later revisions.
  */
 async function prepare(
   engine: EngineName,

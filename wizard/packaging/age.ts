@@ -5,7 +5,10 @@ import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption';
 import { readText } from '#pki';
 import { WizardError } from '../errors/errors.js';
 
-/** Reads one chunk ahead. `Readable.toWeb` would take its limit in bytes for a number of chunks, and buffer a whole backup. */
+/**
+ * Reads one chunk ahead. `Readable.toWeb` would take its limit in bytes for a number of chunks, and buffer a whole
+ * backup.
+ */
 const webStream = (chunks: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> =>
   NodeReadableStream.from(chunks) as ReadableStream<Uint8Array>;
 
@@ -26,7 +29,10 @@ export interface AgeIdentity {
   readonly comments: string;
 }
 
-/** @throws WizardError `files-refused` · PkiError */
+/**
+ * @throws {@link WizardError} `files-refused`
+ * @throws {@link PkiError}
+ */
 export async function readIdentity(path: string): Promise<AgeIdentity> {
   const lines = (await readText(path)).split('\n').map((line) => line.trim());
   const keys = lines.filter((line) => /^AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]+$/.test(line));
@@ -40,7 +46,10 @@ export async function readIdentity(path: string): Promise<AgeIdentity> {
 export const recipientsOf = async ({ keys }: AgeIdentity): Promise<readonly string[]> =>
   (await Promise.all(keys.map((key) => identityToRecipient(key).catch(() => [])))).flat();
 
-/** @param where for messages @throws WizardError `files-refused` for a wrong key, and for damaged data when it is reached */
+/**
+ * @param where - for messages
+ * @throws {@link WizardError} `files-refused` for a wrong key, and for damaged data when it is reached
+ */
 export async function* decryptStream(
   chunks: AsyncIterable<Uint8Array>,
   { path, keys }: AgeIdentity,

@@ -16,8 +16,8 @@ export const switchReleaseCommand = (of: string): string =>
   `ln -sfn ${releaseInstallPath(of)}/bin/quorate ${executableLinkPath}`;
 
 /**
- * Builds the release as a .tar.gz that runs where it is unpacked. In /, it creates only `releaseInstallPath(version())`;
- * `switchReleaseCommand` activates it.
+ * Builds the release as a .tar.gz that runs where it is unpacked. In /, it creates only
+ * `releaseInstallPath(version())`; `switchReleaseCommand` activates it.
  */
 export async function buildReleaseArchive(platform: Platform): Promise<Uint8Array> {
   const entries = placeAtInstallPath(releaseInstallPath(version()), releaseFiles(platform), relocatableHeader);

@@ -23,7 +23,9 @@ export interface Platform {
 
 const mainPath = 'dist/bundle/main.js';
 
-/** Files shipped besides the bundle, for the manual's links, and so that an unpacked release can package itself again. */
+/**
+ * Files shipped besides the bundle, for the manual's links, and so that an unpacked release can package itself again.
+ */
 const carried = ['package.json', 'LICENSE', 'CHANGELOG.md', 'CONTRIBUTING.md', 'bench/README.md', 'dist/man/quorate.1'];
 
 /** In a release, beside Quorate's own `LICENSE`. */
@@ -75,7 +77,7 @@ const anyHeader = /^#!.*(\n':' \/\/.*)?/;
 /**
  * Places the files of a release under `home` on the target machine. By default `bin/quorate` refers to its Node.js by
  * absolute path, so it needs no shell, and a running process is unaffected when another version is installed.
- * @param home absolute
+ * @param home - absolute
  */
 export function placeAtInstallPath(
   home: string,

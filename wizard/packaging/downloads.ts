@@ -1,4 +1,5 @@
-// Fetches official archives of Node.js and etcd, and packages of the npm registry, and keeps them for later runs without a network.
+// Fetches official archives of Node.js and etcd, and packages of the npm registry, and keeps them for later runs
+// without a network.
 
 import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
@@ -56,7 +57,10 @@ const unknownIssuer = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;
 /** The URL of a mirror may contain a password. */
 const withoutCredentials = (url: string): string => url.replace(/\/\/[^/]*@/, '//');
 
-/** @returns its path in the cache @throws WizardError `engine-missing` */
+/**
+ * @returns its path in the cache
+ * @throws {@link WizardError} `engine-missing`
+ */
 async function downloadVerified(archive: PublishedArchive, options: DownloadOptions): Promise<string> {
   const { signal, progress, firstResponseMs } = options;
   const { program, server, version, name, sumsFile, hint } = archive;
@@ -95,7 +99,11 @@ async function downloadVerified(archive: PublishedArchive, options: DownloadOpti
   return path;
 }
 
-/** @param cpu `x64` or `arm64` @returns the archive's path @throws WizardError `engine-missing` */
+/**
+ * @param cpu - `x64` or `arm64`
+ * @returns the archive's path
+ * @throws {@link WizardError} `engine-missing`
+ */
 export const downloadNode = (version: string, cpu: string, options: DownloadOptions): Promise<string> =>
   downloadVerified(
     {
@@ -109,7 +117,11 @@ export const downloadNode = (version: string, cpu: string, options: DownloadOpti
     options,
   );
 
-/** @param cpu as Go names it: `amd64` @returns the archive's path @throws WizardError `engine-missing` */
+/**
+ * @param cpu - as Go names it: `amd64`
+ * @returns the archive's path
+ * @throws {@link WizardError} `engine-missing`
+ */
 export function downloadEtcd(version: string, cpu: string, options: DownloadOptions): Promise<string> {
   const releases = 'https://github.com/etcd-io/etcd/releases';
   const name = `etcd-v${version}-linux-${cpu}.tar.gz`;
@@ -118,7 +130,10 @@ export function downloadEtcd(version: string, cpu: string, options: DownloadOpti
   return downloadVerified({ program: 'etcd', server, version, name, sumsFile: etcdSums, hint }, options);
 }
 
-/** Reads an archive, and verifies it if the list of checksums `sumsFile` lies beside it. @throws WizardError `engine-missing` */
+/**
+ * Reads an archive, and verifies it if the list of checksums `sumsFile` lies beside it.
+ * @throws {@link WizardError} `engine-missing`
+ */
 export async function readVerified(path: string, sumsFile = nodeSums): Promise<Buffer> {
   const content = await readFile(path).catch((cause: Error) => {
     const hint = /^(v?\d+(\.\d+)?|latest|lts)$/.test(path) ? 'a version needs all three numbers' : 'name a file';
@@ -130,7 +145,10 @@ export async function readVerified(path: string, sumsFile = nodeSums): Promise<B
   throw new WizardError('engine-missing', `${path}: its checksum is not the one in ${sumsFile}`, { path, hint });
 }
 
-/** Fetches a package with npm, which knows the user's registry, proxy and credentials, and verifies it. @throws WizardError `engine-missing` */
+/**
+ * Fetches a package with npm, which knows the user's registry, proxy and credentials, and verifies it.
+ * @throws {@link WizardError} `engine-missing`
+ */
 export async function downloadPackage(
   name: string,
   version: string,

@@ -21,8 +21,8 @@ export type EtcdRequest = Pick<ReleaseRequest, 'architecture' | 'signal' | 'prog
 
 /**
  * Reads an official release archive, with etcd, etcdctl and, since 3.5, etcdutl; or the binary alone.
- * @param source a path, or a version to download
- * @throws WizardError `engine-missing`
+ * @param source - a path, or a version to download
+ * @throws {@link WizardError} `engine-missing`
  */
 export async function readEtcd(source: string, request: EtcdRequest) {
   const wanted = request.architecture ?? machine();
@@ -46,7 +46,7 @@ const isFile = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** @throws like `readEtcd` */
+/** @throws The errors of `readEtcd` */
 export async function etcdRelease(source: string, request: ReleaseRequest): Promise<Release> {
   const { service, say } = request;
   const { binaries, etcd, architecture, sha256, version } = await readEtcd(source, request);

@@ -25,7 +25,7 @@ const imageObstacle = (architecture: string): Finding => ({
 export const findImageObstacle = (architecture = ownArchitecture()): Finding | undefined =>
   checkOwnNode(architecture) === undefined ? undefined : imageObstacle(architecture);
 
-/** @throws WizardError `engine-missing` */
+/** @throws {@link WizardError} `engine-missing` */
 export async function chooseImagePlatform(options: PlatformOptions): Promise<Platform> {
   const { architecture = ownArchitecture() } = options;
   const obstacle = findImageObstacle(architecture);
@@ -33,7 +33,7 @@ export async function chooseImagePlatform(options: PlatformOptions): Promise<Pla
   return choosePlatform({ ...options, architecture });
 }
 
-/** @throws WizardError `engine-missing` */
+/** @throws {@link WizardError} `engine-missing` */
 export function sharedLibraryEntries({ files }: Platform): TarEntry[] {
   const needed = nativeRequirements(files).libraries;
   const entries = ownLibraries(needed);
@@ -57,7 +57,10 @@ function layerEntries(platform: Platform): TarEntry[] {
 
 const digest = (content: string | Uint8Array): string => hash('sha256', content);
 
-/** A container image in the format of `docker save`, which podman, Docker and containerd load. It has one layer, and no base image. */
+/**
+ * A container image in the format of `docker save`, which podman, Docker and containerd load. It has one layer, and no
+ * base image.
+ */
 export async function buildContainerImage(platform: Platform, name = imageName(version())): Promise<Uint8Array> {
   const layer = await buffer(streamTar(layerEntries(platform)));
   const config = JSON.stringify({

@@ -56,7 +56,10 @@ function requireMlDsaSupport({ needsMlDsa }: ReleaseRequest, node: string): void
   });
 }
 
-/** For members that systemd runs. @throws WizardError `engine-missing` */
+/**
+ * For members that systemd runs.
+ * @throws {@link WizardError} `engine-missing`
+ */
 export async function includedRelease(request: ReleaseRequest): Promise<Release> {
   const { program, service } = request;
   if (program !== undefined) {
@@ -112,7 +115,10 @@ async function readBuild(path: string): Promise<Build> {
   };
 }
 
-/** For static pods. The kubelet finds the image by the part of its id before the @. @throws WizardError `engine-missing` */
+/**
+ * For static pods. The kubelet finds the image by the part of its id before the @.
+ * @throws {@link WizardError} `engine-missing`
+ */
 export async function includedImage(request: ReleaseRequest): Promise<Release> {
   const name = imageName(version(), request.service);
   if (request.program !== undefined) return readImage(request.program, name);

@@ -18,7 +18,7 @@ export const describeUnpatchedNode = (version: string): string =>
     ? `the outdated Node.js ${version}`
     : `Node.js ${version}, whose security releases Quorate does not track`;
 
-/** @param installed what the host has: a patch with `--node` has to outlast the next deployment */
+/** @param installed - what the host has: a patch with `--node` has to outlast the next deployment */
 export const wantedNodeVersion = (installed: string | undefined): string =>
   installed === undefined || !isKnownPatchedNode(installed) ? defaultNodeVersion : installed;
 

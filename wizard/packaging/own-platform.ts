@@ -21,7 +21,10 @@ import type { TarEntry } from './tar.js';
 const isCommonLibrary = (name: string): boolean =>
   /^(?:ld-linux.*|ld64|lib(?:c|m|dl|rt|pthread|gcc_s|stdc\+\+|atomic))\.so/.test(name);
 
-/** Why a Node.js binary can't be copied to hosts; undefined if it can. Some distributions split it into several packages. */
+/**
+ * Why a Node.js binary can't be copied to hosts; undefined if it can. Some distributions split it into several
+ * packages.
+ */
 export function checkSelfContained(node: Uint8Array): string | undefined {
   const own = readElfRequirements(node).libraries.find((name) => !isCommonLibrary(name));
   return own && `it does not run on other machines without ${own}`;
@@ -34,7 +37,10 @@ export function checkOwnNode(architecture: string): string | undefined {
   return checkSelfContained(readFileSync(process.execPath));
 }
 
-/** A binary without its symbol table and debug information, where `strip` is installed: Node.js gets a tenth smaller, LMDB two thirds. */
+/**
+ * A binary without its symbol table and debug information, where `strip` is installed: Node.js gets a tenth smaller,
+ * LMDB two thirds.
+ */
 function stripped(path: string): Uint8Array {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-'));
   try {
@@ -70,7 +76,10 @@ function loadNativeModules(): readonly string[] {
 /** Before 2.34, glibc loads these when the first name is looked up. */
 const nameServices = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2'];
 
-/** This machine's shared libraries, for a container image. @param needed by another Node.js than the running one */
+/**
+ * This machine's shared libraries, for a container image.
+ * @param needed - by another Node.js than the running one
+ */
 export function ownLibraries(needed: readonly string[]): TarEntry[] {
   const linked = loadNativeModules().filter((path) => isCommonLibrary(basename(path)));
   const folder = dirname(linked.find((path) => basename(path).startsWith('libc.so')) ?? '/lib/');
@@ -79,7 +88,9 @@ export function ownLibraries(needed: readonly string[]): TarEntry[] {
   return [...new Set([...linked, ...late])].sort().map((path) => ({ path: path.slice(1), mode: 0o755, source: path }));
 }
 
-/** Where a release of ours, an official archive and distributions keep the license of Node.js, relative to its prefix. */
+/**
+ * Where a release of ours, an official archive and distributions keep the license of Node.js, relative to its prefix.
+ */
 const licensePaths = [
   nodeLicensePath,
   'LICENSE',

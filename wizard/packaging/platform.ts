@@ -38,7 +38,11 @@ import { readArchive, type TarEntry } from './tar.js';
 /** Node.js's names of the processors that releases can be built for, by those of `uname -m`. */
 export const cpuNames: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64' };
 
-/** @param given the value of `--arch` @returns its name in `uname -m` @throws WizardError `usage` */
+/**
+ * @param given - the value of `--arch`
+ * @returns its name in `uname -m`
+ * @throws {@link WizardError} `usage`
+ */
 export function parseArchitecture(given: string): string {
   const [found] = Object.entries(cpuNames).find((names) => names.includes(given === 'amd64' ? 'x64' : given)) ?? [];
   if (found === undefined) throw usageError(`--arch ${given}: unknown processor`, 'use x64 or arm64');
@@ -65,7 +69,7 @@ const optionalResponseMs = 5_000;
 /**
  * The Node.js that is named; or the running one, if it fits and is patched; or else an official one. If that can't be
  * fetched, the running one is used with a warning.
- * @throws WizardError `engine-missing`
+ * @throws {@link WizardError} `engine-missing`
  */
 export async function choosePlatform(options: PlatformOptions): Promise<Platform> {
   const { node, architecture = ownArchitecture() } = options;
@@ -107,7 +111,9 @@ async function officialOrOwnPlatform(wanted: string, options: PlatformOptions): 
   }
 }
 
-/** By operation. Each tries a download only once, so that it waits once, and installs the release that it has previewed. */
+/**
+ * By operation. Each tries a download only once, so that it waits once, and installs the release that it has previewed.
+ */
 const attempts = new WeakMap<AbortSignal, Map<string, Promise<Platform>>>();
 
 function officialPlatform(version: string, options: PlatformOptions): Promise<Platform> {

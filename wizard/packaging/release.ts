@@ -20,7 +20,10 @@ export interface Release extends ReleaseName {
   /** As `uname -m` prints it. Absent for an image that the kubelet pulls. */
   readonly architecture?: string;
   readonly requirements?: LibraryRequirements;
-  /** A .tar.gz to unpack in /, or an image. Absent for an image that the kubelet pulls, and for a release that the host keeps. */
+  /**
+   * A .tar.gz to unpack in /, or an image. Absent for an image that the kubelet pulls, and for a release that the host
+   * keeps.
+   */
   readonly archive?: () => Promise<Archive>;
 }
 

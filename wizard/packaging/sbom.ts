@@ -1,4 +1,5 @@
-// Software bills of materials in the format of CycloneDX 1.5. They have no time or serial number, so that builds are reproducible.
+// Software bills of materials in the format of CycloneDX 1.5. They have no time or serial number, so that builds are
+// reproducible.
 
 export interface Component {
   readonly type: 'application' | 'library';

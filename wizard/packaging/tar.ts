@@ -120,7 +120,10 @@ export async function unpackStream(
 
 const maxUnpackedBytes = 1024 ** 3;
 
-/** Reads the files and links of a tar archive, which may be compressed with gzip. @throws Error if it is damaged or unsafe */
+/**
+ * Reads the files and links of a tar archive, which may be compressed with gzip.
+ * @throws Error if it is damaged or unsafe
+ */
 export async function readArchive(bytes: Uint8Array, isWanted = (_path: string): boolean => true): Promise<TarEntry[]> {
   const archive = extract();
   const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b;

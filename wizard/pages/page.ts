@@ -65,8 +65,8 @@ dt { opacity: .7; } dd { margin: 0; overflow-wrap: anywhere; }
 `);
 
 /**
- * @param content the body
- * @param head the style, and a script if there is one
+ * @param content - the body
+ * @param head - the style, and a script if there is one
  */
 export const renderPage = (title: string, content: Markup, head = html`<style>${style}</style>`): string =>
   html`<!doctype html>

@@ -1,5 +1,6 @@
-// Adds, changes or removes an entry in the text of a plan without changing anything else, such as comments and formatting. The result is parsed
-// and compared with the expected value. If YAML anchors, aliases or merge keys make that impossible, the change is refused.
+// Adds, changes or removes an entry in the text of a plan without changing anything else, such as comments and
+// formatting. The result is parsed and compared with the expected value. If YAML anchors, aliases or merge keys make
+// that impossible, the change is refused.
 
 import { isDeepStrictEqual } from 'node:util';
 import { isNode } from 'yaml';
@@ -33,10 +34,13 @@ const userEntry = ({ name, roles, until = {}, password, ...optional }: NewUser) 
   ...optional,
 });
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export const withUser = (text: string, user: NewUser): string => withUsers(text, [user]);
 
-/** Parses the text a few times, however many users there are. @throws WizardError `answer-refused` */
+/**
+ * Parses the text a few times, however many users there are.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export function withUsers(text: string, users: readonly NewUser[]): string {
   const [first, ...others] = users.map(userEntry);
   if (first === undefined) return text;
@@ -45,7 +49,7 @@ export function withUsers(text: string, users: readonly NewUser[]): string {
   return others.length === 0 ? started : withItem(started, ['access', 'users'], ...others);
 }
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export function withMember(text: string, member: NewMember): string {
   const { name, host, peerHost, addresses = [], clientPort, peerPort, ...optional } = member;
   const own = addresses.length === 0 ? {} : { addresses };
@@ -60,7 +64,10 @@ export function withMember(text: string, member: NewMember): string {
   });
 }
 
-/** Keeps the member's place in the list. @throws WizardError `answer-refused` */
+/**
+ * Keeps the member's place in the list.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export function withReplacedMember(text: string, { name, addresses = [], ...fields }: NewMember): string {
   const old = itemsAt(readYamlValue(text), ['members']).find((item) => valueAt(item, 'name') === name);
   const settings = valueAt(old, 'host') === fields.host ? undefined : (fields.settings ?? valueAt(old, 'settings'));
@@ -73,15 +80,18 @@ export function withReplacedMember(text: string, { name, addresses = [], ...fiel
   });
 }
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export const withJoiningMember = (text: string, name: string): string =>
   withFields(text, ['members'], name, { joins: true });
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export const withMemberSettings = (text: string, { name, listen, settings, systemd }: Member): string =>
   withFields(text, ['members'], name, { listen, settings, systemd });
 
-/** Sets these directives in `cluster.systemd`, and keeps its others. @throws WizardError `answer-refused` */
+/**
+ * Sets these directives in `cluster.systemd`, and keeps its others.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export function withClusterDirectives(text: string, sections: NonNullable<Member['systemd']>): string {
   let next = text;
   for (const [section, directives] of Object.entries(sections))
@@ -94,14 +104,17 @@ export function withClusterDirectives(text: string, sections: NonNullable<Member
   return next;
 }
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export function withCipherSuites(text: string, suites: readonly string[]): string {
   const path = ['cluster', 'cipherSuites'];
   const wanted = changed(readYamlValue(text), path, () => suites);
   return firstRight([() => withField(text, path, suites)], wanted, "can't set cluster.cipherSuites in the plan");
 }
 
-/** Adds the section `portal`; of an existing one changes the host only. @throws WizardError `answer-refused` */
+/**
+ * Adds the section `portal`; of an existing one changes the host only.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export function withPortal(text: string, portal: PortalSettings): string {
   const before = readYamlValue(text);
   const [path, value] = valueAt(before, 'portal') ? [['portal', 'host'], portal.host] : [['portal'], portal];
@@ -109,41 +122,50 @@ export function withPortal(text: string, portal: PortalSettings): string {
   return firstRight([() => withField(text, path, value)], wanted, "can't add the portal to the plan");
 }
 
-/** Moves the portal to the host of another member. @throws WizardError `answer-refused` */
+/**
+ * Moves the portal to the host of another member.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export function withPortalMember(text: string, name: string): string {
   const path = ['portal', 'member'];
   const wanted = changed(readYamlValue(text), path, () => name);
   return firstRight([() => withField(text, path, name)], wanted, "can't move the portal in the plan");
 }
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export function withPeerDomain(text: string, domain: string): string {
   const path = ['pki', 'peerDomain'];
   const wanted = changed(readYamlValue(text), path, () => domain);
   return firstRight([() => withField(text, path, domain)], wanted, `can't set pki.peerDomain to ${domain} in the plan`);
 }
 
-/** Returns the text unchanged if there is no such entry. @throws WizardError `answer-refused` */
+/**
+ * Returns the text unchanged if there is no such entry.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export const withoutUser = (text: string, name: string): string => withoutItem(text, ['access', 'users'], name);
 export const withoutRole = (text: string, name: string): string => withoutItem(text, ['access', 'roles'], name);
 export const withoutMember = (text: string, name: string): string => withoutItem(text, ['members'], name);
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export const withRole = (text: string, role: Role): string => withItem(text, ['access', 'roles'], role);
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export const withPermissions = (text: string, { name, permissions }: Role): string =>
   withFields(text, ['access', 'roles'], name, { permissions });
 
-/** Sets the roles of a user, and their end dates. @throws WizardError `answer-refused` */
+/**
+ * Sets the roles of a user, and their end dates.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export const withGrants = (text: string, { name, roles, until = {} }: Pick<User, 'name' | 'roles' | 'until'>): string =>
   withFields(text, ['access', 'users'], name, { roles, until: Object.keys(until).length === 0 ? undefined : until });
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export const withLogin = (text: string, name: string, login: Pick<User, 'password' | 'needsPassword'>): string =>
   withFields(text, ['access', 'users'], name, login);
 
-/** @throws WizardError `answer-refused` */
+/** @throws {@link WizardError} `answer-refused` */
 export const withUserFields = (text: string, name: string, fields: Readonly<Record<string, unknown>>): string =>
   withFields(text, ['access', 'users'], name, fields);
 
@@ -161,7 +183,10 @@ function differences(before: unknown, after: unknown, path: readonly string[] = 
   );
 }
 
-/** Changes only the fields in which the text differs from this value. @throws WizardError `answer-refused` */
+/**
+ * Changes only the fields in which the text differs from this value.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export function withValue(text: string, wanted: unknown): string {
   const changes = differences(readYamlValue(text), wanted);
   const byReprint = (next: string | undefined, [path, value]: Difference): string | undefined =>
@@ -200,7 +225,9 @@ function withFields(text: string, list: Path, name: string, fields: Readonly<Rec
   );
 }
 
-/** Appends and removes items of a list, and leaves the others with their comments; undefined if that is not possible. */
+/**
+ * Appends and removes items of a list, and leaves the others with their comments; undefined if that is not possible.
+ */
 function withItems(text: string, path: readonly string[], wanted: readonly unknown[]): string | undefined {
   const present = itemsAt(readYamlValue(text), path);
   const isIn = (items: readonly unknown[], item: unknown): boolean =>
@@ -271,7 +298,7 @@ function withoutItem(text: string, path: Path, name: string): string {
 
 /**
  * Tries each edit, and returns the first text that parses to the expected value.
- * @throws WizardError `answer-refused` if there is none
+ * @throws {@link WizardError} `answer-refused` if there is none
  */
 function firstRight(ways: readonly (() => string | undefined)[], wanted: unknown, otherwise: string): string {
   for (const way of ways) {

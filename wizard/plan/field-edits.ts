@@ -45,7 +45,7 @@ function parseValue(text: string, schema: FieldSchema): unknown {
   return items.filter(Boolean).map((item) => (entry?.type === 'string' ? item : parseScalar(item)));
 }
 
-/** @throws WizardError `usage` */
+/** @throws {@link WizardError} `usage` */
 export function parseAssignment(text: string): FieldEdit {
   const at = text.indexOf('=');
   if (at < 1) throw usageError(`${quoteValue(text)} is not PATH=VALUE`, 'example: pki.certDays=90');
@@ -101,7 +101,10 @@ function editValue(present: unknown, edit: FieldEdit, depth: number): unknown {
   return Object.fromEntries([...fields].filter(([, value]) => value !== null));
 }
 
-/** A later edit overrides an earlier one. @throws WizardError `usage` if a list lacks the selected entry */
+/**
+ * A later edit overrides an earlier one.
+ * @throws {@link WizardError} `usage` if a list lacks the selected entry
+ */
 export const applyFieldEdits = (plan: unknown, edits: readonly FieldEdit[]): unknown =>
   edits.reduce((edited, edit) => editValue(edited, edit, 0), plan);
 

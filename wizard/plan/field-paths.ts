@@ -159,7 +159,10 @@ export const formatFieldPath = (path: PlanPath): string => formatPlanPath(path).
 
 const maxCandidates = 6;
 
-/** The fields whose name contains this word, such as quota-backend-bytes for `quota`. Those that begin with it come first. */
+/**
+ * The fields whose name contains this word, such as quota-backend-bytes for `quota`. Those that begin with it come
+ * first.
+ */
 function findByWord(field: Field): readonly PlanPath[] {
   const word = field.unknown.at(-1)?.toLowerCase() ?? '';
   const wordsOf = (name = ''): readonly string[] => name.split(/-|(?=[A-Z][a-z])/).map((each) => each.toLowerCase());

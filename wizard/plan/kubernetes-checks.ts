@@ -58,7 +58,10 @@ const unusedFields: PlanCheck = ({ run, clusterFields }) =>
 
 export const kubernetesChecks: readonly PlanCheck[] = [statefulSetMembers, unusedFields];
 
-/** A StatefulSet scales down from its highest ordinal. @throws WizardError `plan-refused` for any other pod */
+/**
+ * A StatefulSet scales down from its highest ordinal.
+ * @throws {@link WizardError} `plan-refused` for any other pod
+ */
 export function requireRemovablePod({ cluster, members }: Plan, name: string): void {
   const last = `${cluster.name}-${members.length - 1}`;
   if (cluster.run !== 'statefulset' || name === last || !members.some((each) => each.name === name)) return;

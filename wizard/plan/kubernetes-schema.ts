@@ -1,4 +1,5 @@
-// The schema of the parts of a plan that concern Kubernetes: a StatefulSet of its own, kubeadm's etcd, and the hosts of a control plane.
+// The schema of the parts of a plan that concern Kubernetes: a StatefulSet of its own, kubeadm's etcd, and the hosts of
+// a control plane.
 
 import * as z from 'zod';
 import { sshArgumentSchema, stringWithRule } from './operation-schema.js';

@@ -36,8 +36,8 @@ export const covers = (url: string, other: string): boolean =>
   occupies(url, other) && parseListener(url)?.isSecure === parseListener(other)?.isSecure;
 
 /**
- * With a host of its own, a member also listens on the loopback address, as kubeadm's etcd does. So does one whose peers
- * have stayed there, for the kits from before `apply --listen`.
+ * With a host of its own, a member also listens on the loopback address, as kubeadm's etcd does. So does one whose
+ * peers have stayed there, for the kits from before `apply --listen`.
  */
 export function ownListeners(member: Member, hasOwnHost: boolean): Record<ListenerFlag, readonly string[]> {
   const host = listenAddress(member);

@@ -49,7 +49,7 @@ function versionFinding(value: unknown): PlanFinding | undefined {
   return errorFinding(['version'], what, 'update quorate');
 }
 
-/** @throws WizardError `plan-refused` listing all problems */
+/** @throws {@link WizardError} `plan-refused` listing all problems */
 export function parsePlanSource(source: PlanSource, isIgnored?: FindingFilter): ParsedPlan {
   const unreadable = versionFinding(source.value);
   if (unreadable !== undefined) throw invalidPlanError(source.file, [source.located(unreadable)]);
@@ -80,9 +80,9 @@ const parseText = memoizeRecent(
 
 /**
  * Parses the text of a plan file.
- * @param file its name, for messages
- * @param keyType if the plan has none. For a DIR, it is that of `readDirKeyType`
- * @throws WizardError `plan-refused` listing all problems
+ * @param file - its name, for messages
+ * @param keyType - if the plan has none. For a DIR, it is that of `readDirKeyType`
+ * @throws {@link WizardError} `plan-refused` listing all problems
  */
 export const parsePlanText = (text: string, file: string, keyType: KeyType = defaultPki.keyType): ParsedPlan =>
   parseText(text, file, keyType);

@@ -16,8 +16,8 @@ export interface KeyRange {
 const lowest = Uint8Array.of(0);
 
 /**
- * The first key after all keys with a prefix: increments the last byte that is not 0xff and cuts off the rest. After a prefix of 0xff
- * bytes only there is none, so its end is [0], which means the end of all keys.
+ * The first key after all keys with a prefix: increments the last byte that is not 0xff and cuts off the rest. After a
+ * prefix of 0xff bytes only there is none, so its end is [0], which means the end of all keys.
  *
  *     /app/  ->  /app0        a\xff  ->  b        \xff\xff  ->  \0
  */

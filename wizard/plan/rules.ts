@@ -10,13 +10,13 @@ import { checkConfusableName } from './look-alikes.js';
 /** Returns undefined for a valid value. */
 export type ValidationRule<T> = (value: T) => Finding | undefined;
 
-/** @param what follows the refused value: `is not a path` */
+/** @param what - follows the refused value: `is not a path` */
 export const patternRule =
   (pattern: RegExp, what: string, hint?: string): ValidationRule<string> =>
   (value) =>
     pattern.test(value) ? undefined : { what: `${quoteValue(value)} ${what}`, hint };
 
-/** @param kind `port` */
+/** @param kind - `port` */
 export const positiveIntegerRule =
   (kind: string, max = Number.POSITIVE_INFINITY): ValidationRule<number> =>
   (value) => {
@@ -25,7 +25,7 @@ export const positiveIntegerRule =
     return { what: `${value} is not a valid ${kind}`, hint: `use a whole number from 1 ${end}` };
   };
 
-/** @param kind `a user name` */
+/** @param kind - `a user name` */
 function lengthFinding(kind: string, value: string, maxLength: number): Finding | undefined {
   if (value === '') return { what: `${kind} may not be empty` };
   if (value.length <= maxLength) return undefined;

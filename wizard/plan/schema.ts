@@ -113,7 +113,10 @@ const permissionSchema = z
 
 export const roleSchema = z.strictObject({
   name: stringWithRule(roleNameRule),
-  /** The user whom it was created for. While no one else has it, it changes with their prefixes, and is removed with them. */
+  /**
+   * The user whom it was created for. While no one else has it, it changes with their prefixes, and is removed with
+   * them.
+   */
   owner: stringWithRule(storeUserRule).exactOptional(),
   permissions: z.array(permissionSchema).default([]),
 });
@@ -136,8 +139,8 @@ export const userSchema = z.strictObject({
   /** Key type of the certificate; by default the plan's. */
   keyType: z.enum(keyTypes).exactOptional(),
   /**
-   * `elsewhere`: the user created the key and sent a request. `portal`: the user was invited, and gets certificates there.
-   * `existing`: a client of an adopted cluster, which keeps its own certificate.
+   * `elsewhere`: the user created the key and sent a request. `portal`: the user was invited, and gets certificates
+   * there. `existing`: a client of an adopted cluster, which keeps its own certificate.
    */
   key: z.enum(['elsewhere', 'portal', 'existing']).exactOptional(),
 });
@@ -229,8 +232,8 @@ export const pkiSchema = z.strictObject({
   /** PKCS#11 URI (RFC 7512) of the CA key, if it is on a token. */
   key: stringWithRule(pkcs11UriRule).exactOptional(),
   /**
-   * Whether the CA can sign for members' names and addresses only; a list adds domains and networks. Part of the CA certificate, so
-   * it can't be changed later.
+   * Whether the CA can sign for members' names and addresses only; a list adds domains and networks. Part of the CA
+   * certificate, so it can't be changed later.
    */
   nameConstraints: z.union([z.boolean(), z.array(stringWithRule(nameConstraintRule))]).exactOptional(),
   /** For etcd under a CA with name constraints: a permitted domain, appended to the name that identifies peers. */

@@ -34,7 +34,10 @@ export function chooseAddresses(servers: readonly ServerNetwork[]): readonly (st
   return candidates.map((addresses) => addresses.find((each) => !isMixed || isIPv4(each) === usesIPv4) ?? addresses[0]);
 }
 
-/** The plan's further fields for a member that clients reach at `host`. @param address from `chooseAddresses` */
+/**
+ * The plan's further fields for a member that clients reach at `host`.
+ * @param address - from `chooseAddresses`
+ */
 export function addressFields(
   host: string,
   server: ServerNetwork,

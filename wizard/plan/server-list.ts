@@ -68,7 +68,10 @@ function parseNamedServer(word: string): TypedServer {
   return { ...parseServer(server), name };
 }
 
-/** Servers are separated by spaces or commas. @throws WizardError `answer-refused` */
+/**
+ * Servers are separated by spaces or commas.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export function parseServerList(text: string): ServerList {
   const words = (text.match(/"[^"]*"|'[^']*'|[^\s,;]+/g) ?? []).map((word) => word.replace(/^(["'])(.*)\1$/, '$2'));
   const servers: TypedServer[] = [];

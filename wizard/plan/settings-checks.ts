@@ -99,7 +99,7 @@ function logFinding(
   return { what: `the member can't write ${file} on its host`, hint: `use a file in ${folder}` };
 }
 
-/** @param inherited the cluster's settings, with which a member's have to fit together */
+/** @param inherited - the cluster's settings, with which a member's have to fit together */
 function check(own: Settings, inherited: Settings, path: PlanPath, parts: Placement): PlanFinding[] {
   const { engine = 'included' } = parts;
   const hasHosts = parts.run === 'systemd' || parts.run === 'static-pod';

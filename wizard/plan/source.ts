@@ -88,7 +88,7 @@ export function withoutEmptyFields(value: unknown): unknown {
 /**
  * Validates a source against its shape, and returns its value with warnings. `more` are the results of checks that
  * involve several values.
- * @throws WizardError `plan-refused` listing all problems
+ * @throws {@link WizardError} `plan-refused` listing all problems
  */
 export function validateSource<T>(source: PlanSource, shape: z.ZodType<T>, more: readonly PlanFinding[]) {
   const value = withoutEmptyFields(source.value);
@@ -121,7 +121,7 @@ const unknownFields = ({ code }: { readonly code: string }): boolean => code ===
 
 /**
  * Reads the text of a plan, or of a file with users and roles.
- * @throws WizardError `plan-refused` for syntax errors, and for a large text whose beginning has unknown fields
+ * @throws {@link WizardError} `plan-refused` for syntax errors, and for a large text whose beginning has unknown fields
  */
 export function readPlanSource(text: string, file: string): PlanSource {
   if (text.length > 8 * headLength) {

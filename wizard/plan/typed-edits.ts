@@ -42,7 +42,10 @@ const withoutLongLived: readonly FieldEdit[] = [
   { path: ['access', 'users', everyEntry, 'longLived'], value: null },
 ];
 
-/** @returns a value for `parsePlan` @throws WizardError `usage` */
+/**
+ * @returns a value for `parsePlan`
+ * @throws {@link WizardError} `usage`
+ */
 export function applyTypedEdits(plan: unknown, edits: readonly FieldEdit[]): unknown {
   const endsLongLived = valueAt(plan, 'pki', 'longLived') === true && limitsValidity(edits);
   return applyFieldEdits(plan, [...(endsLongLived ? withoutLongLived : []), ...edits]);

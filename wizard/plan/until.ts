@@ -58,7 +58,10 @@ export function describeAmbiguousDuration(text = ''): string | undefined {
 /** The end date of a permanent role. */
 export const noEndDate = 'never';
 
-/** Converts the value of an option, a date or a duration, to the plan's format. @throws WizardError `usage` */
+/**
+ * Converts the value of an option, a date or a duration, to the plan's format.
+ * @throws {@link WizardError} `usage`
+ */
 export function resolveEndDate(option: string, until: string | undefined, now: Date): string | undefined {
   if (until === undefined || until === noEndDate) return undefined;
   const duration = parseDuration(until);

@@ -11,7 +11,7 @@ export const untilCaExpires: PlannedValidity = { days: maxLeafDays, endsWithCa: 
 /** Whether the cluster runs without renewal until its CA expires. */
 export const isLongLived = ({ pki }: Plan): boolean => pki.longLived === true;
 
-/** @param days unless the plan is long-lived */
+/** @param days - unless the plan is long-lived */
 export const machineValidity = (plan: Plan, days = plan.pki.certDays): PlannedValidity =>
   isLongLived(plan) ? untilCaExpires : { days };
 

@@ -6,11 +6,15 @@ export { keyTypes } from '#pki/key-types';
 
 export const engineNames = ['included', 'etcd'] as const;
 export const runModes = ['local', 'systemd', 'static-pod', 'statefulset', 'external'] as const;
-/** The CA that signs: a root CA, an intermediate CA with a generated root, or an intermediate CA with an offline root. */
+/**
+ * The CA that signs: a root CA, an intermediate CA with a generated root, or an intermediate CA with an offline root.
+ */
 export const authorityKinds = ['root', 'intermediate', 'offline-root'] as const;
 export const accessTypes = ['read', 'write', 'readwrite'] as const;
 
-/** The TLS 1.2 suites with forward secrecy and an AEAD, by their IANA names. Those of TLS 1.3 can't be selected in Go. */
+/**
+ * The TLS 1.2 suites with forward secrecy and an AEAD, by their IANA names. Those of TLS 1.3 can't be selected in Go.
+ */
 export const cipherSuites = [
   'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256',
   'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384',

@@ -14,7 +14,8 @@ import {
 } from 'yaml';
 import { readYaml } from './yaml-text.js';
 
-// Finds the places in a YAML text to change for setting a field, or adding or removing a list item, so that the rest stays as it is.
+// Finds the places in a YAML text to change for setting a field, or adding or removing a list item, so that the rest
+// stays as it is.
 
 /** Replaces the text from `from` to `to`. */
 interface Cut {
@@ -85,7 +86,9 @@ export function appendBlockItem(text: string, items: YAMLSeq | undefined, item: 
   return applyCuts(text, [{ from: at, to: at, text: `${newlineOf(text)}${indentOf(text, items)}- ${item}` }]);
 }
 
-/** Turns `[]` into a block sequence with one item, so that each later item gets a line too; undefined for another node. */
+/**
+ * Turns `[]` into a block sequence with one item, so that each later item gets a line too; undefined for another node.
+ */
 export function startBlockList(text: string, path: readonly string[], item: string): string | undefined {
   const { document } = readYaml(text);
   const map = document.getIn(path.slice(0, -1), true);

@@ -35,7 +35,7 @@ function tooDeepAt(text: string): number {
 
 /**
  * The number of values after expanding aliases; infinite for an alias within its own anchor.
- * @param anchored that number for each anchor so far
+ * @param anchored - that number for each anchor so far
  */
 function countValues(node: unknown, anchored = new Map<string, number>()): number {
   if (isAlias(node)) return anchored.get(node.source) ?? 0;
@@ -98,7 +98,7 @@ function withValue(parsed: Parsed): ParsedYaml {
 
 /**
  * Parses the beginning of a text. Errors caused by the truncation are dropped, and a value is returned despite others.
- * @param length not counting the comments at its beginning
+ * @param length - not counting the comments at its beginning
  */
 export function readYamlHead(text: string, length: number): ParsedYaml {
   const cut = text.slice(0, Math.max(0, text.search(/^ *(?!---)[^\s#]/m)) + length);
@@ -118,8 +118,8 @@ export const readYaml = memoizeRecent(read);
 export const largeYamlLength = 32 * 1024;
 
 /**
- * The value alone, without positions; undefined if there are errors. js-yaml reads a large text several times as fast. What it refuses,
- * and aliases and directives, are left to `readYaml`.
+ * The value alone, without positions; undefined if there are errors. js-yaml reads a large text several times as fast.
+ * What it refuses, and aliases and directives, are left to `readYaml`.
  */
 export const readYamlValue = memoizeRecent((text: string): unknown => {
   if (text.length <= largeYamlLength || /^%/m.test(text)) return readYaml(text).value;

@@ -21,7 +21,7 @@ export class PortalAccess {
     this.#context = context;
   }
 
-  /** @param synchronizes whether the history is first merged with the store's copy, which lists all events */
+  /** @param synchronizes - whether the history is first merged with the store's copy, which lists all events */
   async site(synchronizes: boolean): Promise<AccessSite> {
     const { history, register } = this.#context;
     const { store } = await this.#context.connection();
@@ -57,7 +57,10 @@ export class PortalAccess {
     return this.#context.history.openGrants.some((grant) => hasEnded(grant, now));
   }
 
-  /** Revokes expired roles, and repeats the decisions that a restore has undone. @throws ClusterError */
+  /**
+   * Revokes expired roles, and repeats the decisions that a restore has undone.
+   * @throws {@link ClusterError}
+   */
   enforce(): Promise<void> {
     const { log, history } = this.#context;
     return this.exclusively(async () => {

@@ -1,5 +1,5 @@
-// The accounts of single sign-on. A refresh token may work only once, so the portal keeps the newest one outside the store,
-// where a restore does not roll it back.
+// The accounts of single sign-on. A refresh token may work only once, so the portal keeps the newest one outside the
+// store, where a restore does not roll it back.
 
 import { isDeepStrictEqual } from 'node:util';
 import { byName } from '../access/desired/facts.js';
@@ -34,13 +34,13 @@ export class SignInAccounts {
   readonly #files: AccountFiles | undefined;
   #kept = { sealId: '', accounts: new Map<string, PortalUser>() };
 
-  /** @param files undefined if the portal has no writable folder */
+  /** @param files - undefined if the portal has no writable folder */
   constructor(context: Context, files: AccountFiles | undefined) {
     this.#context = context;
     this.#files = files;
   }
 
-  /** @throws WizardError `files-refused` if the journal is damaged */
+  /** @throws {@link WizardError} `files-refused` if the journal is damaged */
   async load(): Promise<void> {
     for (const account of (await this.#files?.read(this.#context.files.seal)) ?? [])
       this.#own.set(account.name, account);
@@ -62,7 +62,7 @@ export class SignInAccounts {
     await this.#write({ ...account, version: Math.max(account.version ?? 0, known?.version ?? 0) + 1 });
   }
 
-  /** @throws WizardError `busy` */
+  /** @throws {@link WizardError} `busy` */
   async publish(name: string): Promise<void> {
     for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
       const { newest, records, revisions } = await this.#read([name]);
@@ -76,7 +76,10 @@ export class SignInAccounts {
     await this.publish(account.name);
   }
 
-  /** Logs the accounts of earlier releases, and makes journal and store agree. @throws ClusterError */
+  /**
+   * Logs the accounts of earlier releases, and makes journal and store agree.
+   * @throws {@link ClusterError}
+   */
   maintain(): Promise<void> {
     const { access } = this.#context;
     return access.exclusively(async () => {
@@ -123,7 +126,10 @@ export class SignInAccounts {
     return { newest, records, revisions, own };
   }
 
-  /** Keeps the record's roles, which only `syncAccess` changes. @returns false if the record was changed meanwhile */
+  /**
+   * Keeps the record's roles, which only `syncAccess` changes.
+   * @returns false if the record was changed meanwhile
+   */
   async #store(account: PortalUser, stored: PortalUser | undefined, revision: number | undefined): Promise<boolean> {
     if (stored !== undefined && isDeepStrictEqual(providerPart(stored), providerPart(account))) return true;
     const roles = stored !== undefined && accountKey(stored) === accountKey(account) ? stored.roles : [];

@@ -51,7 +51,7 @@ export async function portalFilesStamp(folder: string, settings: PortalFile): Pr
   return (await Promise.all(paths.map(stampOf))).join();
 }
 
-/** @throws WizardError `busy` while only one of the two files has been replaced */
+/** @throws {@link WizardError} `busy` while only one of the two files has been replaced */
 function checkKeyPair({ cert, key }: PortalFiles['server'], certificateFile: string, keyFile: string): void {
   if (isKeyPair(cert, key)) return;
   const hint = 'quorate apply completes the files of the portal';
@@ -65,7 +65,10 @@ function openIssuer(chainPem: string, keyPem: string): PortalIssuer {
   return { authority, signingKeys: { 'ecdsa-p256': derive('ecdsa-p256'), 'ecdsa-p384': derive('ecdsa-p384') } };
 }
 
-/** @throws PkiError if a file is missing or unreadable · WizardError `busy` while a key pair is half replaced */
+/**
+ * @throws {@link PkiError} if a file is missing or unreadable
+ * @throws {@link WizardError} `busy` while a key pair is half replaced
+ */
 export async function readPortalFiles(folder: string): Promise<PortalFiles> {
   const read = (file: keyof typeof portalFiles): Promise<string> => readText(join(folder, portalFiles[file]));
   const settings = await readPortalFile(folder);

@@ -17,13 +17,13 @@ export class PortalHistory {
   #events: AccessHistory = [];
   #open: readonly RoleGrant[] = [];
 
-  /** @param file undefined if the portal has no writable folder */
+  /** @param file - undefined if the portal has no writable folder */
   constructor(file: HistoryFile | undefined, store: () => Promise<EncryptedStore>) {
     this.#file = file;
     this.#store = store;
   }
 
-  /** @throws WizardError `files-refused` if the file is damaged */
+  /** @throws {@link WizardError} `files-refused` if the file is damaged */
   async load(): Promise<void> {
     this.#add((await this.#file?.read()) ?? []);
   }
@@ -49,7 +49,10 @@ export class PortalHistory {
     return this.#events;
   }
 
-  /** Exchanges events with the store. @throws ClusterError */
+  /**
+   * Exchanges events with the store.
+   * @throws {@link ClusterError}
+   */
   async synchronize(): Promise<AccessHistory> {
     await this.merge(await exchangeEvents(await this.#store(), this.#events));
     return this.#events;

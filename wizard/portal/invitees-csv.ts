@@ -86,7 +86,8 @@ const hasMostlyUserNames = (rows: readonly Row[], column: number): boolean =>
 
 /**
  * The position of each column, if the row has headings. A remark in parentheses is ignored: `Until (UTC)`.
- * @param below with these rows, a column of full names gives way to one of addresses, but a column with a typo does not
+ * @param below - with these rows, a column of full names gives way to one of addresses, but a column with a typo does
+ * not
  */
 function columnsOf({ record }: Row, below: readonly Row[] = []): Columns | undefined {
   const cells = record.map((cell) => cell.toLowerCase().replace(/\(.*\)|[\s_:*-]/g, ''));
@@ -98,7 +99,10 @@ function columnsOf({ record }: Row, below: readonly Row[] = []): Columns | undef
   return { name: other ?? preferred, roles: find(headings.roles)[0] ?? -1, until: find(headings.until)[0] ?? -1 };
 }
 
-/** A user who is called `name` or `mail` must not turn the rows above into a title. @returns -1 without headings */
+/**
+ * A user who is called `name` or `mail` must not turn the rows above into a title.
+ * @returns -1 without headings
+ */
 function findHeadings(rows: readonly Row[]): number {
   return rows.slice(0, maxTitleRows + 1).findIndex((row, at) => {
     const columns = columnsOf(row);
@@ -121,7 +125,10 @@ interface Table {
 const describeColumn = (heading: Row | undefined, column: number): string =>
   `column ${heading?.record[column] ? quoteValue(heading.record[column]) : column + 1}`;
 
-/** The separator depends on the spreadsheet's language. Excel may name it in a first line. @throws CsvError */
+/**
+ * The separator depends on the spreadsheet's language. Excel may name it in a first line.
+ * @throws CsvError
+ */
 function readTable(text: string): Table {
   const named = /^"?sep=(.)"?\s*$/i.exec(text.split(/[\r\n]/, 1)[0] ?? '')?.[1];
   const start = text
@@ -191,7 +198,7 @@ function unknownRoleMistake(roles: readonly string[], knownRoles: readonly strin
   return `the plan has no role ${quoteValue(unknown)}; ${didYouMean(unknown, knownRoles) ?? `${command('role list')} shows its roles`}`;
 }
 
-/** @param spellings other users' names, by their skeleton */
+/** @param spellings - other users' names, by their skeleton */
 function spellingMistake(name: string, spellings: ReadonlyMap<string, string>): string | undefined {
   const other = spellings.get(confusableSkeleton(name)) ?? name;
   return other === name ? undefined : `${name} differs from the user ${other} only in case or similar letters`;
@@ -204,7 +211,7 @@ function endDateIn(cell: string | undefined, now: Date): string | undefined {
   return normalizeDate(cell);
 }
 
-/** @param users the present and former users. A row of theirs that has ended is skipped later, and is no mistake. */
+/** @param users - the present and former users. A row of theirs that has ended is skipped later, and is no mistake. */
 function mistakeOf(
   { name, until }: Invitee,
   earlier: ReadonlySet<string>,
@@ -220,7 +227,10 @@ function mistakeOf(
   return parseExpiry(until) <= now.getTime() && !users.has(name) ? `${until} is in the past` : undefined;
 }
 
-/** @throws WizardError `files-refused` listing all problems · PkiError if it can't be read */
+/**
+ * @throws {@link WizardError} `files-refused` listing all problems
+ * @throws {@link PkiError} if it can't be read
+ */
 export async function readInvitees(
   path: string,
   { defaults, knownRoles, knownUsers, formerUsers = [], now, warn }: ReadInviteesOptions,

@@ -20,7 +20,10 @@ type Origin = Pick<
   readonly minutes?: number | undefined;
 };
 
-/** The portal has no ledger: DIR sends it the compromised keys. @throws WizardError `not-invited` */
+/**
+ * The portal has no ledger: DIR sends it the compromised keys.
+ * @throws {@link WizardError} `not-invited`
+ */
 export async function refuseRevokedKey({ register }: PortalContext, name: string, key: KeyObject): Promise<void> {
   await register.revocations();
   if (register.isRevokedKey(deviceIdOf(key)))
@@ -77,7 +80,10 @@ export interface UserPermissions {
 export const describeLostAccess = ({ endedAt }: UserPermissions): string =>
   `you have no role any more${endedAt === undefined ? '' : ` (your access lasted until ${formatEndDate(endedAt)})`}`;
 
-/** What the store allows a user now. @throws what `refusal` returns, for a user who was removed */
+/**
+ * What the store allows a user now.
+ * @throws what `refusal` returns, for a user who was removed
+ */
 export async function readUserPermissions(
   context: PortalContext,
   name: string,

@@ -42,7 +42,9 @@ export const describeAccess = ({
   readonly ends: readonly string[];
 }): readonly string[] => [...describePermissions(rights), ...ends];
 
-/** The texts of a client kit that works in the folder where it is unpacked. Without the key, which only its user has. */
+/**
+ * The texts of a client kit that works in the folder where it is unpacked. Without the key, which only its user has.
+ */
 export function renderKitFiles(
   { settings, contact, signingKeys }: PortalFiles,
   { name, isRoot, rights, renews, portalKeyType }: Holder,

@@ -34,7 +34,7 @@ export interface Lockouts {
 
 /**
  * The invited and signed-in users with a device that is not ready for the new CA.
- * @param newCaFolder relative to DIR
+ * @param newCaFolder - relative to DIR
  */
 export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFolder: string): Promise<Lockouts> {
   const { portal } = plan;

@@ -63,7 +63,10 @@ export async function portalEdit({ plan, dir }: Workspace, placement: PortalPlac
   return (text) => withPortal(text, portal);
 }
 
-/** Adds the portal to the plan, unless there is one, and writes its files. @returns the plan */
+/**
+ * Adds the portal to the plan, unless there is one, and writes its files.
+ * @returns the plan
+ */
 export async function addPortal(session: Session, placement: PortalPlacement = {}): Promise<Plan> {
   const edit = await portalEdit(await reopenWorkspace(session), placement);
   return (await changePlan(session, { edit, explain: invalidUserError, scope: { users: [], portal: true } })).plan;

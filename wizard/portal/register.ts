@@ -33,7 +33,7 @@ export class CertificateRegistry {
     this.#options = options;
   }
 
-  /** @throws WizardError `files-refused` if the journal is damaged */
+  /** @throws {@link WizardError} `files-refused` if the journal is damaged */
   async load(): Promise<void> {
     for (const each of (await this.#options.journal?.certificates()) ?? []) this.#issued.set(each.serial, each);
     await this.revoke(noRevocations);
@@ -48,7 +48,10 @@ export class CertificateRegistry {
     return [...this.#issued.values()];
   }
 
-  /** Adds revocations to the journal. @returns all that are known without the store */
+  /**
+   * Adds revocations to the journal.
+   * @returns all that are known without the store
+   */
   async revoke(added: Revocations): Promise<Revocations> {
     const { journal, now } = this.#options;
     const written = (await journal?.revoke(added, now())) ?? added;
@@ -83,7 +86,10 @@ export class CertificateRegistry {
     return !this.#hasLapsed(issued) && !isRevoked && !predatesRemoval(issued, this.#revocations);
   }
 
-  /** The record of a certificate that gives access, or can be renewed. @throws WizardError `not-invited` */
+  /**
+   * The record of a certificate that gives access, or can be renewed.
+   * @throws {@link WizardError} `not-invited`
+   */
   async validRecord(name: string, serial: string): Promise<IssuedCertificate> {
     await this.revocations();
     const journaled = this.#issued.get(serial);
@@ -97,8 +103,9 @@ export class CertificateRegistry {
   }
 
   /**
-   * The record from which a certificate is renewed. That of an expired certificate may be gone, if the response to a later renewal was
-   * lost; then the last one for its key counts. @throws WizardError `not-invited`
+   * The record from which a certificate is renewed. That of an expired certificate may be gone, if the response to a
+   * later renewal was lost; then the last one for its key counts.
+   * @throws {@link WizardError} `not-invited`
    */
   async renewableRecord(
     name: string,

@@ -9,7 +9,7 @@ export class Sessions<Content> {
   readonly #maxCount: number;
   readonly #end: (content: Content) => void;
 
-  /** @param end called for content that is dropped */
+  /** @param end - called for content that is dropped */
   constructor(lifeMs: number, maxCount: number, end: (content: Content) => void = () => {}) {
     this.#lifeMs = lifeMs;
     this.#maxCount = maxCount;

@@ -1,5 +1,6 @@
-// The messages of a renewal. The kit signs the request and the portal signs the response, so neither depends on TLS: a renewal passes
-// a reverse proxy, and outlasts the portal's TLS certificate. templates/kit/renew.sh and renew-kit.ps1 implement the same format.
+// The messages of a renewal. The kit signs the request and the portal signs the response, so neither depends on TLS: a
+// renewal passes a reverse proxy, and outlasts the portal's TLS certificate. templates/kit/renew.sh and renew-kit.ps1
+// implement the same format.
 
 import { createECDH, createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from 'node:crypto';
 import { type DeviceKeyType, deviceCurves } from './device-keys.js';
@@ -28,7 +29,7 @@ export function verifyTextSignature(key: KeyObject, text: string, signature: str
 
 /**
  * What a kit signs. The portal's nonce prevents a replay of the request, and the kit's challenge one of the response.
- * @param newKey the public key that is to replace the kit's, as DER in base64
+ * @param newKey - the public key that is to replace the kit's, as DER in base64
  */
 export const renewalRequestText = (nonce: string, challenge: string, newKey?: string): string =>
   `quorate-renewal ${nonce} ${challenge}${newKey === undefined ? '' : ` ${newKey}`}`;

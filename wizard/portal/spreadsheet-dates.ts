@@ -34,7 +34,7 @@ function possibleDays(text: string): readonly Day[] {
   return [[fullYear(Number(namedYear)), named || 12, Number(dayBefore ?? dayAfter ?? 31)]];
 }
 
-/** @param heading of the cell's column, which distinguishes an unformatted date from other numbers */
+/** @param heading - of the cell's column, which distinguishes an unformatted date from other numbers */
 export function mayBeFutureDate(cell: string, heading: string, now: Date): boolean {
   const isFuture = (midnight: number): boolean => midnight + dayMs > now.getTime();
   // Spreadsheets count the days since 1899-12-30.
@@ -45,7 +45,9 @@ export function mayBeFutureDate(cell: string, heading: string, now: Date): boole
   );
 }
 
-/** Rewrites a date that begins with the year, or has the English name of its month, as YYYY-MM-DD. Keeps any other text. */
+/**
+ * Rewrites a date that begins with the year, or has the English name of its month, as YYYY-MM-DD. Keeps any other text.
+ */
 export function normalizeDate(cell: string): string {
   const text = cell.toLowerCase().replace(/^([a-z]+) (\d\d?),? /, '$2 $1 ');
   const [, day = '', name = '', year] = /^(\d\d?)[ -]([a-z]{3,})[ -](\d{4})$/.exec(text) ?? [];

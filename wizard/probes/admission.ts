@@ -38,8 +38,8 @@ async function ping(client: EtcdClient, { member, call }: AdmissionTarget): Prom
 /**
  * A TLS alert is a rejection. Node's servers, and etcd for a revoked certificate, just close the connection, as do a
  * stopping member and a proxy at its limit. So that counts only if it happens again while a new valid connection works.
- * @param attempt opens a new connection, and makes requests that may be repeated
- * @throws ClusterError if the result says nothing about the certificate
+ * @param attempt - opens a new connection, and makes requests that may be repeated
+ * @throws {@link ClusterError} if the result says nothing about the certificate
  */
 export async function unlessRejected<Result>(
   at: AdmissionTarget,
@@ -63,7 +63,10 @@ export async function unlessRejected<Result>(
   return 'rejected';
 }
 
-/** Runs `work` on a new connection with the candidate's certificate. @throws like `unlessRejected` */
+/**
+ * Runs `work` on a new connection with the candidate's certificate.
+ * @throws The errors of `unlessRejected`
+ */
 export function tryAs<Result>(
   at: AdmissionTarget,
   candidate: Candidate,
@@ -74,13 +77,19 @@ export function tryAs<Result>(
   return unlessRejected(at, () => withNewConnection(at.member, tls, work));
 }
 
-/** Whether the member lets the candidate connect. @throws like `unlessRejected` */
+/**
+ * Whether the member lets the candidate connect.
+ * @throws The errors of `unlessRejected`
+ */
 export const isAdmitted = async (at: AdmissionTarget, candidate: Candidate): Promise<boolean> =>
   (await tryAs(at, candidate, (client) => ping(client, at))) !== 'rejected';
 
 /** `user-empty` for a certificate with a common name shows that the member does not take that name for a user. */
 export type Admission = 'rejected' | Awaited<ReturnType<typeof tryRead>>;
 
-/** Connects, and reads a key without a password. @throws like `unlessRejected` */
+/**
+ * Connects, and reads a key without a password.
+ * @throws The errors of `unlessRejected`
+ */
 export const tryAdmission = (at: AdmissionTarget, candidate: Candidate): Promise<Admission> =>
   tryAs(at, candidate, (client) => tryRead(client, at.call));

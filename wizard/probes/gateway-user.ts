@@ -88,7 +88,10 @@ async function hasRole(target: RevocationTarget, user: string): Promise<boolean>
   return results.some(isRefuted);
 }
 
-/** Call it before a certificate without a common name is issued. @throws WizardError `answer-refused` */
+/**
+ * Call it before a certificate without a common name is issued.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export async function checkNamelessCertificate(target: RevocationTarget): Promise<void> {
   if (!(await isAffected(target))) return;
   for (const user of await listGatewayUsers(target))
@@ -98,7 +101,10 @@ export async function checkNamelessCertificate(target: RevocationTarget): Promis
       });
 }
 
-/** Call it before these users get a role. @throws WizardError `answer-refused` */
+/**
+ * Call it before these users get a role.
+ * @throws {@link WizardError} `answer-refused`
+ */
 export async function checkGatewayUsers(target: RevocationTarget, names: readonly string[]): Promise<void> {
   const serials = names.length === 0 ? [] : await listNamelessSerials(target);
   if (serials.length === 0) return;

@@ -47,7 +47,10 @@ export function reasonOfFailure({ message, details }: ClusterError): string {
   return message.startsWith(prefix) ? message.slice(prefix.length) : message;
 }
 
-/** A member serves this alone, even without a quorum, and returns no key. @returns `allowed`, or the denial's code */
+/**
+ * A member serves this alone, even without a quorum, and returns no key.
+ * @returns `allowed`, or the denial's code
+ */
 export async function tryRead(client: EtcdClient, call: CallOptions): Promise<'allowed' | ClusterErrorCode> {
   try {
     await client.range({ key: Buffer.of(0), countOnly: true, serializable: true }, call);

@@ -17,7 +17,7 @@ const refusal = (name: string, why: string, otherwise: string): WizardError =>
 /**
  * Call it before users get these names. A member that does not respond is trusted to get the revocation list only if
  * Quorate provides its files.
- * @throws WizardError `answer-refused`
+ * @throws {@link WizardError} `answer-refused`
  */
 export async function refuseReadmission(target: RevocationTarget, names: readonly string[]): Promise<void> {
   const { plan, dir, now } = target;

@@ -103,7 +103,10 @@ const ignoredList: NextStep = {
   text: 'if it has the current list already, remove --listen-client-http-urls, with which etcd before 3.5.32 and 3.6.13 ignores it',
 };
 
-/** Removing the user ends the access on any etcd, if auth is enabled. @param user empty if the certificate signs in as none */
+/**
+ * Removing the user ends the access on any etcd, if auth is enabled.
+ * @param user - empty if the certificate signs in as none
+ */
 async function remedies(target: ProbeTarget, { member }: ProbedMember, user: string, authIsOn: boolean): Promise<Hint> {
   const enforce = await enforcementSteps(target, member.name);
   const isForeign = (await runtimeFor(target.plan).driver.foreignMembers(target.dir)).includes(member.name);
@@ -172,8 +175,8 @@ type Filter = (revocation: UnconfirmedRevocation) => boolean;
 
 /**
  * Tries the unconfirmed revocations, and changes nothing.
- * @param first those that matter most, if there are many
- * @param more other probes, which share the connections
+ * @param first - those that matter most, if there are many
+ * @param more - other probes, which share the connections
  */
 export async function probeRevocations(
   target: RevocationTarget,
@@ -187,7 +190,10 @@ export async function probeRevocations(
   return probeMembers(target, [...more, ...tried.map((each) => revocationProbe(target, each))]);
 }
 
-/** Like `probeRevocations`, and forgets those that every member enforces. Needs DIR's lock. @returns the wanted ones, and `more` */
+/**
+ * Like `probeRevocations`, and forgets those that every member enforces. Needs DIR's lock.
+ * @returns the wanted ones, and `more`
+ */
 export async function confirmRevocations(
   target: RevocationTarget,
   wanted: Filter,

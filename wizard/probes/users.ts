@@ -118,7 +118,7 @@ export const rolePermissionsProbe = (role: string, kind: RoleChangeKind, wanted:
   },
 });
 
-/** @param hasUnknownCertificates whether the user may have certificates that were not revoked */
+/** @param hasUnknownCertificates - whether the user may have certificates that were not revoked */
 export const userRemovedProbe = (name: string, hasUnknownCertificates: boolean): Probe => ({
   statement: { claim: 'user-removed', subject: name },
   async run(at) {

@@ -111,7 +111,7 @@ const caveats: readonly Claim[] = ['certificate-unusable', 'certificate-ignored'
 
 /**
  * Prints the last lines of a command.
- * @param sayConfirmed prints what is confirmed without a caveat
+ * @param sayConfirmed - prints what is confirmed without a caveat
  * @returns the command's exit code, which only a refuted claim changes
  */
 export function reportVerifications(
@@ -130,7 +130,10 @@ export function reportVerifications(
   return exitCodes.failed;
 }
 
-/** For an operation with a result of its own: warns of what is unverified. @throws WizardError `unverified` */
+/**
+ * For an operation with a result of its own: warns of what is unverified.
+ * @throws {@link WizardError} `unverified`
+ */
 export function requireNoRefutation(report: Reporter, verifications: readonly Verification[]): void {
   reportVerifications(
     report,

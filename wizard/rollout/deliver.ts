@@ -9,7 +9,7 @@ import { blockedSteps, incompleteRolloutError, type PlannedRollout, retryHint, r
 /**
  * Delivers the changes in these scopes to the members that Quorate manages. Unreachable hosts do not block the others.
  * @returns undefined if Quorate does not manage the members
- * @throws WizardError naming the hosts that still lack certificates, and like `rollOut`
+ * @throws {@link WizardError} naming the hosts that still lack certificates, and like `rollOut`
  */
 export async function deliverChanges(
   workspace: Workspace,
@@ -33,7 +33,10 @@ export async function deliverChanges(
   return rollout;
 }
 
-/** Restarts all members one at a time, which closes their connections. @returns false if some could not be restarted */
+/**
+ * Restarts all members one at a time, which closes their connections.
+ * @returns false if some could not be restarted
+ */
 export async function restartMembers(workspace: Workspace): Promise<boolean> {
   const scopes = new Set<ChangeScope>(['certificates']);
   const rollout = await rollOut(workspace, { members: workspace.plan.members, scopes, restart: 'certificates' });

@@ -59,7 +59,10 @@ export class RolloutExecutor {
     this.#hadQuorum = hasQuorum(observed);
   }
 
-  /** @throws WizardError `unhealthy`, `host-failed`, `host-unfit` · ClusterError */
+  /**
+   * @throws {@link WizardError} `unhealthy`, `host-failed`, `host-unfit`
+   * @throws {@link ClusterError}
+   */
   async run({ phases }: Rollout): Promise<void> {
     const { signal, report } = this.#workspace;
     for (const phase of phases) {

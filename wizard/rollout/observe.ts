@@ -53,7 +53,7 @@ export const offlineObservation = ({ plan }: Workspace, facts: readonly MemberFa
   versions: [],
 });
 
-/** @param addresses the plan's members, with the addresses at which they run */
+/** @param addresses - the plan's members, with the addresses at which they run */
 export async function observeCluster(
   workspace: Workspace,
   addresses: readonly Member[],

@@ -29,7 +29,8 @@ export interface RolloutOptions {
 /**
  * Reconciles the members with DIR, within the requested scopes. A repeated call resumes an interrupted one.
  * @returns the planned rollout; `incompleteRolloutError` reports what is left
- * @throws WizardError `host-failed`, `host-unfit`, `stale-dir`, `unhealthy`, and what `review` throws · ClusterError
+ * @throws {@link WizardError} `host-failed`, `host-unfit`, `stale-dir`, `unhealthy`, and what `review` throws
+ * @throws {@link ClusterError}
  */
 export function rollOut(
   workspace: Workspace,
@@ -108,7 +109,10 @@ export function retryHint(failed: readonly MemberFacts[]): string {
   return `${remedy === undefined ? 'once all members are up,' : `${remedy}; then`} run the same command again`;
 }
 
-/** @param failed the hosts that could not be used @returns the error to report; undefined if nothing is left */
+/**
+ * @param failed - the hosts that could not be used
+ * @returns the error to report; undefined if nothing is left
+ */
 export function incompleteRolloutError(
   failed: readonly MemberFacts[],
   blocked: readonly DeferredStep[],

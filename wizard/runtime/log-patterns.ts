@@ -137,8 +137,8 @@ function fatalText(line: string): string {
 }
 
 /**
- * etcd logs a panic with its cause, and Go then repeats only the message. If `at` is the index of that repetition, returns
- * the index of etcd's line, and otherwise `at`.
+ * etcd logs a panic with its cause, and Go then repeats only the message. If `at` is the index of that repetition,
+ * returns the index of etcd's line, and otherwise `at`.
  */
 function findLoggedPanic(lines: readonly string[], at: number): number {
   const [, message] = /^panic: (.*)/.exec(lines[at] ?? '') ?? [];

@@ -1,6 +1,7 @@
 /**
- * Like Promise.all, with a limited number of items in progress. After a failure it starts no more, and waits for those in progress.
- * @param maxAtOnce by default more than a plan has hosts
+ * Like Promise.all, with a limited number of items in progress. After a failure it starts no more, and waits for those
+ * in progress.
+ * @param maxAtOnce - by default more than a plan has hosts
  */
 export async function mapConcurrent<Item, Result>(
   items: readonly Item[],
@@ -26,7 +27,10 @@ export async function mapConcurrent<Item, Result>(
   return results;
 }
 
-/** The results of the requests that succeed. Rejects after an abort, because a cancelled request says nothing about its server. */
+/**
+ * The results of the requests that succeed. Rejects after an abort, because a cancelled request says nothing about its
+ * server.
+ */
 export async function successfulResults<Result>(
   requests: readonly Promise<Result>[],
   signal: AbortSignal,

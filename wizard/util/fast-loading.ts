@@ -1,4 +1,5 @@
-// Shortens the loading of the bundle, which is most of the time of a command such as `status`. Node.js 20 has neither API.
+// Shortens the loading of the bundle, which is most of the time of a command such as `status`. Node.js 20 has neither
+// API.
 
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import Module from 'node:module';

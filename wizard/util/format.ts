@@ -45,7 +45,10 @@ export const formatFileSize = (bytes: number): string =>
 export const pluralize = (count: number, one: string, many = `${one}s`): string =>
   `${count} ${count === 1 ? one : many}`;
 
-/** `2026-03-02 09:14`, in UTC. @param time in ISO 8601 */
+/**
+ * `2026-03-02 09:14`, in UTC.
+ * @param time - in ISO 8601
+ */
 export const formatTimestamp = (time: string): string => time.slice(0, 16).replace('T', ' ');
 
 const maxNamesShown = 20;

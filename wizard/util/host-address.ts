@@ -9,7 +9,10 @@ function isInNetwork(host: string, { address, cidr }: NetworkInterfaceInfo): boo
   return network.check(host, family);
 }
 
-/** This machine's externally reachable address, preferably in the network of `neighbour`, or else IPv4; undefined if it has none. */
+/**
+ * This machine's externally reachable address, preferably in the network of `neighbour`, or else IPv4; undefined if it
+ * has none.
+ */
 export function detectHostAddress(neighbour = ''): string | undefined {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   const others = all.filter(({ internal, address }) => !internal && !address.toLowerCase().startsWith('fe80:'));

@@ -2,7 +2,10 @@ import type { z } from 'zod';
 
 // Reads input whose size or shape is not known yet.
 
-/** All bytes of a stream. @throws what `tooLarge` returns, without reading the rest */
+/**
+ * All bytes of a stream.
+ * @throws what `tooLarge` returns, without reading the rest
+ */
 export async function readAtMost(
   stream: AsyncIterable<Uint8Array>,
   maxBytes: number,

@@ -30,7 +30,10 @@ export function readHardwareId(): string {
   return hardwareId;
 }
 
-/** The running Node.js, for scheduled jobs. An upgrade deletes Homebrew's `Cellar/node/VERSION`, and updates the link `opt/node`. */
+/**
+ * The running Node.js, for scheduled jobs. An upgrade deletes Homebrew's `Cellar/node/VERSION`, and updates the link
+ * `opt/node`.
+ */
 export function stableNodePath(path = process.execPath): string {
   const link = path.replace(/\/Cellar\/([^/]+)\/[^/]+\//, '/opt/$1/');
   return existsSync(link) ? link : path;

@@ -79,7 +79,10 @@ export interface EnvironmentFile {
   readonly ignored: readonly string[];
 }
 
-/** A comment, or a name with its quoted pieces and the rest of its line. `#` only begins a comment at the start of a line. */
+/**
+ * A comment, or a name with its quoted pieces and the rest of its line. `#` only begins a comment at the start of a
+ * line.
+ */
 const statement = /[#;][^\n]*|([^\s=][^=\n]*)(?:=((?:[ \t]*(?:'[^']*'|"(?:[^"\\]|\\.)*"))*)((?:[^\n\\]|\\.)*))?/gs;
 
 const unquote = (pieces: string): string =>

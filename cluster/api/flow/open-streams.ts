@@ -33,7 +33,7 @@ export class OpenStreams {
   #count = 0;
   #maxCalls: number;
 
-  /** @param announce sends a higher limit to the client */
+  /** @param announce - sends a higher limit to the client */
   constructor(all: StreamBudget, announce: (maxCalls: number) => void) {
     this.#all = all;
     this.#announce = announce;

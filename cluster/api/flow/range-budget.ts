@@ -73,7 +73,10 @@ export class RangeBudget {
     return true;
   }
 
-  /** Gives up the call's reservation, and waits for a new one. @throws ClusterError cancelled after `release` */
+  /**
+   * Gives up the call's reservation, and waits for a new one.
+   * @throws {@link ClusterError} `cancelled` after `release`
+   */
   reserve(call: RangeCall, bytes: number): Promise<void> {
     this.release(call);
     if (this.tryReserve(call, bytes)) return Promise.resolve();

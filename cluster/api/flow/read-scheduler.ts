@@ -8,9 +8,9 @@ const largeMs = 0.25;
 
 /**
  * Schedules reads, so that hundreds of them at once do not block other work. Large reads wait for the turn budget;
- * small ones run at once, for up to `maxTurnMs` in a turn. Connections take turns, so a client with few requests does not
- * wait behind one with many, and a connection's new calls alternate with the pages of its started ranges. Connections
- * with too many unread responses must read them first.
+ * small ones run at once, for up to `maxTurnMs` in a turn. Connections take turns, so a client with few requests does
+ * not wait behind one with many, and a connection's new calls alternate with the pages of its started ranges.
+ * Connections with too many unread responses must read them first.
  */
 export class ReadScheduler {
   readonly #now: () => number;
@@ -22,7 +22,7 @@ export class ReadScheduler {
   #isScheduled = false;
   #awaitsBudget = false;
 
-  /** @param now a monotonic clock in milliseconds */
+  /** @param now - a monotonic clock in milliseconds */
   constructor(now = (): number => performance.now(), budget: TurnBudget = turnBudget) {
     this.#now = now;
     this.#budget = budget;
@@ -31,7 +31,7 @@ export class ReadScheduler {
   /**
    * Returns undefined when the read may run at once, which is the usual case. Call `take` directly afterwards.
    * Rejects with ClusterError cancelled when the client has disconnected.
-   * @param hasBegun whether this continues an earlier read; it then waits for its turn, but not for unread responses
+   * @param hasBegun - whether this continues an earlier read; it then waits for its turn, but not for unread responses
    */
   wait(context: CallContext, hasBegun = false): Promise<void> | undefined {
     const queue = queueOf(context, hasBegun);

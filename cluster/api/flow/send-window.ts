@@ -6,9 +6,9 @@ const maxWindowBytes = 16 * 1024 ** 2;
 const promptMs = 2000;
 
 /**
- * Backpressure for a stream of responses. Node's buffer is full after one large response, and drains about once per turn
- * of the event loop, in which a busy member can apply megabytes. So a stream may write beyond the buffer: twice as much as
- * its client has just read promptly. A client that does not read gets nothing extra.
+ * Backpressure for a stream of responses. Node's buffer is full after one large response, and drains about once per
+ * turn of the event loop, in which a busy member can apply megabytes. So a stream may write beyond the buffer: twice as
+ * much as its client has just read promptly. A client that does not read gets nothing extra.
  */
 export class SendWindow {
   readonly #transport: NodeJS.EventEmitter;
@@ -20,7 +20,7 @@ export class SendWindow {
   #unsentBytes = 0;
   #drained: Promise<void> | undefined;
 
-  /** @param signal aborts when the client has disconnected */
+  /** @param signal - aborts when the client has disconnected */
   constructor(
     transport: NodeJS.EventEmitter,
     unread: UnreadResponses,
@@ -36,8 +36,8 @@ export class SendWindow {
   }
 
   /**
-   * Call after a write to a full buffer. Returns undefined when the next response can follow at once, otherwise a promise
-   * that resolves when it can, and rejects when the client has disconnected.
+   * Call after a write to a full buffer. Returns undefined when the next response can follow at once, otherwise a
+   * promise that resolves when it can, and rejects when the client has disconnected.
    */
   add(bytes: number): Promise<void> | undefined {
     this.#setUnsent(this.#unsentBytes + bytes);

@@ -139,7 +139,7 @@ export class UnreadResponseBudget {
 
   /**
    * Creates the entry of one connection.
-   * @param end closes the connection
+   * @param end - closes the connection
    */
   forConnection(remote: string, end: () => void): UnreadResponses {
     return new UnreadResponses(this, remote, end);

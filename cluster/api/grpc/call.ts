@@ -131,7 +131,7 @@ export class GrpcCall extends ServerCall {
 /**
  * Writes a large response in slices, each after the previous one was sent, and ends the stream. Unread data stays here
  * and is freed with the stream, and the event loop is not blocked by encrypting everything at once.
- * @param onGone called with the number of bytes written to the connection
+ * @param onGone - called with the number of bytes written to the connection
  */
 function writeInSlices(stream: Writable, pieces: Iterable<Buffer>, onGone: (bytes: number) => void): void {
   const slices = slicesOf(pieces);

@@ -51,7 +51,7 @@ export class Connection {
   #certificate: ClientCertificate | undefined;
   #certificateKnown = false;
 
-  /** @param socket the session's socket. `session.socket` cannot be closed while data is waiting to be written. */
+  /** @param socket - the session's socket. `session.socket` cannot be closed while data is waiting to be written. */
   constructor(
     session: ServerHttp2Session,
     socket: Socket,
@@ -91,7 +91,7 @@ export class Connection {
     return this.#atWork >= Math.max(maxCallsPerConnection, this.streams.maxCalls);
   }
 
-  /** @param done never rejects */
+  /** @param done - never rejects */
   work(done: Promise<void>): void {
     this.#atWork += 1;
     done.then(this.#worked);

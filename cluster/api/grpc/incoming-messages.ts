@@ -30,7 +30,7 @@ export class IncomingMessages implements AsyncIterableIterator<Buffer> {
   #end: End = 'open';
   #taker: Taker | undefined;
 
-  /** @param refuse called once with the reason when the input is invalid; no message follows */
+  /** @param refuse - called once with the reason when the input is invalid; no message follows */
   constructor(stream: Readable, maxBytes: number, received: PartialRequestCounter, refuse: (status: Status) => void) {
     this.#stream = stream;
     this.#part = new PartialRequest(received);

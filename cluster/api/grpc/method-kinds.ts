@@ -188,7 +188,7 @@ function checkSize({ length }: Buffer, maxBytes: number): void {
   throw new ClusterError('request-too-large', `requests are limited to ${maxBytes} bytes`, { length });
 }
 
-/** @throws ClusterError cancelled after it has refused an invalid message */
+/** @throws {@link ClusterError} `cancelled` after it has refused an invalid message */
 function decoded<Request, Response>(
   method: ServerMethod<Request, Response>,
   message: Buffer,

@@ -98,7 +98,8 @@ export function servedMethods(options: MethodsOptions): ReadonlyMap<string, Serv
 }
 
 /**
- * The status for an unknown path, with the text of etcd's server. @param paths paths of all methods, `/SERVICE/METHOD`
+ * The status for an unknown path, with the text of etcd's server.
+ * @param paths - paths of all methods, `/SERVICE/METHOD`
  */
 export function unknownMethodStatus(path: string, paths: Iterable<string>): Status {
   const [, service, method] = /^\/?(.*)\/([^/]*)$/s.exec(path) ?? [];

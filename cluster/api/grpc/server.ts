@@ -179,7 +179,9 @@ export class GrpcServer {
     this.#accepted = undefined;
   }
 
-  /** Tells the clients to leave, ends their streams, and finishes their calls. Disconnects those left after `graceMs`. */
+  /**
+   * Tells the clients to leave, ends their streams, and finishes their calls. Disconnects those left after `graceMs`.
+   */
   async close(graceMs: number = drainLimits.graceMs): Promise<void> {
     clearInterval(this.#pinging);
     clearInterval(this.#terminationChecks);

@@ -167,7 +167,10 @@ const stringOrWide = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE]
 const widened = (token: string): string =>
   token.startsWith('"') ? token : JSON.stringify({ wide: token } satisfies JsonBigInteger);
 
-/** Like JSON.parse, but keeps integers that a double cannot represent exactly. @throws SyntaxError */
+/**
+ * Like JSON.parse, but keeps integers that a double cannot represent exactly.
+ * @throws SyntaxError
+ */
 export function parseJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
   return /\d{16}/.test(text) ? JSON.parse(text.replace(stringOrWide, widened)) : value;

@@ -6,13 +6,15 @@ import type { HttpResponseWriter } from './page.js';
 /** How much of a response is converted to JSON in one turn of the event loop. */
 export const jsonSliceBytes = 64 * 1024;
 
-/** Writes large responses as JSON, as fast as their clients read. All of them together are one job for the turn budget. */
+/**
+ * Writes large responses as JSON, as fast as their clients read. All of them together are one job for the turn budget.
+ */
 export class JsonWriter {
   #lastTurn: Promise<void> = Promise.resolve();
 
   /**
    * Writes the body and ends the response, which must still be open. Returns early if the client disconnects.
-   * @param onSent called with the number of encoded bytes whose JSON the connection has accepted
+   * @param onSent - called with the number of encoded bytes whose JSON the connection has accepted
    */
   async write(
     response: HttpResponseWriter,

@@ -144,9 +144,9 @@ interface Given {
 const bcryptHash = /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/;
 
 /**
- * Returns the hash to be stored. Computed before proposing, because the log must not contain passwords, and apply must be
- * deterministic while hashes need random salts.
- * @throws ClusterError invalid-argument, too-many-requests
+ * Returns the hash to be stored. Computed before proposing, because the log must not contain passwords, and apply must
+ * be deterministic while hashes need random salts.
+ * @throws {@link ClusterError} `invalid-argument`, `too-many-requests`
  */
 async function passwordHashOf(
   passwords: PasswordHasher,

@@ -122,7 +122,10 @@ function promotionReason(error: unknown): string {
   return insideTexts[error.code] ?? (errorCodeFromMessage(text) === undefined ? error.code : text);
 }
 
-/** Parses and sorts peer URLs, as etcd stores them. @throws ClusterError member-urls-refused */
+/**
+ * Parses and sorts peer URLs, as etcd stores them.
+ * @throws {@link ClusterError} `member-urls-refused`
+ */
 function peerUrlsOf(given: readonly string[] | null | undefined): readonly string[] {
   try {
     if (!given?.length) throw new ClusterError('invalid-argument', 'no valid URLs given');
@@ -135,7 +138,7 @@ function peerUrlsOf(given: readonly string[] | null | undefined): readonly strin
 
 /**
  * Transfers leadership away from a member that is about to stop, if it leads, so that no election timeout is needed.
- * @param patienceMs after this time the transfer is left to an election
+ * @param patienceMs - after this time the transfer is left to an election
  */
 export async function transferLeadershipFrom(
   state: HealthState,
@@ -168,14 +171,18 @@ const connected = (state: HealthState): number =>
   votersOf(state).filter(({ id }) => connectedMs(state, id) > healthyMs).length;
 
 /**
- * The new member counts as disconnected. A single member may always add a second one. @throws ClusterError unhealthy
+ * The new member counts as disconnected. A single member may always add a second one.
+ * @throws {@link ClusterError} `unhealthy`
  */
 function checkQuorumAfterAdding(state: HealthState): void {
   const voters = votersOf(state).length;
   if (voters > 1 && connected(state) < majorityOf(voters + 1)) throw unhealthy(connected(state), voters);
 }
 
-/** Removing a disconnected member is always allowed. @throws ClusterError unhealthy */
+/**
+ * Removing a disconnected member is always allowed.
+ * @throws {@link ClusterError} `unhealthy`
+ */
 function checkQuorumAfterRemoving(state: HealthState, id: MemberId): void {
   if (connectedMs(state, id) === 0) return;
   const voters = votersOf(state).length;

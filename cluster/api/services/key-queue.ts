@@ -39,8 +39,8 @@ export interface KeyQueueEntry extends QueuedKey {
 const maxNameBytes = 256 * 1024;
 
 /**
- * The queue on which locks and elections are based, compatible with etcd's client library: keys `NAME/LEASE` (hexadecimal),
- * each attached to its lease. The key created first is the current holder, until it is deleted.
+ * The queue on which locks and elections are based, compatible with etcd's client library: keys `NAME/LEASE`
+ * (hexadecimal), each attached to its lease. The key created first is the current holder, until it is deleted.
  *
  *     create   7  /lock/a1   the holder
  *              9  /lock/b2   waits for the deletion of /lock/a1
@@ -53,7 +53,7 @@ export class KeyQueue {
   readonly #context: CallContext;
   readonly #keys: KeyRange;
 
-  /** @throws ClusterError request-too-large */
+  /** @throws {@link ClusterError} `request-too-large` */
   constructor(runner: RequestRunner, name: Uint8Array, context: CallContext) {
     if (name.length > maxNameBytes)
       throw new ClusterError('request-too-large', `names are limited to ${maxNameBytes} bytes`);
@@ -62,7 +62,10 @@ export class KeyQueue {
     this.#keys = keysWithPrefix(Buffer.concat([name, Buffer.from('/')]));
   }
 
-  /** Adds a key for the lease, or finds the existing one. @throws ClusterError lease-not-found */
+  /**
+   * Adds a key for the lease, or finds the existing one.
+   * @throws {@link ClusterError} `lease-not-found`
+   */
   async enter(lease: LeaseId, value: Uint8Array): Promise<KeyQueueEntry> {
     const key = Buffer.concat([this.#keys.key, Buffer.from(lease.toString(16))]);
     const own = rangeOperation({ key });
@@ -81,8 +84,8 @@ export class KeyQueue {
 
   /**
    * Waits until the key is first in the queue. Returns the header of a read that found it there.
-   * @param lost creates the error for the case that the key itself was deleted, for example with its lease
-   * @throws ClusterError cancelled, when the client disconnects
+   * @param lost - creates the error for the case that the key itself was deleted, for example with its lease
+   * @throws {@link ClusterError} `cancelled`, when the client disconnects
    */
   async untilFirst(queued: QueuedKey, lost: () => ClusterError): Promise<Header> {
     for (;;) {

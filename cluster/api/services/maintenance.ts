@@ -44,7 +44,7 @@ export function maintenanceHandlers(runner: RequestRunner): Handlers<typeof main
     return { header, alarms: result.alarms.map(alarmMessage) };
   }
 
-  /** @throws ClusterError wrong-downgrade-version, invalid-downgrade-target, downgrade-in-process */
+  /** @throws {@link ClusterError} `wrong-downgrade-version`, `invalid-downgrade-target`, `downgrade-in-process` */
   async function checkDowngrade(version: string): Promise<string> {
     const target = parseDowngradeTarget(version);
     await consensus.linearize();

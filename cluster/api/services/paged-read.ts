@@ -10,7 +10,10 @@ export interface PagedRead<Response> {
   readonly bytes: number;
   /** The memory that it will need, if the remaining keys resemble those read so far. */
   readonly estimatedBytes: number;
-  /** Returns the size of the response if the first step completes it. @throws ClusterError compacted, future-revision */
+  /**
+   * Returns the size of the response if the first step completes it.
+   * @throws {@link ClusterError} `compacted`, `future-revision`
+   */
   readNext(): number;
   /** Drops the pages that were read. */
   restart(): void;
@@ -24,10 +27,10 @@ const headroom = 1.1;
 const minGrowth = 1.5;
 
 /**
- * Reads all pages within the memory budget for ranges. Returns undefined if compactions keep interrupting it; the caller
- * then reads at once.
- * @param runStep checks the permission and runs a step in the call's next turn
- * @param canRestart whether a compacted revision may be replaced by the latest one
+ * Reads all pages within the memory budget for ranges. Returns undefined if compactions keep interrupting it; the
+ * caller then reads at once.
+ * @param runStep - checks the permission and runs a step in the call's next turn
+ * @param canRestart - whether a compacted revision may be replaced by the latest one
  */
 export async function readPages<Response>(
   pages: PagedRead<Response>,
@@ -56,8 +59,8 @@ export async function readPages<Response>(
 }
 
 /**
- * Enlarges the reservation if the pages have outgrown it, and returns its size. A range that has to wait drops its pages
- * and starts again afterwards, so waiting ranges hold no memory and cannot block each other.
+ * Enlarges the reservation if the pages have outgrown it, and returns its size. A range that has to wait drops its
+ * pages and starts again afterwards, so waiting ranges hold no memory and cannot block each other.
  */
 async function reserve(pages: PagedRead<unknown>, reserved: number, context: CallContext): Promise<number> {
   const budget = context.useRangeBudget();

@@ -39,13 +39,13 @@ export class RequestRunner {
     return { clusterId, memberId, revision, raftTerm: this.state.consensus.status().term };
   }
 
-  /** @throws ClusterError no-leader, when the caller requires a leader and there is none */
+  /** @throws {@link ClusterError} `no-leader`, when the caller requires a leader and there is none */
   checkLeader(context: CallContext): void {
     if (!context.leaderRequired || this.state.consensus.status().leader !== noMember) return;
     throw new ClusterError('no-leader', 'there is no leader');
   }
 
-  /** @throws ClusterError not-supported-for-learner, unless learners serve the request */
+  /** @throws {@link ClusterError} `not-supported-for-learner`, unless learners serve the request */
   checkLearner(isServed: boolean): void {
     if (isServed || !this.state.isLearner()) return;
     throw new ClusterError('not-supported-for-learner', 'this member is a learner');
@@ -56,7 +56,10 @@ export class RequestRunner {
     this.state.maintenance.suspectDamage();
   }
 
-  /** Undefined when auth is off or the request has no credentials. @throws ClusterError invalid-auth-token */
+  /**
+   * Undefined when auth is off or the request has no credentials.
+   * @throws {@link ClusterError} `invalid-auth-token`
+   */
   async caller(context: CallContext): Promise<Caller | undefined> {
     if (!this.state.auth.enabled) return undefined;
     const caller = await this.state.authenticator.identify(context);
@@ -64,7 +67,10 @@ export class RequestRunner {
     return caller;
   }
 
-  /** Requires an authenticated user while auth is on. @throws ClusterError user-empty, invalid-auth-token */
+  /**
+   * Requires an authenticated user while auth is on.
+   * @throws {@link ClusterError} `user-empty`, `invalid-auth-token`
+   */
   async checkAuthenticated(context: CallContext): Promise<void> {
     this.state.permissions.checkAuthenticated(await this.caller(context));
   }
@@ -74,8 +80,8 @@ export class RequestRunner {
   }
 
   /**
-   * Proposes an action for the caller, unless the call ends first. A proposal refused with auth-old-revision has changed
-   * nothing, so the caller is identified again and the action is proposed again.
+   * Proposes an action for the caller, unless the call ends first. A proposal refused with auth-old-revision has
+   * changed nothing, so the caller is identified again and the action is proposed again.
    */
   propose<Kind extends ActionResult['kind']>(action: Action, kind: Kind, context: CallContext) {
     return this.#whileStale(context, async (caller) => {
@@ -104,7 +110,7 @@ export class RequestRunner {
 
   /**
    * Reads without the log. `read` must check permissions and read synchronously.
-   * @param hasBegun whether this continues an earlier read
+   * @param hasBegun - whether this continues an earlier read
    */
   read<Result>(context: CallContext, read: (caller: Caller | undefined) => Result, hasBegun = false): Promise<Result> {
     return this.#whileStale(context, async (caller) => {

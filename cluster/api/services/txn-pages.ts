@@ -21,7 +21,9 @@ type Steps<Result> = Generator<'page' | undefined, Result>;
 /** Approximate memory of a transaction that has no results yet. */
 const initialBytes = 1024;
 
-/** Builds the response to a read-only transaction in steps. All compares and ranges see the revision of the first step. */
+/**
+ * Builds the response to a read-only transaction in steps. All compares and ranges see the revision of the first step.
+ */
 export class TxnPages implements PagedRead<never> {
   readonly #source: RangeSource;
   readonly #txn: Txn;

@@ -24,7 +24,7 @@ export function checkTxn(txn: Txn, maxOps: number): void {
   checkOverlaps(txn);
 }
 
-/** @param budget number of operations allowed; nested txns get what their parents leave */
+/** @param budget - number of operations allowed; nested txns get what their parents leave */
 function checkParts({ compare, success, failure }: Txn, budget: number): void {
   const count = Math.max(compare.length, success.length, failure.length);
   if (count > budget) {

@@ -38,7 +38,7 @@ export class WatchResponseEncoder {
    */
   #last: Told | undefined;
 
-  /** @param maxBytes maximum size of a message to a watcher that accepts fragments */
+  /** @param maxBytes - maximum size of a message to a watcher that accepts fragments */
   constructor(runner: RequestRunner, maxBytes: number) {
     this.#runner = runner;
     this.#maxBytes = maxBytes;

@@ -23,7 +23,8 @@ const refusals: Readonly<Record<WatchRejectionReason, string>> = {
 };
 
 /**
- * Implements etcdserverpb.Watch. @param maxMessageBytes maximum size of a response to watchers that accept fragments
+ * Implements etcdserverpb.Watch.
+ * @param maxMessageBytes - maximum size of a response to watchers that accept fragments
  */
 export function watchHandler(runner: RequestRunner, maxMessageBytes: number): BidirectionalHandler<Request, Response> {
   const answers = new WatchResponseEncoder(runner, maxMessageBytes);

@@ -11,7 +11,7 @@ export function quotaBytes(given: number): number | undefined {
 /**
  * The disk space that a member needs: a full data file, one copy of it for a snapshot or a defragmentation, and the
  * largest log. Undefined without a quota.
- * @param quotaBackendBytes the value of `--quota-backend-bytes`
+ * @param quotaBackendBytes - the value of `--quota-backend-bytes`
  */
 export function requiredDiskBytes(quotaBackendBytes = 0): number | undefined {
   const quota = quotaBytes(quotaBackendBytes);

@@ -29,7 +29,7 @@ const parsersByPlaceholder: Readonly<Record<string, (text: string) => unknown>> 
   DURATION: parseDuration,
 };
 
-/** @param settings values by flag names that `describeSetting` knows */
+/** @param settings - values by flag names that `describeSetting` knows */
 export function checkSettings(settings: Readonly<Record<string, string>>): readonly FlagFinding[] {
   const entries = Object.entries(settings);
   const read = readFlags(

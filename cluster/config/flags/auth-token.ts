@@ -12,7 +12,7 @@ const minutesMs = 60_000;
 
 /**
  * Parses `simple`, or `jwt,sign-method=…,pub-key=FILE,priv-key=FILE,ttl=DURATION` as etcd does.
- * @throws ClusterError flag-refused that lists all problems
+ * @throws {@link ClusterError} `flag-refused` that lists all problems
  */
 export function parseAuthToken(text: string): AuthToken {
   const [kind, ...written] = text.split(',');

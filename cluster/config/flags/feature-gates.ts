@@ -24,7 +24,7 @@ const names = Object.keys(featureGates) as readonly FeatureGate[];
 
 /**
  * Parses `Name=true,Other=false`. `AllAlpha` and `AllBeta` set several gates; a gate's own setting takes precedence.
- * @throws ClusterError flag-refused
+ * @throws {@link ClusterError} `flag-refused`
  */
 export function parseFeatureGates(text: string): FeatureGates {
   const given = new Map<string, boolean>();

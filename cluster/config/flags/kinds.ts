@@ -24,7 +24,7 @@ export interface Flag<Value> {
   readonly withoutEffect?: true;
 }
 
-/** @param standard the default as written on the command line, which must be valid */
+/** @param standard - the default as written on the command line, which must be valid */
 export const defineFlag = <Value>(
   parse: (text: string) => Value,
   standard: string,

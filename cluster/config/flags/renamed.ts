@@ -8,7 +8,7 @@ interface Successor {
   readonly isSwitch: boolean;
   /**
    * Converts the old flag's text. Returns undefined when the old value is the default behaviour now.
-   * @throws ClusterError flag-refused
+   * @throws {@link ClusterError} `flag-refused`
    */
   readonly textFor: (old: string) => string | undefined;
 }

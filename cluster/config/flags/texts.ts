@@ -67,7 +67,7 @@ const largestMs = 2 ** 63 * 1e-6;
 
 /**
  * Parses a duration like Go's `time.ParseDuration`, into milliseconds: `10m`, `1h30m`, `500ms`, `1.5s`, `0`.
- * @throws ClusterError flag-refused with Go's message
+ * @throws {@link ClusterError} `flag-refused` with Go's message
  */
 export function parseDuration(text: string): number {
   if (/^[+-]?0$/.test(text)) return 0;
@@ -134,7 +134,7 @@ export interface LogRotation {
   readonly compress: boolean;
 }
 
-/** @throws ClusterError flag-refused */
+/** @throws {@link ClusterError} `flag-refused` */
 export function parseLogRotation(json: string): LogRotation {
   const fields = parseObject(json);
   const amount = (name: string): number => {
@@ -177,8 +177,9 @@ export type AutoCompaction = { readonly kind: 'off' } | Retention;
 const hourMs = 3_600_000;
 
 /**
- * Parses `--auto-compaction-mode` and `--auto-compaction-retention`. A number without a unit means hours or revisions; an empty value means 0.
- * @throws ClusterError flag-refused
+ * Parses `--auto-compaction-mode` and `--auto-compaction-retention`. A number without a unit means hours or revisions;
+ * an empty value means 0.
+ * @throws {@link ClusterError} `flag-refused`
  */
 export function parseAutoCompaction(mode: 'periodic' | 'revision', retention: string): AutoCompaction {
   const count = /^\+?\d{1,15}$/.test(retention) ? Number(retention) : undefined;

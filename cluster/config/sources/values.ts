@@ -73,7 +73,7 @@ const maxBytes = 1024 ** 2;
 
 /**
  * Reads the file named by `--config-file` or ETCD_CONFIG_FILE, for `readMemberConfig`; undefined when there is none.
- * @throws ClusterError flag-refused when it cannot be read; problems with its content are in `findings`
+ * @throws {@link ClusterError} `flag-refused` when it cannot be read; problems with its content are in `findings`
  */
 export async function loadConfigFile(
   args: readonly string[],

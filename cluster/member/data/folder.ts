@@ -39,7 +39,10 @@ export const dataDir = (root: string, log?: string): DataDir => ({
   snapshots: join(root, 'snapshots'),
 });
 
-/** Creates the folders with mode 0700. @throws ClusterError data-dir-refused when they cannot be created or written */
+/**
+ * Creates the folders with mode 0700.
+ * @throws {@link ClusterError} `data-dir-refused` when they cannot be created or written
+ */
 export async function createDataDir({ root, store, snapshots }: DataDir): Promise<void> {
   try {
     for (const folder of [root, store, snapshots]) await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -93,17 +96,17 @@ export function decodeIdentity(bytes: Uint8Array): MemberIdentity {
 }
 
 /**
- * Checks that the data belongs to this member: its name and cluster token must equal those in the flags. Ids are not compared,
- * because flags only determine them when the cluster is created.
- * @param found without a token if it has none that could be proven, see `recoverClusterToken`
- * @throws ClusterError data-dir-refused when the data belongs to another member or cluster
+ * Checks that the data belongs to this member: its name and cluster token must equal those in the flags. Ids are not
+ * compared, because flags only determine them when the cluster is created.
+ * @param found - without a token if it has none that could be proven, see `recoverClusterToken`
+ * @throws {@link ClusterError} `data-dir-refused` when the data belongs to another member or cluster
  */
 export function checkDataDirMember(found: MemberIdentity, mine: MemberIdentity, root: string): void {
   const isCluster = found.token === mine.token;
   if (found.name !== mine.name || !isCluster) throw anothers(found, mine, isCluster ? 'member' : 'cluster', root);
 }
 
-/** @throws ClusterError data-dir-refused when the data belongs to another member or cluster */
+/** @throws {@link ClusterError} `data-dir-refused` when the data belongs to another member or cluster */
 export function checkIdentity(bytes: Uint8Array, mine: MemberIdentity, root: string): void {
   const found = decodeIdentity(bytes);
   if (found.clusterId === mine.clusterId && found.memberId === mine.memberId) return;
@@ -145,9 +148,9 @@ type Own = Pick<
 const etcdFiles = ['member/snap/db', 'snap/db'];
 
 /**
- * Refuses to create an empty store in a data directory of etcd, because to clients all data would seem lost. A member that already has
- * its own data there continues with it.
- * @throws ClusterError data-dir-refused, with the command that imports the data
+ * Refuses to create an empty store in a data directory of etcd, because to clients all data would seem lost. A member
+ * that already has its own data there continues with it.
+ * @throws {@link ClusterError} `data-dir-refused`, with the command that imports the data
  */
 export function checkForEtcdData({ root, log, store }: DataDir, config: Own, logger: Logger): void {
   const file = etcdFiles.find((name) => existsSync(join(root, name)));

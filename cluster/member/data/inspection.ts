@@ -14,7 +14,10 @@ export interface LastEntry {
   readonly index: number;
 }
 
-/** The id of the cluster that the data belongs to; undefined when there is no log. @throws ClusterError as `Log` */
+/**
+ * The id of the cluster that the data belongs to; undefined when there is no log.
+ * @throws The errors of `Log`
+ */
 export async function readDataDirClusterId(root: string): Promise<string | undefined> {
   const { log } = dataDir(root);
   if (!(await Log.exists(nodeDisk, log))) return undefined;
@@ -22,9 +25,9 @@ export async function readDataDirClusterId(root: string): Promise<string | undef
 }
 
 /**
- * The last entry of the log. Of two members, the one with the higher term, or with the same term and the higher index, has more
- * data (Raft §5.4.1).
- * @throws ClusterError `data-dir-refused` when there is no log or another process uses it; `log-damaged`
+ * The last entry of the log. Of two members, the one with the higher term, or with the same term and the higher index,
+ * has more data (Raft §5.4.1).
+ * @throws {@link ClusterError} `data-dir-refused` when there is no log or another process uses it; `log-damaged`
  */
 export async function readDataDirLastEntry(root: string): Promise<LastEntry> {
   const lock = await FolderLock.take(root);
@@ -46,9 +49,10 @@ async function lastEntry(dir: DataDir): Promise<LastEntry> {
 }
 
 /**
- * A snapshot of the store, followed by its SHA-256. It lacks the last writes of a member that crashed, which only its log has.
- * @param scratch a folder for a temporary file of that size
- * @throws ClusterError `data-dir-refused` when another process uses the data; `store-damaged`
+ * A snapshot of the store, followed by its SHA-256. It lacks the last writes of a member that crashed, which only its
+ * log has.
+ * @param scratch - a folder for a temporary file of that size
+ * @throws {@link ClusterError} `data-dir-refused` when another process uses the data; `store-damaged`
  */
 export async function* snapshotDataDir(root: string, scratch: string): AsyncGenerator<Uint8Array> {
   const lock = await FolderLock.take(root);

@@ -15,7 +15,10 @@ export class FolderLock {
     this.#release = release;
   }
 
-  /** @throws ClusterError data-dir-refused when another process has locked the folder, with its name if possible */
+  /**
+   * @throws {@link ClusterError} `data-dir-refused` when another process has locked the folder, with its name if
+   * possible
+   */
   static async take(folder: string): Promise<FolderLock> {
     if (process.platform !== 'linux') return new FolderLock();
     // Kept open: if the folder is deleted, no new folder can get its inode, and with it this lock.

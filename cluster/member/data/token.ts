@@ -5,9 +5,9 @@ import { Log } from '../../log/log.js';
 import { formatHexId, type MemberId } from '../../numbers.js';
 import { clusterTokenPath, type DataDir, encodeClusterToken, type MemberIdentity } from './folder.js';
 
-// Earlier versions did not store the cluster token in the log's identity, notably when they restored a snapshot. The id of
-// a founding member is a hash of its peer URLs and the token, so one founder that is still in --initial-cluster proves
-// the token. It is then recorded, because all founders may be replaced or moved later.
+// Earlier versions did not store the cluster token in the log's identity, notably when they restored a snapshot. The id
+// of a founding member is a hash of its peer URLs and the token, so one founder that is still in --initial-cluster
+// proves the token. It is then recorded, because all founders may be replaced or moved later.
 
 interface Configured {
   readonly token: string;
@@ -17,7 +17,7 @@ interface Configured {
 
 /**
  * Adds the token to an identity that lacks it, if it was recorded or can be proven.
- * @throws ClusterError data-dir-refused when the record is damaged; log-damaged
+ * @throws {@link ClusterError} `data-dir-refused` when the record is damaged; log-damaged
  */
 export async function recoverClusterToken(
   found: MemberIdentity,

@@ -37,7 +37,7 @@ export class AuditLog implements AuditSink {
   #written = 0;
   #dropped = 0;
 
-  /** @throws ClusterError flag-refused when the file cannot be opened */
+  /** @throws {@link ClusterError} `flag-refused` when the file cannot be opened */
   constructor({ path, level, rotation, logger, maxWaiting = 10_000 }: AuditLogOptions) {
     this.level = level;
     this.#path = path;

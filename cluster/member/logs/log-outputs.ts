@@ -17,9 +17,9 @@ const rotationOf = ({ maxMegabytes, ...rest }: LogRotation): FileRotationOptions
 });
 
 /**
- * Creates the logger configured by `--log-level`, `--log-format`, `--log-outputs` and the rotation flags. Files are appended to and
- * created with mode 0600.
- * @throws ClusterError flag-refused for a file that cannot be opened
+ * Creates the logger configured by `--log-level`, `--log-format`, `--log-outputs` and the rotation flags. Files are
+ * appended to and created with mode 0600.
+ * @throws {@link ClusterError} `flag-refused` for a file that cannot be opened
  */
 export function openLogger({ logLevel, logFormat, logOutputs, logRotation }: LogConfig): {
   readonly logger: Logger;

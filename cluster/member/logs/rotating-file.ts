@@ -30,12 +30,13 @@ const dayMs = 86_400_000;
 const writeLater = promisify(write);
 
 /**
- * An append-only file of lines, rotated when it would become too large. Rotated files are named as by lumberjack, which etcd uses:
+ * An append-only file of lines, rotated when it would become too large. Rotated files are named as by lumberjack, which
+ * etcd uses:
  *
  *     audit.log -> audit-2026-11-26T06-03-30.123.log [.gz]
  *
- * Created with mode 0600. The file only contains complete lines: a partial write on a full disk is undone, and a partial
- * line left by a killed process is removed when the file is opened.
+ * Created with mode 0600. The file only contains complete lines: a partial write on a full disk is undone, and a
+ * partial line left by a killed process is removed when the file is opened.
  */
 export class RotatingFile {
   readonly #path: string;
@@ -55,7 +56,10 @@ export class RotatingFile {
     this.#size = cutTornLine(this.#file);
   }
 
-  /** @param lines complete lines. @throws the system's error; then none of them is in the file */
+  /**
+   * @param lines - complete lines.
+   * @throws the system's error; then none of them is in the file
+   */
   append(lines: Buffer): void {
     this.#makeRoom(lines.length);
     try {

@@ -1,5 +1,6 @@
-// With --force-new-cluster, etcd discards the entries after the commit index in its log. After a crash, that index can be
-// behind acknowledged writes, and even behind the database. Members that join then replay a log that lacks those writes.
+// With --force-new-cluster, etcd discards the entries after the commit index in its log. After a crash, that index can
+// be behind acknowledged writes, and even behind the database. Members that join then replay a log that lacks those
+// writes.
 
 import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -17,7 +18,10 @@ export interface LogPatch {
   readonly bytes: Uint8Array;
 }
 
-/** Without a last record that a crash has torn. @throws if an earlier one is damaged */
+/**
+ * Without a last record that a crash has torn.
+ * @throws if an earlier one is damaged
+ */
 function intactRecords(file: Buffer, path: string): readonly WalRecord[] {
   const records = [...walRecords(file)];
   const torn = records.findIndex(

@@ -60,7 +60,10 @@ export function encodeEtcdWal(state: EtcdRaftState, self: MemberId): Buffer {
   return Buffer.concat(frames);
 }
 
-/** A frame that continues a log. @param checksum of its last record */
+/**
+ * A frame that continues a log.
+ * @param checksum - of its last record
+ */
 export function encodeEtcdHardState(
   { term, vote, commit }: { readonly term: number; readonly vote: bigint; readonly commit: number },
   checksum: number,

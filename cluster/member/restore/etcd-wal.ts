@@ -37,7 +37,10 @@ export async function readWalClusterId(data: string): Promise<string | undefined
   }
 }
 
-/** Undefined if there is none. @param until ignores the files from this position on */
+/**
+ * Undefined if there is none.
+ * @param until - ignores the files from this position on
+ */
 export async function readLastWalEntry(data: string, until?: number): Promise<LastEntry | undefined> {
   let [entry, snapshot]: (LastEntry | undefined)[] = [];
   for (const path of (await walFiles(data)).slice(0, until).reverse()) {

@@ -37,8 +37,8 @@ function positionAt(time: Date): Pick<EtcdRaftState, 'index' | 'term'> {
 
 /**
  * Members get the same IDs as from `etcdutl snapshot restore`, so either can restore any member of one cluster.
- * @param summary of `order.file`
- * @throws like `restoreSnapshot`
+ * @param summary - of `order.file`
+ * @throws The errors of `restoreSnapshot`
  */
 export async function restoreEtcdSnapshot(
   order: SnapshotRestoreOptions,
@@ -79,7 +79,10 @@ async function writeRaftFiles({ name, dataDir, walDir }: RestoreTarget, state: E
   for (const path of [wal, snap, dirname(wal), dirname(snap), folder, dataDir]) await syncPath(path);
 }
 
-/** '' for data of etcd 3.5 and earlier. @throws ClusterError snapshot-refused, snapshot-damaged */
+/**
+ * '' for data of etcd 3.5 and earlier.
+ * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`
+ */
 export function readEtcdStorageVersion(dataDir: string): string {
   const database = SnapshotReader.open(databasePath(dataDir));
   try {

@@ -14,8 +14,9 @@ export interface RestoreTarget {
 }
 
 /**
- * Calls `fill` with an empty temporary folder for each of the targets' folders, then moves them into place. After a failure
- * nothing remains. @throws ClusterError disk-full, and what `fill` throws
+ * Calls `fill` with an empty temporary folder for each of the targets' folders, then moves them into place. After a
+ * failure nothing remains.
+ * @throws {@link ClusterError} `disk-full`, and what `fill` throws
  */
 export async function populateDataDirs<Result>(
   targets: readonly RestoreTarget[],
@@ -125,7 +126,7 @@ async function giveToOwnerOf(owned: string, folder: string): Promise<void> {
     await chown(join(folder, name), owner.uid, owner.gid);
 }
 
-/** @throws ClusterError data-dir-refused when a folder is not empty */
+/** @throws {@link ClusterError} `data-dir-refused` when a folder is not empty */
 export async function checkTargetsEmpty(targets: readonly RestoreTarget[]): Promise<void> {
   for (const { dataDir, walDir } of targets) {
     await checkEmpty(dataDir);

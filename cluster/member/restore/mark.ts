@@ -16,7 +16,10 @@ export const computeRestoreId = (sha256: string, bumped: number): string =>
 export const writeRestoreId = (root: string, mark: string): Promise<void> =>
   writeFile(join(root, fileName), `${JSON.stringify({ mark })}\n`, { mode: 0o600, flag: 'wx', flush: true });
 
-/** Undefined when the member was not restored. @throws ClusterError data-dir-refused when the file is damaged */
+/**
+ * Undefined when the member was not restored.
+ * @throws {@link ClusterError} `data-dir-refused` when the file is damaged
+ */
 export async function readRestoreId(root: string): Promise<string | undefined> {
   const path = join(root, fileName);
   try {

@@ -37,9 +37,10 @@ export interface SnapshotRestoreResult extends RestoredState {
 }
 
 /**
- * Creates the data of a new cluster's members from a snapshot of either engine: keys with their history, leases, users and
- * roles. The folders are created under temporary names and moved at the end; after a failure nothing remains.
- * @throws ClusterError data-dir-refused (a folder is not empty), snapshot-refused, snapshot-damaged, disk-full, cancelled
+ * Creates the data of a new cluster's members from a snapshot of either engine: keys with their history, leases, users
+ * and roles. The folders are created under temporary names and moved at the end; after a failure nothing remains.
+ * @throws {@link ClusterError} `data-dir-refused` (a folder is not empty), snapshot-refused, snapshot-damaged,
+ * disk-full, cancelled
  */
 export async function restoreSnapshot(
   order: SnapshotRestoreOptions,
@@ -101,7 +102,10 @@ async function finish(dir: DataDir, { name, token, mark, members, clusterId }: W
   for (const folder of [dir.log, dir.store, dir.root]) await nodeDisk.syncFolder(folder);
 }
 
-/** etcd ignores files that it does not know, and would start here as an empty store. It exits if member/snap is not a folder. */
+/**
+ * etcd ignores files that it does not know, and would start here as an empty store. It exits if member/snap is not a
+ * folder.
+ */
 async function blockEtcd(root: string): Promise<void> {
   await mkdir(join(root, 'member'), { mode: 0o700 });
   const text = 'This data is for quorate serve. For etcd, use quorate snapshot restore --engine etcd.\n';

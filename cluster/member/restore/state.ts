@@ -32,8 +32,9 @@ const maxPendingBytes = 4 << 20;
 const sweepBudget = 500;
 
 /**
- * Fills a new data file from a snapshot. Leaves out alarms, members and versions, because they belong to the old cluster.
- * @throws ClusterError snapshot-damaged, disk-full, cancelled
+ * Fills a new data file from a snapshot. Leaves out alarms, members and versions, because they belong to the old
+ * cluster.
+ * @throws {@link ClusterError} `snapshot-damaged`, `disk-full`, `cancelled`
  */
 export async function restoreState(
   snapshot: SnapshotReader,

@@ -18,8 +18,8 @@ export interface StoreChecksums {
 
 /**
  * Checks a whole data file without LMDB: its trees, their rows and the list of free pages. `pause` is called after
- * about every millisecond of work, so that other work can run. @throws ClusterError store-damaged, and what `pause`
- * throws
+ * about every millisecond of work, so that other work can run.
+ * @throws {@link ClusterError} `store-damaged`, and what `pause` throws
  */
 export async function verifyPages(
   file: PageFile,
@@ -33,7 +33,10 @@ export async function verifyPages(
   }
 }
 
-/** Checks a file that is not being written. @throws ClusterError store-damaged, also when the file is missing */
+/**
+ * Checks a file that is not being written.
+ * @throws {@link ClusterError} `store-damaged`, also when the file is missing
+ */
 export async function verifyStoreFile(path: string): Promise<StoreChecksums> {
   if (!existsSync(path)) throw storeDamagedError(path, 'it does not exist');
   const file = PageFile.open(path);

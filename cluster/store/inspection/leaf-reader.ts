@@ -59,7 +59,8 @@ export class LeafReader {
   }
 
   /**
-   * Returns the sum of the row hashes. Each step takes at most about a millisecond. @throws ClusterError store-damaged
+   * Returns the sum of the row hashes. Each step takes at most about a millisecond.
+   * @throws {@link ClusterError} `store-damaged`
    */
   *read(kind: keyof typeof kinds, tree: TreeHeader, onRow?: OnRow): Generator<void, number> {
     const flags = kinds[kind];

@@ -1,7 +1,8 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { storeDamagedError } from '../failures.js';
 
-// Reads LMDB's data file (mdb.c of LMDB 0.9.90, little-endian) without LMDB. LMDB maps the file into memory and does not verify
+// Reads LMDB's data file (mdb.c of LMDB 0.9.90, little-endian) without LMDB. LMDB maps the file into memory and does
+// not verify
 // it: a damaged file ends the process (SIGSEGV, SIGBUS), or is served as if it were intact.
 //
 //     pages 0 and 1   the two meta pages; the one with the higher transaction number is valid
@@ -46,7 +47,7 @@ export class PageFile {
   readonly pages: number;
   readonly #file: number;
 
-  /** @throws ClusterError store-damaged when it is not an LMDB file */
+  /** @throws {@link ClusterError} `store-damaged` when it is not an LMDB file */
   static open(path: string): PageFile {
     const file = openSync(path, 'r');
     try {

@@ -1,8 +1,9 @@
-// A data file stores for each table the sum (mod 2^32) of its rows' hashes, so that damage is detected. Adding a row adds its hash,
-// removing it subtracts the hash, in any order and without reading other rows.
+// A data file stores for each table the sum (mod 2^32) of its rows' hashes, so that damage is detected. Adding a row
+// adds its hash, removing it subtracts the hash, in any order and without reading other rows.
 //
-// The hash is MurmurHash3 (32 bits). All of its steps are reversible, so a change within one four-byte word is always detected;
-// of other changes, one in 2^32 is missed. Implemented here because rows are short, and calling a native checksum takes longer.
+// The hash is MurmurHash3 (32 bits). All of its steps are reversible, so a change within one four-byte word is always
+// detected; of other changes, one in 2^32 is missed. Implemented here because rows are short, and calling a native
+// checksum takes longer.
 
 import { type Index, index } from '../../numbers.js';
 import { storeDamagedError } from '../failures.js';
@@ -94,7 +95,7 @@ export function encodeAppliedRecord(applied: Index, sums: TableChecksums): Buffe
   return row;
 }
 
-/** @throws ClusterError store-damaged, also for another row format */
+/** @throws {@link ClusterError} `store-damaged`, also for another row format */
 export function decodeAppliedRecord(row: Buffer, path: string): AppliedRecord {
   const format = row.length < fixedBytes ? 0 : row.readUInt32BE(8);
   const end = row.length - sumBytes;

@@ -1,6 +1,7 @@
 import { noPage, type PageFile, pageHeaderBytes, readUint64LE, type TreeHeader } from './page-file.js';
 
-// A page: number, transaction, flags, end of the list of node offsets (all little-endian); that list; free space; the nodes.
+// A page: number, transaction, flags, end of the list of node offsets (all little-endian); that list; free space; the
+// nodes.
 //
 //     0        8              16  18      20    22       24
 //     number   transaction    -   flags   end   -        offsets of the nodes …      … flags, length of the key, key, value
@@ -34,7 +35,8 @@ export class TreeWalk {
   }
 
   /**
-   * Marks pages as used by a tree. @throws ClusterError store-damaged when they are already used or missing in the file
+   * Marks pages as used by a tree.
+   * @throws {@link ClusterError} `store-damaged` when they are already used or missing in the file
    */
   take(first: number, count: number): void {
     if (first < 2 || first + count > this.#used.length)
@@ -47,7 +49,7 @@ export class TreeWalk {
 
   /**
    * The leaves of a tree in key order, one branch page at a time. `isSorted`: keys are in byte order.
-   * @throws ClusterError store-damaged
+   * @throws {@link ClusterError} `store-damaged`
    */
   *leavesOf({ root, depth, branches, leaves }: TreeHeader, isSorted: boolean): Generator<readonly LeafPage[]> {
     if (root === noPage) return;
@@ -101,7 +103,10 @@ export class TreeWalk {
   }
 }
 
-/** `at`: offset of the page in `bytes`. @throws ClusterError store-damaged */
+/**
+ * `at`: offset of the page in `bytes`.
+ * @throws {@link ClusterError} `store-damaged`
+ */
 export function checkPageHeader(file: PageFile, bytes: Buffer, at: number, page: number, flags: number): void {
   const isIt =
     readUint64LE(bytes, at + pageOffsets.number) === page &&

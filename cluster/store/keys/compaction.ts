@@ -23,17 +23,18 @@ const never = -1;
 const lastSub = 0xfffffffe;
 
 /**
- * Removes revisions that can no longer be read: of each key, everything before its last change up to the compacted revision,
- * and that change too when it is an older tombstone. The compacted revision is set at once; the rows are removed later, in
- * slices, by walking over the changes since the last compaction. Each record points to the one that it replaced.
+ * Removes revisions that can no longer be read: of each key, everything before its last change up to the compacted
+ * revision, and that change too when it is an older tombstone. The compacted revision is set at once; the rows are
+ * removed later, in slices, by walking over the changes since the last compaction. Each record points to the one that
+ * it replaced.
  *
  *     compact(12):   9,0 /a=1    10,0 /a=2 (before 9,0)    11,0 /a deleted (before 10,0)    12,0 /b deleted    13,0 /b=1
  *     the walk       -           removes 9,0               removes 10,0, 11,0 and the head  removes the head   ends before it
  *
- * A watch may start at the compacted revision and must get all of its events, so tombstones there are kept until the next
- * compaction, whose walk starts with them (as etcd 3.6 does; earlier versions lost such a deletion). Their heads are
- * removed at once: a full store accepts no write that would allow another compaction.
- * Members progress at different speeds; answers and later records do not depend on it.
+ * A watch may start at the compacted revision and must get all of its events, so tombstones there are kept until the
+ * next compaction, whose walk starts with them (as etcd 3.6 does; earlier versions lost such a deletion). Their heads
+ * are removed at once: a full store accepts no write that would allow another compaction. Members progress at different
+ * speeds; answers and later records do not depend on it.
  */
 export class Compaction {
   readonly #meta: Table;

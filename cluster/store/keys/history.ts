@@ -32,8 +32,8 @@ const lastSub = 0xffffffff;
 const lookupKey = Buffer.alloc(changeIdBytes);
 
 /**
- * The records of all changes by their id, oldest first, with links back along each key's chain. Example: a read at revision 41
- * of a key with 60 changes, the last one at revision 90:
+ * The records of all changes by their id, oldest first, with links back along each key's chain. Example: a read at
+ * revision 41 of a key with 60 changes, the last one at revision 90:
  *
  *     milestones of the chain   … 30   45   62   78        first one after 41: 45
  *     records                   45 -> 44 -> 43 -> 40       the response
@@ -130,8 +130,8 @@ const milestoneKey = (root: ChangeId, changeId: ChangeId): Buffer =>
 type Attached = Pick<KeyVersion, 'lease' | 'mod'>;
 
 /**
- * The keys attached to each lease. A row is named by the lease and the id of the key's latest record, and contains the key:
- * so the length of the key does not matter, and the key's head determines its row.
+ * The keys attached to each lease. A row is named by the lease and the id of the key's latest record, and contains the
+ * key: so the length of the key does not matter, and the key's head determines its row.
  *
  *     put a (lease 5) at 9,0   put b (lease 5) at 10,0   put a (lease 5) at 11,0
  *     5·9,0 = a                5·9,0 = a  5·10,0 = b     5·10,0 = b  5·11,0 = a

@@ -13,14 +13,14 @@ import {
   rowKey,
 } from './segments.js';
 
-// Stores keys of any length in tables that only accept short keys. A key is split into segments of `keySegmentBytes`. All but the
-// last name directories; the last one (1 to keySegmentBytes long) is a leaf in the deepest directory:
+// Stores keys of any length in tables that only accept short keys. A key is split into segments of `keySegmentBytes`.
+// All but the last name directories; the last one (1 to keySegmentBytes long) is a leaf in the deepest directory:
 //
 //     short key        keys[root + key]
 //     A·B·tail         directories[root + A] = 1   directories[1 + B] = 2   keys[2 + tail]
 //
-// Keys with a long common prefix share its directories. Order within a directory: a leaf, then the directory with the same
-// bytes (its keys are longer), then all greater ones.
+// Keys with a long common prefix share its directories. Order within a directory: a leaf, then the directory with the
+// same bytes (its keys are longer), then all greater ones.
 
 type Entry = readonly [key: Uint8Array, head: Uint8Array];
 type Row = readonly [key: Uint8Array, value: Uint8Array];
@@ -67,7 +67,7 @@ export class KeyTree {
     return row && this.#keys.get(row);
   }
 
-  /** @param previous the key's current head */
+  /** @param previous - the key's current head */
   put(key: Uint8Array, head: Uint8Array, previous: Uint8Array | undefined): void {
     const row = this.#makeRow(key);
     const wasDead = previous !== undefined && !isLive(previous);

@@ -89,8 +89,8 @@ export class Kv {
 
   /**
    * Throws ClusterError compacted, future-revision.
-   * @param maxBytes ends the result, like a limit, after the key with which it reaches this size
-   * @param knownCount the number of keys in the range, if the previous page at the same revision has shown it
+   * @param maxBytes - ends the result, like a limit, after the key with which it reaches this size
+   * @param knownCount - the number of keys in the range, if the previous page at the same revision has shown it
    */
   range(op: Range, maxBytes?: number, knownCount?: number): RangeResult {
     checkRevision(op.revision, this.#revision, this.compactedRevision);
@@ -107,7 +107,9 @@ export class Kv {
     return this.#view.scan(op, this.#revision, maxBytes);
   }
 
-  /** Reads the values of keys that `scan` found at `op.revision`, within the same limits. Throws ClusterError compacted. */
+  /**
+   * Reads the values of keys that `scan` found at `op.revision`, within the same limits. Throws ClusterError compacted.
+   */
   load(found: Iterable<FoundKey>, op: Range, maxBytes: number): KeyValue[] {
     checkRevision(op.revision, this.#revision, this.compactedRevision);
     return this.#view.load(found, op, maxBytes);

@@ -9,8 +9,8 @@ import { maxVarintBytes, VarintReader, writeVarint } from '../../varints.js';
 //                 11,0 -> {key: /a, tombstone, before: 10,0}
 //
 // A *head* is a key's current state, stored under the key: where its latest record is, and all metadata but the value.
-// The records of a key form a chain, starting at the head and going back. `depth` is a record's position in it; `root`, the
-// first record, identifies the chain.
+// The records of a key form a chain, starting at the head and going back. `depth` is a record's position in it; `root`,
+// the first record, identifies the chain.
 
 /** A change's position: the store's revision, and the number of the change within it (a txn may make several). */
 export interface ChangeId {

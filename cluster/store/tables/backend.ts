@@ -72,7 +72,7 @@ export class Backend {
 
   /**
    * Opens or creates the file. Throws ClusterError: store-damaged, disk-full.
-   * @param verified the result of `install`, if it has just checked this file
+   * @param verified - the result of `install`, if it has just checked this file
    */
   static async open(options: BackendOptions, verified?: StoreChecksums): Promise<Backend> {
     const fresh = !existsSync(options.path) || statSync(options.path).size === 0;
@@ -193,7 +193,7 @@ export class Backend {
 
   /**
    * Lets `use` read a consistent data file with everything applied so far. It may not have been checked for damage.
-   * @param copyPath for a copy, if one is needed; the caller removes it
+   * @param copyPath - for a copy, if one is needed; the caller removes it
    */
   async withSnapshot(copyPath: string, use: (source: ByteSource, at: Index) => Promise<void>): Promise<void> {
     await this.commit();

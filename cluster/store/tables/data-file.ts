@@ -136,7 +136,8 @@ export const writeAppliedRecord = (rows: LmdbTable, applied: Index, sums: TableC
 
 /**
  * lmdb-js crashes if it can neither open nor create its lock file, for example after root ran a tool on the folder. The
- * lock file holds no data, so one that is in the way is removed. @throws EACCES if the folder is not writable
+ * lock file holds no data, so one that is in the way is removed.
+ * @throws EACCES if the folder is not writable
  */
 export async function prepareLockFile(path: string): Promise<void> {
   const lock = `${path}-lock`;

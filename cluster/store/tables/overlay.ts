@@ -35,7 +35,7 @@ export class Overlay {
     return this.#index.get(keyToLatin1(key));
   }
 
-  /** @param existed whether the table contained the key before this write */
+  /** @param existed - whether the table contained the key before this write */
   set(key: string, value: Uint8Array | null, existed: boolean): void {
     const write = this.#index.get(key) ?? this.#add(key, existed);
     this.#bytes += (value?.length ?? 0) - (write.value?.length ?? 0);
@@ -91,7 +91,10 @@ export class Overlay {
 /** A shorter ascending run gives way to a new one. */
 const minRunWrites = 16;
 
-/** Finds writes by key. Records and the keys of a deleted range arrive in order, and appending them is cheaper than hashing. */
+/**
+ * Finds writes by key. Records and the keys of a deleted range arrive in order, and appending them is cheaper than
+ * hashing.
+ */
 class WriteIndex {
   readonly #run: Write[] = [];
   readonly #others = new Map<string, Write>();

@@ -36,8 +36,8 @@ export class StateView {
 
   /**
    * Checks that the whole state is stored intact. Takes a second for a million keys.
-   * @param pause called after about every millisecond of work
-   * @throws ClusterError store-damaged, stopped, and what `pause` throws
+   * @param pause - called after about every millisecond of work
+   * @throws {@link ClusterError} `store-damaged`, `stopped`, and what `pause` throws
    */
   async verify(pause: () => Promise<unknown>): Promise<void> {
     const { index } = await verifyPages(this.#file, async () => {

@@ -2,7 +2,9 @@ import { Client, type ClientDuplexStream, credentials, Metadata, type ServiceErr
 import type { ExecutionContext } from 'ava';
 import type { AnyMethod } from './access-table.js';
 
-/** Calls of a server by grpc-js, and what comes of them as plain values: so that two servers' answers can be compared. */
+/**
+ * Calls of a server by grpc-js, and what comes of them as plain values: so that two servers' answers can be compared.
+ */
 export class GrpcJs {
   token: string | undefined;
   readonly #client: Client;

@@ -22,7 +22,10 @@ export async function boltFile(t: ExecutionContext, content: Content, pageBytes?
   return path;
 }
 
-/** Everything in the file, keys and values as latin1 text. @throws ClusterError what the reader throws */
+/**
+ * Everything in the file, keys and values as latin1 text.
+ * @throws {@link ClusterError} what the reader throws
+ */
 export function readAll(path: string, method: 'rows' | 'scan' = 'rows'): Record<string, [string, string][]> {
   const reader = BoltReader.open(path);
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');

@@ -20,8 +20,8 @@ import { within } from '../../support/wait.js';
 import { commandEntry, initial } from '../apply/replica.js';
 import { get, put } from '../store/operations.js';
 
-// Installing a snapshot replaces the state, then the log. Wherever that is interrupted, the next start must find or make
-// both new, never one of them.
+// Installing a snapshot replaces the state, then the log. Wherever that is interrupted, the next start must find or
+// make both new, never one of them.
 
 const membership = { voters: [memberId(1n), memberId(2n)], outgoing: [], learners: [] };
 const mark: SnapshotMetadata = { index: index(20), term: term(3), membership };

@@ -55,7 +55,10 @@ test('a removed member is notified once its removal is durable, and stays a peer
 const servers = ['m1', 'm2', 'm3'].map((name) => ({ name, peerUrls: [`http://${name}:1`] }));
 const [first, second, third] = initialMembers(servers, 't') as [Member, Member, Member];
 
-/** A removed member that knows two voters and a learner. @param remaining the members that are left, if one answers */
+/**
+ * A removed member that knows two voters and a learner.
+ * @param remaining - the members that are left, if one answers
+ */
 function removedMember(remaining: readonly Member[]) {
   const schedule = new Schedule();
   let hasEnded = false;

@@ -6,8 +6,8 @@ import { index, memberId, term } from '../../../cluster/numbers.js';
 import { decodeBatch, encodeBatch } from '../../../cluster/peers/codec.js';
 import type { Entry, Message } from '../../../cluster/raft/types.js';
 
-// V8 of Node 20 makes a class of its own for every `{ ...some, more }` once that is compiled: each costs a microsecond and
-// some kilobytes that only a major collection takes away, and everything that looks at such objects becomes slow.
+// V8 of Node 20 makes a class of its own for every `{ ...some, more }` once that is compiled: each costs a microsecond
+// and some kilobytes that only a major collection takes away, and everything that looks at such objects becomes slow.
 
 setFlagsFromString('--allow-natives-syntax');
 const haveSameClass = new Function('a', 'b', 'return %HaveSameMap(a, b)') as (a: object, b: object) => boolean;

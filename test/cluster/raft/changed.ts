@@ -2,8 +2,8 @@ import { memberId } from '../../../cluster/numbers.js';
 import type { Entry, Membership } from '../../../cluster/raft/types.js';
 
 /**
- * What an entry of kind `membership` makes of the membership, in the tests' language: `+4` adds voter 4, `~4` a learner,
- * `^4` promotes it, `-4` removes it. What makes no sense, or would leave no voter, changes nothing.
+ * What an entry of kind `membership` makes of the membership, in the tests' language: `+4` adds voter 4, `~4` a
+ * learner, `^4` promotes it, `-4` removes it. What makes no sense, or would leave no voter, changes nothing.
  */
 export function changed(membership: Membership, { data }: Entry): Membership {
   const [verb = '', ...digits] = new TextDecoder().decode(data);

@@ -78,7 +78,10 @@ export class Chaos {
     this.#each((member) => this.checker.observe(member));
   }
 
-  /** Peace at last. True when everybody comes to the same state, with more in it than before, and every read to its answer. */
+  /**
+   * Peace at last. True when everybody comes to the same state, with more in it than before, and every read to its
+   * answer.
+   */
   recovers(): boolean {
     this.#cluster.heal();
     for (const member of this.#cluster.members.values()) this.#restart(member);

@@ -21,8 +21,8 @@ interface Seen {
 }
 
 /**
- * Watches members from outside and remembers everything: the four safety properties of Raft figure 3, and that reads see what
- * was committed before they were asked. Knows nothing of how raft works.
+ * Watches members from outside and remembers everything: the four safety properties of Raft figure 3, and that reads
+ * see what was committed before they were asked. Knows nothing of how raft works.
  */
 export class RaftChecker {
   readonly #leaders = new Map<number, bigint>();

@@ -37,7 +37,10 @@ interface Standing {
   readonly membership: Membership;
 }
 
-/** A driver in miniature: a raft, a disk that finishes writes when told to, and a state that is the list of applied entries. */
+/**
+ * A driver in miniature: a raft, a disk that finishes writes when told to, and a state that is the list of applied
+ * entries.
+ */
 export class SimulatedMember {
   readonly id: MemberId;
   readonly state: Entry[] = [];

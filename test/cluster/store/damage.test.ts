@@ -15,7 +15,9 @@ import { freshFolder, openBackend } from './folder.js';
 const pageBytes = 4096;
 const damages = 300;
 const tables = ['keys', 'revisions', 'auth'];
-/** Leaves, branches, values with pages of their own and free pages; closed. With it all rows as they were at each index. */
+/**
+ * Leaves, branches, values with pages of their own and free pages; closed. With it all rows as they were at each index.
+ */
 async function filled(t: ExecutionContext): Promise<{ path: string; states: ReadonlyMap<number, string> }> {
   const path = join(await freshFolder(t), 'data.mdb');
   const states = new Map([[0, '']]);

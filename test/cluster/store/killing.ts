@@ -1,7 +1,10 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 
-/** Kills once so many commits were reported, some milliseconds later so that it falls anywhere in the next. Returns the last reported. */
+/**
+ * Kills once so many commits were reported, some milliseconds later so that it falls anywhere in the next. Returns the
+ * last reported.
+ */
 export async function killAfter(child: ChildProcess, reports: number, delayMs: number): Promise<number> {
   let last = 0;
   let seen = 0;

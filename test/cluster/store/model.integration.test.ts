@@ -245,7 +245,9 @@ function compareAll({ kv, model }: Subject): void {
   }
 }
 
-/** Of a history that is wholly compacted one record of each living key is left, and the deletions of its last revision. */
+/**
+ * Of a history that is wholly compacted one record of each living key is left, and the deletions of its last revision.
+ */
 function compactAll(subject: Subject): void {
   const { kv, model, backend } = subject;
   if (model.compacted < model.revision) subject.apply(() => kv.compact(kv.revision));

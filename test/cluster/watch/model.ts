@@ -4,7 +4,8 @@ import { Kv } from '../../../cluster/store/index.js';
 import { WatchHub, type WatchMessage, type WatchOptions, type WatchStream } from '../../../cluster/watch/index.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
-// A store with watchers whose clients read when they like, and what they are owed, worked out from a list of all changes.
+// A store with watchers whose clients read when they like, and what they are owed, worked out from a list of all
+// changes.
 
 type Random = () => number;
 

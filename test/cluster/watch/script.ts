@@ -146,8 +146,8 @@ export const script: readonly Step[] = [
 ];
 
 /**
- * Plays the script at an endpoint; gives what each stream got, by watcher: a real etcd goes through those of a revision in
- * random order.
+ * Plays the script at an endpoint; gives what each stream got, by watcher: a real etcd goes through those of a revision
+ * in random order.
  */
 export async function play(t: ExecutionContext, endpoint: string, steps = script): Promise<Record<string, string[]>> {
   const client = connect({ endpoints: [endpoint] });

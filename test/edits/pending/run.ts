@@ -152,8 +152,8 @@ const writePlan = (cluster: Cluster, plan: object): Promise<void> =>
   writeFile(cluster.planFile, stringify(plan, { aliasDuplicateObjects: false }));
 
 /**
- * The first two begin with the entries of all topics. `plain` has one member, and lacks the portal and the intermediate CA,
- * which its edits add.
+ * The first two begin with the entries of all topics. `plain` has one member, and lacks the portal and the intermediate
+ * CA, which its edits add.
  */
 export const beginnings = ['one member', 'three members', 'plain'] as const;
 type Beginning = (typeof beginnings)[number];

@@ -6,7 +6,10 @@ import { add, type Edit, remove, rename, reorder, set } from '../edit.js';
 import { daysLeft, keyTypeOf, newKit, request, servedCertificate } from '../observe.js';
 import type { InEffect, Round, Topic } from '../row.js';
 
-/** @param words of `cert issue` @returns the certificate as openssl prints it with its days left, or else the error */
+/**
+ * @param words - of `cert issue`
+ * @returns the certificate as openssl prints it with its days left, or else the error
+ */
 async function issue(cluster: Cluster, words: string): Promise<string> {
   const folder = cluster.file(randomUUID());
   const { code, stderr } = await cluster.attempt('cert', 'issue', ...words.split(' '), '--out', folder);

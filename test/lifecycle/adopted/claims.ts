@@ -32,8 +32,8 @@ function observedFor(
 }
 
 /**
- * @returns undefined if the test has no client that shows it. Claims about kits, roles, passwords and root are true once the
- * invariants hold.
+ * @returns undefined if the test has no client that shows it. Claims about kits, roles, passwords and root are true
+ * once the invariants hold.
  */
 function isTrue(
   world: World,

@@ -42,7 +42,10 @@ async function importCa(world: World): Promise<void> {
   await runCommand(world, ['apply'], { refusal: 'no', scope: /^(user|role) root$/ });
 }
 
-/** `--yes` alone must not lock out the certificate of the adoption. @returns the option that does */
+/**
+ * `--yes` alone must not lock out the certificate of the adoption.
+ * @returns the option that does
+ */
 async function decideLockout(world: World): Promise<readonly string[]> {
   const { operator, store, users, cluster } = world;
   const client = world.sharingClient();

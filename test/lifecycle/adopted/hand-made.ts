@@ -35,11 +35,12 @@ interface Member {
 }
 
 /**
- * An etcd that was set up without Quorate, with members n0, n1, … on this machine. With auth on, it has the users `root` and `app`,
- * whose role `app` may read and write /app/. The key /app/seed exists.
+ * An etcd that was set up without Quorate, with members n0, n1, … on this machine. With auth on, it has the users
+ * `root` and `app`, whose role `app` may read and write /app/. The key /app/seed exists.
  *
- * FOLDER/etc/pki has the administrator's files: ca.crt, which servers are verified with, and client-ca.crt if that is another one;
- * the key of the clients' CA if it is held; server, admin, app and retired, each as .crt and .key. Clients use copies.
+ * FOLDER/etc/pki has the administrator's files: ca.crt, which servers are verified with, and client-ca.crt if that is
+ * another one; the key of the clients' CA if it is held; server, admin, app and retired, each as .crt and .key. Clients
+ * use copies.
  */
 export class HandMadeCluster {
   readonly setup: Setup;
@@ -174,7 +175,11 @@ export class HandMadeCluster {
     await run('auth', 'enable');
   }
 
-  /** Runs etcdctl, by default as the administrator. @returns its output @throws unless it succeeds */
+  /**
+   * Runs etcdctl, by default as the administrator.
+   * @returns its output
+   * @throws unless it succeeds
+   */
   async etcdctl(args: readonly string[], credentials: Credentials = this.admin): Promise<string> {
     const response = await etcdctlWithRetries(thisMachine, { ...credentials, endpoints: this.responding() }, args);
     if (response.outcome !== 'allowed') throw new Error(`etcdctl ${args.join(' ')}: ${describeResponse(response)}`);
@@ -244,7 +249,9 @@ export class HandMadeCluster {
     member.state = 'running';
   }
 
-  /** Asks /health, which needs no user. The server's certificate is tried too, in case the administrator's is revoked. */
+  /**
+   * Asks /health, which needs no user. The server's certificate is tried too, in case the administrator's is revoked.
+   */
   async #isHealthy(endpoint: string): Promise<boolean> {
     for (const name of ['admin', 'server']) {
       const files = ['--cert', join(this.pki, `${name}.crt`), '--key', join(this.pki, `${name}.key`)];

@@ -32,7 +32,10 @@ function checkAccess(world: World, observation: Observation): void {
     throw new Violation('access', `${found}, but should have ${promised.join(' and ')}`);
 }
 
-/** @param isByHand the administrator may disable auth, or make common names count; no command may readmit a certificate */
+/**
+ * @param isByHand - the administrator may disable auth, or make common names count; no command may readmit a
+ * certificate
+ */
 function checkNotRegained(now: Observation, earlier: readonly Observation[], isByHand: boolean): void {
   const before = earlier.find(({ client, member }) => client === now.client && member.name === now.member.name);
   if (before === undefined) return;

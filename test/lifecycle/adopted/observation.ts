@@ -7,7 +7,10 @@ export interface Observation extends Access {
   readonly member: Member;
   /** Whether it is in Quorate's CRL. */
   readonly isRevoked: boolean;
-  /** Whether it is revoked, and gives access on its own, or together with a password that is useless without a certificate. */
+  /**
+   * Whether it is revoked, and gives access on its own, or together with a password that is useless without a
+   * certificate.
+   */
   readonly revocationFails: boolean;
 }
 

@@ -102,7 +102,7 @@ async function replacePasswords(world: World, name: string, { report }: Effect):
   }
 }
 
-/** @param target `existing` revokes the existing client's certificate by its file; anything else is a user's name */
+/** @param target - `existing` revokes the existing client's certificate by its file; anything else is a user's name */
 async function revokeCertificate(world: World, [target = '', reason]: Args): Promise<Effect | undefined> {
   const isFile = target === 'existing';
   const name = isFile ? 'app' : target;

@@ -90,7 +90,7 @@ export class Hosts {
     return host;
   }
 
-  /** @param dependencies of the member's unit */
+  /** @param dependencies - of the member's unit */
   async writePlan(dependencies?: object): Promise<void> {
     const systemd = JSON.stringify({ Unit: dependencies, Service: { LimitNOFILE: this.maxOpenFiles } });
     const { engine, mode } = this.setup;

@@ -29,7 +29,7 @@ async function visibleDifferences(hosts: Hosts): Promise<readonly string[]> {
   return found;
 }
 
-/** @param damaged the members whose hosts were changed by hand since the last repair */
+/** @param damaged - the members whose hosts were changed by hand since the last repair */
 async function checkComparison(hosts: Hosts, damaged: readonly string[]): Promise<void> {
   const stoppedBefore = await stoppedMembers(hosts);
   const result = await hosts.quorate('plan', '--live');

@@ -15,7 +15,10 @@ import { inPlan } from './users.js';
 
 const applyLive = ({ releaseArgs }: World): Args => ['apply', '--live', '--yes', ...releaseArgs];
 
-/** Runs a command that is not repeated if it is killed, or fails with a hint. @returns its exit code */
+/**
+ * Runs a command that is not repeated if it is killed, or fails with a hint.
+ * @returns its exit code
+ */
 async function runOnce(world: World, args: Args): Promise<number | null> {
   const { operator } = world;
   const wasToBeKilled = operator.killAt !== undefined;

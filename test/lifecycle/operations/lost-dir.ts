@@ -1,4 +1,5 @@
-// DIR is lost or outdated, and the administrator follows docs/how-to/administrators.md. Members on this machine would lose their data with it.
+// DIR is lost or outdated, and the administrator follows docs/how-to/administrators.md. Members on this machine would
+// lose their data with it.
 
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -58,7 +59,10 @@ export const lostDirOperations = {
     },
   },
 
-  /** A colleague pulls DIR and removes a user. The first administrator then tries to make that user root, and upkeep pulls. */
+  /**
+   * A colleague pulls DIR and removes a user. The first administrator then tries to make that user root, and upkeep
+   * pulls.
+   */
   'second-admin': {
     weight: 3,
     duringOutage: 'may-wait',

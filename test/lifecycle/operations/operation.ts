@@ -21,7 +21,9 @@ export interface Operation {
    * repaired.
    */
   readonly duringOutage: 'takes-effect' | 'may-wait';
-  /** Whether the cluster may stop serving during the step. Otherwise clients wait for an election or a restart at most. */
+  /**
+   * Whether the cluster may stop serving during the step. Otherwise clients wait for an election or a restart at most.
+   */
   readonly hasDowntime?: boolean;
   /** Roughly how many side effects a long operation has. Half of its steps are killed, at any of these. */
   readonly sideEffects?: number;

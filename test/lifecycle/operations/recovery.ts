@@ -37,7 +37,10 @@ async function recoverFromBackup(world: World): Promise<void> {
   world.rollBack();
 }
 
-/** Follows docs/guide/backup.md. @param start the command that starts local members afterwards */
+/**
+ * Follows docs/guide/backup.md.
+ * @param start - the command that starts local members afterwards
+ */
 async function restore(world: World, start = world.site.deployArgs): Promise<void> {
   const { operator, site } = world;
   if (site.kind === 'local') {

@@ -54,7 +54,8 @@ export const connectionCases: readonly LimitCase[] = [
     cross: (scene, count) => atOnce(count, () => connectAndRead(scene)),
   },
   {
-    // With this many on one thread, each takes seconds for its handshake, and retries at once would displace each other.
+    // With this many on one thread, each takes seconds for its handshake, and retries at once would displace each
+    // other.
     subject: 'TLS handshake',
     variant: 'slow clients that connect at once',
     limit: 1024,

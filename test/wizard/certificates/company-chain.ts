@@ -5,7 +5,10 @@ import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
 import { type ClusterOptions, plannedCluster } from '../../support/local-cluster.js';
 import { verifyServedChains } from './company-guide.js';
 
-/** Creates the company's part of a hierarchy, and writes it to chain.crt. @returns the name of its lowest CA */
+/**
+ * Creates the company's part of a hierarchy, and writes it to chain.crt.
+ * @returns the name of its lowest CA
+ */
 function createChain(pki: CompanyPki, levels: number): string {
   let issuer = 'root';
   let chain = readFileSync(pki.path('root.crt'), 'utf8');

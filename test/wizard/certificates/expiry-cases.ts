@@ -1,4 +1,5 @@
-// Takes each kind of certificate close to its expiry, reads every report, and follows the hint. Shared by all run modes.
+// Takes each kind of certificate close to its expiry, reads every report, and follows the hint. Shared by all run
+// modes.
 
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';

@@ -11,7 +11,10 @@ import { requires } from '../../support/required-tools.js';
 const password = 'changeit';
 process.env.P12 = password;
 
-/** Exports from a new cluster. @returns the file or folder */
+/**
+ * Exports from a new cluster.
+ * @returns the file or folder
+ */
 async function exported(
   t: ExecutionContext,
   what: string,

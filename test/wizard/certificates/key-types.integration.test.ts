@@ -22,7 +22,9 @@ test('a new cluster gets only P-384 keys', async (t) => {
   t.notRegex((await runHere(['doctor', '--json', '--dir', dir])).stdout, /ca-key-type/);
 });
 
-/** Applies a plan with an intermediate CA and an administrator's hybrid key, and fetches the copy of DIR with that key. */
+/**
+ * Applies a plan with an intermediate CA and an administrator's hybrid key, and fetches the copy of DIR with that key.
+ */
 async function checkAllKeys(t: ExecutionContext, keyType: string, expected: string, more = ''): Promise<void> {
   const [dir, other, identity] = [temporaryFolder(t), temporaryFolder(t), await generateHybridIdentity()];
   const plan = `version: 1

@@ -56,7 +56,10 @@ interface Wanted {
   readonly clockMs?: number;
 }
 
-/** A server of Node's with whatever is wrong with it. @returns its port */
+/**
+ * A server of Node's with whatever is wrong with it.
+ * @returns its port
+ */
 async function serving(
   t: ExecutionContext,
   { authority }: Bench,

@@ -79,7 +79,8 @@ test('certificates from apply and cert issue are valid, and are listed with thei
 test('all problems in DIR are reported in one run, with hints that fix the certificates', async (t) => {
   const { at, verify } = setting(t);
   const etc = (name: string): string => at('members/m1/etc/quorate', name);
-  // A user's certificate in place of the server's, a key that others read, a broken file, another authority, a damaged list.
+  // A user's certificate in place of the server's, a key that others read, a broken file, another authority, a damaged
+  // list.
   cpSync(at('users/ops/ops.crt'), etc('server.crt'));
   chmodSync(at('users/ops/ops.key'), 0o644);
   writeFileSync(at('users/root/root.crt'), 'x');

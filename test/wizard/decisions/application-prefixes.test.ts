@@ -9,7 +9,10 @@ import { requireLogin, requireUsablePrefix } from '../../../wizard/operations/us
 import { type ApplicationName, applicationUsersOf } from '../../../wizard/plan/applications.js';
 import { createPlan } from './fixtures.js';
 
-/** @param grants such as `read:/a/ write:/b/` @throws if the kit is refused */
+/**
+ * @param grants - such as `read:/a/ write:/b/`
+ * @throws if the kit is refused
+ */
 function settingsFor(application: ApplicationName, grants: string, needsPassword = false): string {
   const permissions = grants.split(' ').map((grant) => {
     const [access, prefix] = grant.split(':');

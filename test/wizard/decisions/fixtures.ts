@@ -36,7 +36,10 @@ export async function writeDir(dir: string, plan: Plan): Promise<void> {
   await applyArtifacts({ plan, dir, now: () => new Date(), signal, say: () => {}, progress: () => {} });
 }
 
-/** Runs a command that has to succeed. @param more arguments that may contain spaces */
+/**
+ * Runs a command that has to succeed.
+ * @param more - arguments that may contain spaces
+ */
 export async function run(t: ExecutionContext, dir: string, line: string, ...more: readonly string[]) {
   const ended = await runHere([...line.split(' '), ...more, '--dir', dir]);
   t.is(ended.code, 0, `${line}: ${ended.stderr}`);
@@ -66,7 +69,10 @@ export async function startStore(t: ExecutionContext, dir: string) {
   };
 }
 
-/** Writes a DIR once for the test file. @returns a function that gives a test its own copy */
+/**
+ * Writes a DIR once for the test file.
+ * @returns a function that gives a test its own copy
+ */
 export function prepareDir(plan: Plan): (t: ExecutionContext) => string {
   let original = '';
   test.before(async () => {

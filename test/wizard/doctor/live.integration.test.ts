@@ -22,7 +22,9 @@ const surroundings = (dir: string) => ({
   signal: new AbortController().signal,
 });
 
-/** Other tests may keep the members waiting, and this machine may have any version of etcd. The fixture has a P-256 CA. */
+/**
+ * Other tests may keep the members waiting, and this machine may have any version of etcd. The fixture has a P-256 CA.
+ */
 const isOfCluster = ({ code }: DoctorFinding): boolean =>
   !['slow-answers', 'version-flawed', 'ca-key-type'].includes(code);
 

@@ -36,7 +36,7 @@ export interface Tutorial {
   works(ca?: string): Promise<boolean>;
 }
 
-/** @param steps after the tutorial's own, which create ca, server, peer and client */
+/** @param steps - after the tutorial's own, which create ca, server, peer and client */
 export async function tutorial(t: ExecutionContext, steps = ''): Promise<Tutorial> {
   const folder = temporaryFolder(t);
   const at = (name: string): string => join(folder, name);

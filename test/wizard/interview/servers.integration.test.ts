@@ -60,7 +60,7 @@ for (const [title, servers, expected] of [
     t.deepEqual(chooseAddresses(networks), [...expected]);
   });
 
-/** @param typed the answers in their order; Enter for empty ones and after the last */
+/** @param typed - the answers in their order; Enter for empty ones and after the last */
 async function interview(typed: string[], checks: Partial<SetupChecks> = {}): Promise<{ plan: Plan; asked: string[] }> {
   const asked: string[] = [];
   const { answers } = await new Interview(

@@ -12,7 +12,10 @@ const terminal = requires('tmux');
 const menu = /^\? What do you want to do\?[\s\S]*⏎ select\s*$/m;
 const ended = /\? Back to the menu\? \(Y\/n\)\s*$/;
 
-/** Opens a task, and sees its first question or its end. @param path `GROUP/TASK`, or a task of the first menu */
+/**
+ * Opens a task, and sees its first question or its end.
+ * @param path - `GROUP/TASK`, or a task of the first menu
+ */
 async function open(pane: Pane, path: string, then: RegExp): Promise<void> {
   const [first = '', second] = path.split('/');
   await choose(pane, 'What do you want', first);

@@ -11,7 +11,8 @@ import { main } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 
-// Downloads Node.js (from NODEJS_ORG_MIRROR, if it is set) and npm packages. Needs Debian's libstdc++6-arm64-cross and libatomic1-arm64-cross.
+// Downloads Node.js (from NODEJS_ORG_MIRROR, if it is set) and npm packages. Needs Debian's libstdc++6-arm64-cross and
+// libatomic1-arm64-cross.
 
 requires('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built here serves a put', async (t) => {
   const folder = temporaryFolder(t);

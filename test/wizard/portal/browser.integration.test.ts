@@ -31,7 +31,10 @@ async function enter(window: BrowserContext, { link, code }: Invitation, opened?
   return page;
 }
 
-/** Creates the key, and saves the download. @returns the lines that the page shows */
+/**
+ * Creates the key, and saves the download.
+ * @returns the lines that the page shows
+ */
 async function download(page: Page, portal: TestPortal): Promise<string> {
   const downloaded = page.waitForEvent('download');
   await page.keyboard.press('Tab');
@@ -75,7 +78,10 @@ const twoPortals = shared(async (t) => {
   return portals;
 });
 
-/** Installs a kit by the printed lines. @returns their output */
+/**
+ * Installs a kit by the printed lines.
+ * @returns their output
+ */
 type Install = (t: ExecutionContext, portal: TestPortal, invitation: Invitation) => Promise<string>;
 
 const ways: Readonly<Record<string, Install>> = {

@@ -12,7 +12,10 @@ export interface PortalHere extends Pick<TestPortal, 'cluster' | 'home' | 'url' 
   readonly portal: Portal;
   /** How far the portal's clock is ahead. */
   readonly clock: { aheadMs: number };
-  /** Replaces the plan's settings of the portal, besides host and port, and applies them. @returns the messages */
+  /**
+   * Replaces the plan's settings of the portal, besides host and port, and applies them.
+   * @returns the messages
+   */
   configure(settings: object): Promise<string>;
 }
 

@@ -20,7 +20,10 @@ export interface Kit {
   readonly folder: string;
 }
 
-/** Runs a command that has to succeed. @returns its messages */
+/**
+ * Runs a command that has to succeed.
+ * @returns its messages
+ */
 export async function done(t: ExecutionContext, cluster: TestCluster, ...args: readonly string[]): Promise<string> {
   const { code, stderr } = await cluster.run(args);
   t.is(code, 0, `${args.join(' ')}: ${stderr}`);
@@ -47,7 +50,10 @@ export async function joined(t: ExecutionContext, portal: TestPortal, name: stri
   return { name, folder: await joinWith(t, portal, link, code) };
 }
 
-/** Whether etcdctl can write with a kit, on a new connection. @throws if the cluster is unavailable */
+/**
+ * Whether etcdctl can write with a kit, on a new connection.
+ * @throws if the cluster is unavailable
+ */
 export const writes = (kit: Kit): Promise<boolean> => isAllowed({ kit }, 'put', '/app/x', 'y');
 
 export const isRejected = async (kit: Kit): Promise<boolean> => !(await writes(kit));
@@ -57,7 +63,10 @@ export const runRenewal = ({ folder }: Kit): Promise<ShellResult> => shell(`sh $
 /** The status 400 is for a user without a role. The script of the first release prints curl's message. */
 const refusal = /the certificate \(40[13]\)|\(400\): .*is not renewed|returned error: 40[13]/;
 
-/** Whether the portal renews a kit, or refuses to. @throws for any other failure, such as a portal that is down */
+/**
+ * Whether the portal renews a kit, or refuses to.
+ * @throws for any other failure, such as a portal that is down
+ */
 export async function renews(kit: Kit): Promise<boolean> {
   const { failed, stderr } = await runRenewal(kit);
   assert(!failed || refusal.test(stderr), `the renewal of ${kit.name} failed without a refusal: ${stderr}`);
@@ -74,7 +83,10 @@ export async function statusOf({ folder, name }: Kit, url: string, method = 'GET
   return (await shell(`curl -sk -X ${method} ${tls} -o /dev/null -w '%{http_code}' ${url}`)).stdout;
 }
 
-/** Saves a snapshot. @returns what restores it as the manual says, and gives the messages of `quorate up` */
+/**
+ * Saves a snapshot.
+ * @returns what restores it as the manual says, and gives the messages of `quorate up`
+ */
 export async function snapshotOf(t: ExecutionContext, cluster: TestCluster): Promise<() => Promise<string>> {
   const file = cluster.at('../snapshot.db');
   await done(t, cluster, 'snapshot', 'save', file);
@@ -86,7 +98,10 @@ export async function snapshotOf(t: ExecutionContext, cluster: TestCluster): Pro
   };
 }
 
-/** Signs in at the test provider with curl, as a browser would. @returns the last page of the portal */
+/**
+ * Signs in at the test provider with curl, as a browser would.
+ * @returns the last page of the portal
+ */
 export async function signInPage({ home, url }: Pick<TestPortal, 'home' | 'url'>, account: string): Promise<string> {
   count += 1;
   const jar = join(home, `cookies${count}`);
@@ -105,7 +120,10 @@ export async function signInPage({ home, url }: Pick<TestPortal, 'home' | 'url'>
 export const shownPin = async ({ url }: Pick<TestPortal, 'url'>): Promise<string | undefined> =>
   /#([\w-]{43})/.exec((await shell(`curl -sk ${url}/`)).stdout.split('<main')[1] ?? '')?.[1];
 
-/** Signs in at the test provider. @returns what `quorate join` needs */
+/**
+ * Signs in at the test provider.
+ * @returns what `quorate join` needs
+ */
 export async function signInLink(
   portal: Pick<TestPortal, 'home' | 'url'>,
   account: string,
@@ -152,7 +170,10 @@ export async function jsonOf<Result = Record<string, Record<string, unknown>[]>>
   return JSON.parse(stdout);
 }
 
-/** Runs a command that has to fail. @returns its messages */
+/**
+ * Runs a command that has to fail.
+ * @returns its messages
+ */
 export async function fails(t: ExecutionContext, cluster: TestCluster, ...args: readonly string[]): Promise<string> {
   const { code, stderr } = await cluster.run(args);
   t.true(code === 1 || code === 2, `${args.join(' ')}: ${code} ${stderr}`);

@@ -8,14 +8,20 @@ import { done, fails } from './kits.js';
 
 const { test } = requires('curl', 'openssl');
 
-/** Creates a key and a certificate. @returns a function that moves one of them into the portal's folder */
+/**
+ * Creates a key and a certificate.
+ * @returns a function that moves one of them into the portal's folder
+ */
 async function newKeyPair(t: ExecutionContext, { cluster, home }: PortalHere) {
   const key = `-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${home}/server.key`;
   t.false((await shell(`openssl req -x509 ${key} -subj /CN=localhost -days 9 -out ${home}/server.crt`)).failed);
   return (file: 'server.crt' | 'server.key'): void => renameSync(`${home}/${file}`, cluster.at(`portal/${file}`));
 }
 
-/** Requests a page. @returns the pin that pages and kits contain from then on */
+/**
+ * Requests a page.
+ * @returns the pin that pages and kits contain from then on
+ */
 async function shownPin({ url, portal }: PortalHere): Promise<string | undefined> {
   await shell(`curl -sk ${url}/`);
   return portal.files.contact.pin;

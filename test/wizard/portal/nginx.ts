@@ -9,7 +9,10 @@ import { freePort } from '../../support/ports.js';
 import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
 
-/** nginx with a certificate of its own, which passes /etcd/ on as docs/how-to/portal.md says. @returns the portal's URL there */
+/**
+ * nginx with a certificate of its own, which passes /etcd/ on as docs/how-to/portal.md says.
+ * @returns the portal's URL there
+ */
 export async function behindNginx(
   t: ExecutionContext,
   upstream: string,

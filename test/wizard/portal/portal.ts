@@ -48,11 +48,14 @@ export interface SignInOfTest {
   readonly settings: { readonly issuer: string; readonly [field: string]: unknown };
   /** With which the portal trusts the provider. */
   readonly environment: NodeJS.ProcessEnv;
-  /** @param callback the address of the portal that the provider sends browsers back to */
+  /** @param callback - the address of the portal that the provider sends browsers back to */
   start(callback: string): Promise<void>;
 }
 
-/** Writes files into DIR. @returns more settings of the portal */
+/**
+ * Writes files into DIR.
+ * @returns more settings of the portal
+ */
 type Prepare = (dir: string) => object;
 
 interface PortalOptions extends ClusterOptions {

@@ -32,7 +32,7 @@ interface GivenCode {
 
 const clientSecret = 'a secret: with +%& signs';
 
-/** @param hasSecret whether the portal identifies itself with a secret, or is a public client */
+/** @param hasSecret - whether the portal identifies itself with a secret, or is a public client */
 export async function runningProvider(t: ExecutionContext, hasSecret: boolean): Promise<TestProvider> {
   const folder = temporaryFolder(t);
   const [certificate, key, secretFile] = ['provider.crt', 'provider.key', 'client.secret'].map((file) =>

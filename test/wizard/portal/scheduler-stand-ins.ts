@@ -18,7 +18,10 @@ function Start-ScheduledTask { $null = & ./renew-kit.ps1 -IfDue }
 `,
 };
 
-/** Writes them to a folder. @returns a PATH that begins with it */
+/**
+ * Writes them to a folder.
+ * @returns a PATH that begins with it
+ */
 export function pathWithSchedulers(folder: string, path = process.env.PATH): string {
   mkdirSync(folder, { recursive: true });
   for (const [name, text] of Object.entries(programs)) writeFileSync(join(folder, name), text, { mode: 0o755 });

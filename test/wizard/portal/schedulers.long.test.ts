@@ -1,5 +1,5 @@
-// launchd and the Task Scheduler do not run on Linux, so their commands are imitated. The scripts and the portal are real.
-// test/servers/scheduled-jobs.long.test.ts has systemd and cron.
+// launchd and the Task Scheduler do not run on Linux, so their commands are imitated. The scripts and the portal are
+// real. test/servers/scheduled-jobs.long.test.ts has systemd and cron.
 
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

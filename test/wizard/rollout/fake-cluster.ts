@@ -68,7 +68,7 @@ export class FakeCluster {
     };
   }
 
-  /** @param pick chooses a new leader */
+  /** @param pick - chooses a new leader */
   observe(pick: (names: readonly string[]) => string | undefined): ObservedState {
     const hasQuorum = this.hasQuorum();
     const running = this.voters.filter(({ isRunning }) => isRunning).map(({ name }) => name);

@@ -1,4 +1,5 @@
-// Runs the planner against random clusters: hosts are unreachable, members crash, and commands are interrupted after any step.
+// Runs the planner against random clusters: hosts are unreachable, members crash, and commands are interrupted after
+// any step.
 
 import assert from 'node:assert';
 import { planRollout, type Rollout } from '../../../wizard/rollout/planner.js';
@@ -104,7 +105,11 @@ function checkOrder(cluster: FakeCluster, { phases }: Rollout, leader: string | 
 
 const isUpload = (phase: readonly RolloutStep[]): boolean => phase.every(({ kind }) => kind === 'upload');
 
-/** Runs one command. @param limit the number of steps after which it is killed @returns whether it ran to its end */
+/**
+ * Runs one command.
+ * @param limit - the number of steps after which it is killed
+ * @returns whether it ran to its end
+ */
 function runCommand(
   cluster: FakeCluster,
   scopes: readonly ChangeScope[],
@@ -164,7 +169,9 @@ function checkConverged(cluster: FakeCluster): void {
 
 /**
  * Runs some commands with faults, and then deployments without any, which have to reach the desired state.
- * That is at least three rollouts. @returns the steps that were planned @throws AssertionError
+ * That is at least three rollouts.
+ * @returns the steps that were planned
+ * @throws AssertionError
  */
 export function simulate(seed: number): readonly RolloutStep[] {
   const random = new Random(seed);

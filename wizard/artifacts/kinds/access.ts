@@ -109,8 +109,8 @@ const hashesIn = (found: InitialAccess | undefined): ReadonlyMap<string, string>
   new Map(found?.users.map(({ name, passwordHash }) => [name, passwordHash]));
 
 /**
- * Whether a password file is older than its stored hash, which saves a bcrypt comparison of 50 ms. If a clock change hides
- * a new password, `up` and `apply` still detect it when they authenticate.
+ * Whether a password file is older than its stored hash, which saves a bcrypt comparison of 50 ms. If a clock change
+ * hides a new password, `up` and `apply` still detect it when they authenticate.
  */
 export async function isOlder(passwordPath: string, writtenMs = 0): Promise<boolean> {
   const changedMs = await changeTimeOf(passwordPath);
@@ -122,7 +122,10 @@ interface Written {
   readonly writtenMs: number | undefined;
 }
 
-/** The users whose password hash does not match the password in their client kit. Those without a password must not have a hash. */
+/**
+ * The users whose password hash does not match the password in their client kit. Those without a password must not have
+ * a hash.
+ */
 async function staleUsers(
   dir: string,
   { found, writtenMs }: Written,
@@ -152,8 +155,8 @@ async function hashFile(path: string): Promise<string> {
   return hashPassword(password);
 }
 
-// The file for --initial-access-file: users, roles and permissions in JSON. Keys that are not valid UTF-8, such as the end of some
-// prefixes, are in base64.
+// The file for --initial-access-file: users, roles and permissions in JSON. Keys that are not valid UTF-8, such as the
+// end of some prefixes, are in base64.
 
 export type InitialAccess = DeepReadonly<z.output<typeof shape>>;
 type KeyText = z.output<typeof keySchema>;

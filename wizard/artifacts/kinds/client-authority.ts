@@ -47,7 +47,7 @@ type ExistingAuthority = ExistingKeyPair & { readonly hasOutgoingKey: boolean };
 
 /**
  * Revokes every certificate for the key of a server certificate, in the lists of all CAs. Safe to repeat.
- * @param path of the certificate, relative to DIR
+ * @param path - of the certificate, relative to DIR
  * @returns false if the certificate can't be read
  */
 async function revokeServerKey(run: ArtifactRunContext, path: string): Promise<boolean> {

@@ -21,7 +21,10 @@ export interface CopiedKeyPair {
   readonly key: CopiedFile;
 }
 
-/** A missing file is reported when it is copied. @throws WizardError `files-refused` */
+/**
+ * A missing file is reported when it is copied.
+ * @throws {@link WizardError} `files-refused`
+ */
 export async function checkKeyPair(dir: string, pair: CopiedKeyPair): Promise<void> {
   const read = async ({ from, path }: CopiedFile) =>
     (await readTextIfPresent(resolve(dir, from))) ?? readTextIfPresent(join(dir, path));
@@ -33,7 +36,7 @@ export async function checkKeyPair(dir: string, pair: CopiedKeyPair): Promise<vo
   throw new WizardError('files-refused', what, { hint });
 }
 
-/** @throws WizardError `files-refused` */
+/** @throws {@link WizardError} `files-refused` */
 async function readOriginal(dir: string, { from, title, keyPair }: CopyArtifact): Promise<string> {
   const original = resolve(dir, from);
   const text = await readTextIfPresent(original);

@@ -118,7 +118,10 @@ export const crlKind: ArtifactKind<At & { readonly kind: 'crl'; readonly engine:
   },
 };
 
-/** Copies the revocation list to a member's tree, atomically. @param path relative to DIR */
+/**
+ * Copies the revocation list to a member's tree, atomically.
+ * @param path - relative to DIR
+ */
 export async function copyCrl(dir: string, path: string, engine: EngineName): Promise<void> {
   await requireReadableCrls(dir);
   await replaceFile(join(dir, path), await readMemberCrl(dir, engine), publicMode);

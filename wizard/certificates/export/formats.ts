@@ -40,14 +40,20 @@ export const fullchainFile = (bundle: Bundle, name: string): ExportedFile => ({
   secret: false,
 });
 
-/** Key, certificate and intermediates in one file. @throws WizardError `key-elsewhere` */
+/**
+ * Key, certificate and intermediates in one file.
+ * @throws {@link WizardError} `key-elsewhere`
+ */
 export const combinedFile = (bundle: Bundle, name: string): ExportedFile => ({
   name: `${name}.pem`,
   content: withKey(bundle, 'combined').keyPem + fullchain(bundle),
   secret: true,
 });
 
-/** Asks for the password after checking that there is a key. @throws WizardError `key-elsewhere` */
+/**
+ * Asks for the password after checking that there is a key.
+ * @throws {@link WizardError} `key-elsewhere`
+ */
 export async function pkcs12File(
   bundle: Bundle,
   name: string,
@@ -65,7 +71,7 @@ export interface KubernetesSecretOptions {
   readonly opaque: boolean;
 }
 
-/** @throws WizardError `key-elsewhere`, TemplateError */
+/** @throws {@link WizardError} `key-elsewhere`, TemplateError */
 export function kubernetesSecretFile(
   bundle: Bundle,
   name: string,
@@ -94,7 +100,7 @@ const kubeadmPaths = {
 } as const;
 export type KubeadmUse = keyof typeof kubeadmPaths;
 
-/** @throws WizardError `key-elsewhere` */
+/** @throws {@link WizardError} `key-elsewhere` */
 export function kubeadmFiles(bundles: Readonly<Record<KubeadmUse, Bundle>>): ExportedFile[] {
   const uses = Object.keys(kubeadmPaths) as KubeadmUse[];
   return [

@@ -39,8 +39,8 @@ export interface KeyAndCaPaths {
 export const looksLikePath = (what: string): boolean => /^[./~]|\.(crt|pem|cer|der|p7b|crl|key)$/.test(what);
 
 /**
- * Finds the key and the CA of a certificate by their content. Failing that it takes those with the usual names, and last the CA of
- * DIR, so that checks can say why they do not match.
+ * Finds the key and the CA of a certificate by their content. Failing that it takes those with the usual names, and
+ * last the CA of DIR, so that checks can say why they do not match.
  */
 export async function sourceWithKeyAndCa(
   file: InventoryFile,
@@ -62,7 +62,10 @@ export async function sourceWithKeyAndCa(
   return { name, paths: { certificate, ca: resolve(ca), key: key === undefined ? undefined : resolve(key) } };
 }
 
-/** Finds the key and the CA of the certificate in a file. @throws WizardError `usage` */
+/**
+ * Finds the key and the CA of the certificate in a file.
+ * @throws {@link WizardError} `usage`
+ */
 export async function resolveSourceByPath(
   what: string,
   dir: string,
@@ -77,7 +80,7 @@ export async function resolveSourceByPath(
 
 /**
  * The file of the certificate that `cert issue` created for this name.
- * @throws WizardError `usage` if there are several
+ * @throws {@link WizardError} `usage` if there are several
  */
 export async function findIssuedCertificatePath(name: string, dir: string): Promise<string | undefined> {
   const profiles = await listSubfolders(join(dir, issuedFolder('')));
@@ -88,7 +91,10 @@ export async function findIssuedCertificatePath(name: string, dir: string): Prom
   throw new WizardError('usage', `${name} has ${paths.length} certificates`, { hint: `use ${paths.join(' or ')}` });
 }
 
-/** Finds the files of a user (`app`), a member's certificate (`m1/server`), or one of `cert issue`. @throws WizardError `usage` */
+/**
+ * Finds the files of a user (`app`), a member's certificate (`m1/server`), or one of `cert issue`.
+ * @throws {@link WizardError} `usage`
+ */
 export async function resolveSourceByName(
   what: string,
   plan: Plan,
@@ -129,9 +135,10 @@ function issuedPaths(profile: (typeof issued)[number], dir: string, ca: string):
 }
 
 /**
- * Exports a member's certificates and those of kubeadm's two clients, in the layout of /etc/kubernetes/pki. The CA key is not
- * included, so that quorate renews the certificates, not kubeadm.
- * @throws WizardError `usage`, `not-issued` with the commands to run first · PkiError
+ * Exports a member's certificates and those of kubeadm's two clients, in the layout of /etc/kubernetes/pki. The CA key
+ * is not included, so that quorate renews the certificates, not kubeadm.
+ * @throws {@link WizardError} `usage`, `not-issued` with the commands to run first
+ * @throws {@link PkiError}
  */
 export async function kubeadmExport(what: string, plan: Plan, dir: string): Promise<ExportedFile[]> {
   const planned = plannedCertificates(plan, dir);

@@ -28,7 +28,11 @@ const protectedFolders: readonly string[] = [
   'run',
 ];
 
-/** Writes the files and returns their paths. @throws WizardError `usage` · PkiError `file-exists` or a file system error */
+/**
+ * Writes the files and returns their paths.
+ * @throws {@link WizardError} `usage`
+ * @throws {@link PkiError} `file-exists` or a file system error
+ */
 export async function writeExport(files: readonly ExportedFile[], options: WriteOptions): Promise<string[]> {
   const { out, single, force, dir } = options;
   const placed = files.map(({ name, ...file }) => ({ ...file, path: single ? out : join(out, name) }));
@@ -37,7 +41,7 @@ export async function writeExport(files: readonly ExportedFile[], options: Write
   return placed.map(({ path }) => path);
 }
 
-/** @throws WizardError `usage` if the file is in a folder that Quorate manages */
+/** @throws {@link WizardError} `usage` if the file is in a folder that Quorate manages */
 export async function refuseProtected(path: string, dir: string): Promise<void> {
   const [real, kept] = await Promise.all([realPath(path), realPath(dir)]);
   const folder = protectedFolders.find((each) => real.startsWith(join(kept, each) + sep));

@@ -75,7 +75,7 @@ async function readLatestRecords(
   return [...latest, ...(await mapConcurrent([...incomplete], (user) => records.certificates(user))).flat()];
 }
 
-/** @param isStoreDown avoids waiting for a cluster that is known not to respond */
+/** @param isStoreDown - avoids waiting for a cluster that is known not to respond */
 export async function observeDevices(
   plan: Plan,
   { dir, now }: InventoryContext,

@@ -123,7 +123,7 @@ export async function observeAdoptedClient(dir: string): Promise<readonly Observ
   return [{ ...(await readFile(dir, certificate)), kind: 'supplied', name: 'admin', renewedBy: 'other-tool', next }];
 }
 
-/** @param managed if the caller has read them with their keys; otherwise only the certificates are read */
+/** @param managed - if the caller has read them with their keys; otherwise only the certificates are read */
 export async function readFileEntries(
   plan: Plan,
   { dir, now }: InventoryContext,

@@ -13,7 +13,10 @@ import { kubeadmProfiles } from '../kubeadm-profiles.js';
 import { fetchServedCertificates } from './served.js';
 import { unobserved } from './unobserved.js';
 
-/** A host that only runs etcd may lack the API server's. @throws WizardError `host-failed`, `host-unfit` */
+/**
+ * A host that only runs etcd may lack the API server's.
+ * @throws {@link WizardError} `host-failed`, `host-unfit`
+ */
 export async function readKubeadmFiles(shell: RootShell, folder: string, { name }: Member, signal: AbortSignal) {
   const files = await readHostFiles(shell, folder, Object.keys(kubeadmProfiles), signal);
   if (files.has('etcd/server.crt')) return files;
@@ -30,7 +33,7 @@ function parseHostFile(pem: Buffer, where: string): Pick<Observation, 'certifica
   }
 }
 
-/** @param mayAsk whether ssh and sudo may prompt */
+/** @param mayAsk - whether ssh and sudo may prompt */
 export async function observeForeignMember(
   plan: Plan,
   context: InventoryContext,

@@ -69,7 +69,7 @@ export async function observeFound(
 
 /**
  * Until the CA is imported there is no ledger, so the clients' files are read each time.
- * @param known the entries of DIR, which has a copy of the administrator's certificate
+ * @param known - the entries of DIR, which has a copy of the administrator's certificate
  */
 export async function observeUnrecorded(
   plan: Plan,

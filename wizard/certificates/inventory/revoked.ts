@@ -7,7 +7,9 @@ import { pkiFolder } from '../../dir/layout.js';
 import { type InventoryContext, type InventoryEntry, needsRenewal } from '../due.js';
 import { unobserved } from './unobserved.js';
 
-/** The ledger stands in for a list that can't be read. If both fail, the inventory has an unknown entry for the ledger. */
+/**
+ * The ledger stands in for a list that can't be read. If both fail, the inventory has an unknown entry for the ledger.
+ */
 export async function readRevokedSerials({
   dir,
   now,

@@ -25,7 +25,10 @@ interface ServedOptions extends Pick<Session, 'dir' | 'now' | 'signal'> {
   readonly credentials?: Credentials | undefined;
 }
 
-/** Verifies the TLS servers at these endpoints. @throws PkiError if the CA certificate can't be read */
+/**
+ * Verifies the TLS servers at these endpoints.
+ * @throws {@link PkiError} if the CA certificate can't be read
+ */
 export async function verifyServedCertificates(
   endpoints: readonly Endpoint[],
   options: ServedOptions,
@@ -56,7 +59,7 @@ export async function verifyServedCertificates(
 
 // Finds out what the plan expects at an endpoint.
 
-/** @throws WizardError `usage` with all invalid endpoints */
+/** @throws {@link WizardError} `usage` with all invalid endpoints */
 export function parseEndpoints(text: string): Endpoint[] {
   const parts = text.split(',').map((part) => part.trim());
   const read = parts.map(parseEndpoint);

@@ -32,7 +32,7 @@ export interface FindingWithFix extends Finding {
 
 type FixCommand = Pick<FindingWithFix, 'next' | 'command'>;
 
-/** @param obstacles files that have to be moved away first */
+/** @param obstacles - files that have to be moved away first */
 export function fixCommand(command: readonly string[], obstacles: readonly (string | undefined)[] = []): FixCommand {
   const moves = obstacles.filter((path) => path !== undefined).map(moved);
   const next = [...moves, renderCommand(command)].join(' && ');

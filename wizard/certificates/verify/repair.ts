@@ -77,7 +77,9 @@ export async function findCaKey(ca: string): Promise<string | undefined> {
 
 const work = '"$work"';
 
-/** @param importArgs the CA and its key, which are imported into a temporary DIR; undefined to use the caller's DIR */
+/**
+ * @param importArgs - the CA and its key, which are imported into a temporary DIR; undefined to use the caller's DIR
+ */
 function issueStep(repair: CertificateRepair, importArgs: readonly string[] | undefined): NextStep {
   const { files, profile = 'server' } = repair;
   const names = namesOf(repair);

@@ -83,7 +83,10 @@ const brokenAuthority = (path: string, { message, hint }: PkiError): Finding => 
   ...(hint === undefined ? {} : { hint }),
 });
 
-/** Checks revocation lists. @returns also the first valid one */
+/**
+ * Checks revocation lists.
+ * @returns also the first valid one
+ */
 export async function verifyCrls(
   paths: readonly string[],
   ca: string,

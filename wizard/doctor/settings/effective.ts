@@ -74,7 +74,7 @@ class SettingsReader {
     return flag === undefined ? !next?.startsWith('-') : flag.type !== 'boolean';
   }
 
-  /** @param text undefined if the command line ends before the value */
+  /** @param text - undefined if the command line ends before the value */
   #readFlag(name: string, text: string | undefined): void {
     const flag = this.#flag(name);
     this.#onCommandLine.add(name);
@@ -103,7 +103,7 @@ class SettingsReader {
     else if (!this.#isForOthers(variable, text)) this.#warnOfIgnored(variable, flag);
   }
 
-  /** @param flag the one that the variable sets in other versions of etcd */
+  /** @param flag - the one that the variable sets in other versions of etcd */
   #warnOfIgnored(variable: string, flag: EtcdFlag | undefined): void {
     const what = `${variable} is not a setting of ${flag === undefined ? 'etcd' : 'this version of etcd'}`;
     const hint = flag === undefined ? didYouMean(variable, [...etcdFlags.keys()].map(flagToEnvName)) : undefined;

@@ -217,7 +217,7 @@ class Examination {
     }
   }
 
-  /** @param isPartial whether a part of its file was not read, which might keep the member from starting */
+  /** @param isPartial - whether a part of its file was not read, which might keep the member from starting */
   async #checkMember(launch: ProcessLaunch, isPartial: boolean): Promise<void> {
     const { member, verdict, findings } = await checkMember(launch, this.#files, this.#options);
     this.#members.push(member);
@@ -249,7 +249,7 @@ class Examination {
   }
 }
 
-/** @throws WizardError `files-refused`, PkiError for a given file that can't be read */
+/** @throws {@link WizardError} `files-refused`, PkiError for a given file that can't be read */
 export async function examineConfigFiles(
   paths: readonly string[],
   options: ExamineFilesOptions,

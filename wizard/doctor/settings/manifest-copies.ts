@@ -24,7 +24,7 @@ async function readPodName(path: string): Promise<string | undefined> {
   }
 }
 
-/** @param path of a static pod's manifest, absolute */
+/** @param path - of a static pod's manifest, absolute */
 export async function manifestCopyFindings(path: string): Promise<DoctorFinding[]> {
   const folder = dirname(path);
   const pod = basename(folder) === 'manifests' ? await readPodName(path) : undefined;

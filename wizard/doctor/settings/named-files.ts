@@ -108,7 +108,7 @@ export async function certificateFindings(
   return findings;
 }
 
-/** @param local with the paths on this machine */
+/** @param local - with the paths on this machine */
 async function inspectLocalCertificate(
   local: ConfiguredCertificate,
   { dir, now }: FileCheckOptions,

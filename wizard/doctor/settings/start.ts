@@ -144,7 +144,9 @@ const discovery: Check = ({ settings }) => {
     : [];
 };
 
-/** etcd resolves host names before it compares URLs, so two different names may be equal. It does not resolve localhost. */
+/**
+ * etcd resolves host names before it compares URLs, so two different names may be equal. It does not resolve localhost.
+ */
 const mayBeSame = (a: MemberUrl, b: MemberUrl): boolean =>
   a.scheme === b.scheme &&
   a.port === b.port &&

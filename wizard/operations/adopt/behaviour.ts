@@ -15,7 +15,7 @@ export type CertificateLogin = 'root' | 'user' | 'ignored' | 'auth-off';
 
 /**
  * Tests whether the client's certificate signs it in, and whether it has root's permissions.
- * @param client A client without an auth token, so that only its certificate identifies it.
+ * @param client - A client without an auth token, so that only its certificate identifies it.
  */
 export async function tryCertificateLogin({ auth }: EtcdClient, signal: AbortSignal): Promise<CertificateLogin> {
   if (!(await auth.status({ signal })).enabled) return 'auth-off';

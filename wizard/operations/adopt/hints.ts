@@ -16,7 +16,7 @@ export function enableAuthHint(clients: readonly KnownClient[]): string {
 
 /**
  * Explains how to renew the expired certificates of a cluster that Quorate did not create.
- * @param plan Undefined if the cluster has not been adopted yet.
+ * @param plan - Undefined if the cluster has not been adopted yet.
  */
 export const expiredCertificatesHint = (plan: Plan | undefined): string =>
   plan?.cluster.kubeadm === undefined

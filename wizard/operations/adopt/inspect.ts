@@ -47,7 +47,7 @@ export async function inspectRunningMembers(
 /**
  * Returns the client URLs at which a member can be reached. Tutorials often advertise 0.0.0.0, which is replaced by the
  * host of the peer URL, or leave localhost.
- * @param given The endpoints at which the member has responded. Empty unless it is the only member.
+ * @param given - The endpoints at which the member has responded. Empty unless it is the only member.
  */
 function usableClientUrls({ clientUrls, peerUrls }: MemberInfo, given: readonly string[]): readonly string[] {
   const hostOf = (url: string): string => hostOfUrl(new URL(url));

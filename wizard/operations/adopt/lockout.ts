@@ -32,7 +32,7 @@ export function evidenceOfUse(
 
 /**
  * Finds the clients that are evidently in use and that enabling auth would lock out.
- * @param users The roles that each user will have once auth is enabled.
+ * @param users - The roles that each user will have once auth is enabled.
  */
 export function findLockoutsToName(
   clients: readonly ClientProspect[],

@@ -14,7 +14,7 @@ const isCreatedByKubeadm = ({ commonName, names, serial }: Certificate): boolean
 
 /**
  * Detects whether kubeadm, k3s or RKE2 runs the members.
- * @param caFile The path of the CA certificate that was given to `adopt`.
+ * @param caFile - The path of the CA certificate that was given to `adopt`.
  * @returns The plan's settings for that tool, or undefined if none is detected, as for members set up by hand.
  */
 export async function detectExternalManager(

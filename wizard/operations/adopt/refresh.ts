@@ -40,7 +40,7 @@ const withPlannedFields = ({ members }: Plan, live: Member): Member => ({
 /**
  * Updates the members in the plan of a cluster that another tool runs. Entries of unchanged members stay as they are.
  * It throws `plan-differs` or `authority-differs` if the plan is for another cluster.
- * @param ca The CA that the cluster was verified with, or undefined if that was DIR's CA.
+ * @param ca - The CA that the cluster was verified with, or undefined if that was DIR's CA.
  */
 export async function refreshAdoptedMembers(
   plan: Plan,

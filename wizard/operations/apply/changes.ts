@@ -76,7 +76,7 @@ function findMembershipChanges({ plan }: Workspace, { list }: LiveMembers, added
 /**
  * Lists the differences between the plan and the running cluster, without changing anything. If an edit is refused,
  * only the refusals are listed.
- * @param steps The pending steps for DIR's files, if the caller already has them.
+ * @param steps - The pending steps for DIR's files, if the caller already has them.
  * @throws {@link WizardError} if the files can't be compared, or, at depth `full`, if a host or port fails its check.
  */
 export async function listChanges(

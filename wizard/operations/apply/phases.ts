@@ -56,7 +56,7 @@ export async function runPhases(workspace: Workspace, selected: Phases): Promise
 
 /**
  * Returns the phase that makes DIR match the whole plan.
- * @param edit Writes the workspace's plan to the plan file.
+ * @param edit - Writes the workspace's plan to the plan file.
  */
 export const filePhase =
   (options: Pick<FileOptions, 'passwords' | 'deletesUsers'>, edit?: PlanEdit): Phase =>

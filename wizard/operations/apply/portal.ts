@@ -38,7 +38,7 @@ const portalRemoval: Change = {
 
 /**
  * Lists the changes that start, move or stop the portal.
- * @param hasCopiedFiles Whether the user installs the files on the members' hosts.
+ * @param hasCopiedFiles - Whether the user installs the files on the members' hosts.
  */
 export async function listPortalChanges(workspace: Workspace, hasCopiedFiles: boolean): Promise<readonly Change[]> {
   const { plan, dir } = workspace;

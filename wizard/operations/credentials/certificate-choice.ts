@@ -31,7 +31,7 @@ export interface PlannedRevocation {
 
 /**
  * Works out what `cert revoke` would revoke, without revoking it. Pass the selection to `endCredentials`.
- * @param typed The command's arguments: names, serial numbers or files.
+ * @param typed - The command's arguments: names, serial numbers or files.
  */
 export async function planRevocation(
   workspace: Workspace,
@@ -88,7 +88,7 @@ function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: R
 /**
  * Finds the other certificates of the devices in `chosen`. A device can renew with any of its portal certificates, even
  * a recently expired one, so all are revoked together.
- * @param names The names as typed. A user's name selects all of the user's devices.
+ * @param names - The names as typed. A user's name selects all of the user's devices.
  * @returns The serial numbers that `chosen` lacks.
  */
 function ofSameDevices(

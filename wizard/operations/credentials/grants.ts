@@ -48,7 +48,7 @@ export async function updateGrants(client: EtcdClient, job: GrantsJob, filter: A
 
 /**
  * Records the roles' permissions that the history lacks.
- * @param among The roles to check. Defaults to all roles.
+ * @param among - The roles to check. Defaults to all roles.
  */
 async function logPermissions(
   site: AccessSite,

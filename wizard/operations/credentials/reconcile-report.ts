@@ -90,7 +90,7 @@ export async function reconcileUsersAndReport(
 
 /**
  * Revokes the certificates of users who are about to be deleted from the store, unless the plan still has them.
- * @param declared The users that `--file` declares. Any who were removed earlier are readmitted.
+ * @param declared - The users that `--file` declares. Any who were removed earlier are readmitted.
  */
 export async function revokePrunedUsers(
   workspace: Workspace,

@@ -164,7 +164,7 @@ async function refuseNamesOfMembers(workspace: Workspace, users: readonly { read
 
 /**
  * Permanently revokes all certificates of these users, except those that members present. Safe to repeat.
- * @param fromStore Whether to record that the users are also to be deleted from the store, now and after any restore.
+ * @param fromStore - Whether to record that the users are also to be deleted from the store, now and after any restore.
  */
 export function revokeUsers(
   workspace: Workspace,
@@ -250,8 +250,8 @@ async function refuseMissingUsers({ plan, dir }: Workspace, among: readonly stri
  * Revokes the valid certificates that earlier users still hold for these names. Call it before giving the names to new
  * users. Names that are already in the plan are skipped. It throws `answer-refused` if a name belongs to single sign-on
  * or to an approved request.
- * @param issuedBy With `portal`, certificates from `quorate cert issue` do not count, because they may have been issued
- * for the new user.
+ * @param issuedBy - With `portal`, certificates from `quorate cert issue` do not count, because they may have been
+ * issued for the new user.
  */
 export async function revokeFormerHolders(
   workspace: Workspace,

@@ -149,7 +149,8 @@ function requireArchitecture(release: Release | undefined, wanted: string | unde
 
 /**
  * Writes an installer for each member, for hosts without SSH.
- * @param wanted The hosts' architecture. Defaults to the architecture of a file in `options`, or else of this machine.
+ * @param wanted - The hosts' architecture. Defaults to the architecture of a file in `options`, or else of this
+ * machine.
  * @returns The paths of the installers.
  */
 export async function writeInstallers(

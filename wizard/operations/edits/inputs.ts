@@ -82,7 +82,7 @@ async function findMissingOriginals({ plan, dir }: Workspace): Promise<Change[]>
 
 /**
  * Lists the edits that the file phase could not complete.
- * @param steps The pending steps for DIR's files.
+ * @param steps - The pending steps for DIR's files.
  */
 export async function findRefusedInputs(workspace: Workspace, steps: readonly ApplyStep[]): Promise<readonly Change[]> {
   const { plan, dir } = workspace;

@@ -69,8 +69,8 @@ async function compareWithPlan(
 /**
  * Builds the status report from the members' responses. The cluster is healthy if all members have a leader, the same
  * cluster ID, the same member list and the planned auth state, and there is no alarm.
- * @param inventory The certificate inventory. It is collected concurrently, so that an unreachable host costs only one
- * timeout.
+ * @param inventory - The certificate inventory. It is collected concurrently, so that an unreachable host costs only
+ * one timeout.
  */
 export async function collectClusterStatus(
   workspace: Workspace,
@@ -124,7 +124,7 @@ export async function collectClusterStatus(
 
 /**
  * Builds a status report from the client's endpoints, without a plan.
- * @param installation The member installed on this machine, if it belongs to that cluster.
+ * @param installation - The member installed on this machine, if it belongs to that cluster.
  */
 export async function collectEndpointStatus(
   client: EtcdClient,

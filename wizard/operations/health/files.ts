@@ -47,7 +47,7 @@ const isAboutCertificate = ({ artifact: { kind }, action }: ApplyStep): boolean 
 
 /**
  * Returns a finding for each file that differs from the plan, and for a moved DIR.
- * @param verified The paths for which the certificate checks have a more precise finding.
+ * @param verified - The paths for which the certificate checks have a more precise finding.
  */
 export function fileProblems(drift: FileDrift, dir: string, verified: ReadonlySet<string>): DoctorFinding[] {
   const differences = drift.steps.flatMap((step): DoctorFinding[] => {

@@ -35,7 +35,7 @@ function memberProblem(member: MemberReport, repair: Hint): DoctorFinding | unde
 
 /**
  * Returns findings for members that are down or diverged, for a missing leader, and for alarms.
- * @param repair The hint for problems whose cause is unknown.
+ * @param repair - The hint for problems whose cause is unknown.
  */
 export function availabilityProblems(members: readonly MemberReport[], repair: Hint): DoctorFinding[] {
   const states = members.map((member) => ({

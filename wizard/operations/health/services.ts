@@ -75,7 +75,7 @@ async function observeRenewal(
 /**
  * Checks certificate renewal and the portal. It omits what it can't observe because of damaged files, which other
  * checks report.
- * @param responds Resolves to whether any member responds.
+ * @param responds - Resolves to whether any member responds.
  */
 export async function observeServices(
   plan: Plan,

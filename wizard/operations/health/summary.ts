@@ -41,7 +41,7 @@ export function summarizeHealth(health: Health, now: Date): HealthSummary {
 
 /**
  * Lists the problems that are visible without DIR. Pure.
- * @param installation The member installed on this machine, if any.
+ * @param installation - The member installed on this machine, if any.
  */
 export function findEndpointProblems(
   report: StatusReport,

@@ -63,7 +63,7 @@ function backupCopyProblems(
 
 /**
  * Reports failed upkeep and late backups on the hosts.
- * @param prefix The name prefix of the systemd units on the hosts.
+ * @param prefix - The name prefix of the systemd units on the hosts.
  */
 export function hostUpkeepProblems(
   { hostUpkeep, hostUpkeepError, certificates, members }: StatusReport,

@@ -89,7 +89,7 @@ export async function recordSettingsChanges(workspace: Workspace): Promise<void>
 /**
  * Whether the member started before its settings last changed, and so needs a restart. An edit that was undone needs no
  * restart, unless the member started in between and may have read it.
- * @param startedAt When the member started, in Unix seconds.
+ * @param startedAt - When the member started, in Unix seconds.
  */
 export async function hasStartedBeforeChange(dir: string, member: string, startedAt = 0): Promise<boolean> {
   const start = startedAt + startTimeErrorSeconds;

@@ -35,7 +35,7 @@ export async function compareMemberLists(
 
 /**
  * Compares a member list with the plan.
- * @param live The cluster's member list. If it is undefined, no differences are found.
+ * @param live - The cluster's member list. If it is undefined, no differences are found.
  */
 export function findMemberDifferences(plan: Plan, live: readonly MemberInfo[] | undefined): MemberDifferences {
   if (live === undefined) return { unplanned: [], absent: [] };

@@ -35,9 +35,10 @@ export const withMembershipLock = <Result>(workspace: Workspace, work: () => Pro
   });
 
 /**
- * Adds a member to a running cluster: first as a learner, which does not count for the quorum, then as a voter once it is up to date.
- * Each step checks what is left to do, so a repeated call continues.
- * @throws WizardError `plan-refused`, `busy`, `host-unfit`, `unhealthy` · ClusterError if the cluster rejects it
+ * Adds a member to a running cluster: first as a learner, which does not count for the quorum, then as a voter once it
+ * is up to date. Each step checks what is left to do, so a repeated call continues.
+ * @throws {@link WizardError} `plan-refused`, `busy`, `host-unfit`, `unhealthy`
+ * @throws {@link ClusterError} if the cluster rejects it
  */
 export const addMember = (workspace: Workspace, wanted: NewMember, options: MembershipOptions): Promise<JoinOutcome> =>
   withMembershipLock(workspace, async () => {

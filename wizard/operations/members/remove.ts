@@ -82,7 +82,7 @@ export function rejectPortalHostRemoval({ portal }: Plan, name: string): void {
 /**
  * Removes a member from the cluster's member list. Safe to repeat. It throws `unhealthy` if the cluster would lose
  * quorum.
- * @param asked The members to send the request to.
+ * @param asked - The members to send the request to.
  * @returns Whether the cluster had the member.
  */
 export function removeFromCluster(workspace: Workspace, name: string, asked: readonly Member[]): Promise<boolean> {

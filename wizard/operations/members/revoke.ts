@@ -24,7 +24,7 @@ function validCertificates(ledger: Ledger, name: string, now: Date): readonly Le
 /**
  * Revokes the certificates of the named members, except the peer certificates of abandoned hosts. Without those, hosts
  * that return can't learn of their removal, and may form a second cluster.
- * @param abandoned The members that are being abandoned now. Members abandoned earlier are recorded in DIR.
+ * @param abandoned - The members that are being abandoned now. Members abandoned earlier are recorded in DIR.
  */
 export async function revokeMemberCertificates(
   workspace: Workspace,

@@ -45,7 +45,7 @@ export const hadBackgroundPortal = async (dir: string): Promise<boolean> => (awa
 
 /**
  * Waits until the portal responds, or until the start timeout has passed.
- * @param isStarting Return false from it to end the wait early.
+ * @param isStarting - Return false from it to end the wait early.
  * @returns Whether the portal responds.
  */
 export async function waitForPortal(

@@ -14,7 +14,7 @@ export type GroupRolesUpload = 'uploaded' | 'skipped' | 'failed';
 /**
  * Uploads `portal.signIn.roles` and `blocked`. It does not ask for confirmation, because the store already has these
  * changes.
- * @param isOutdated Whether the portal reported outdated settings. If the portal does not respond, its host is
+ * @param isOutdated - Whether the portal reported outdated settings. If the portal does not respond, its host is
  * inspected instead.
  */
 export async function uploadGroupRoles(workspace: Workspace, isOutdated: boolean): Promise<GroupRolesUpload> {

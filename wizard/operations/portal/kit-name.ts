@@ -9,7 +9,7 @@ export const kitFolderSuffix = (address: string): string => hash('sha256', addre
 
 /**
  * Returns the name of a kit's folder on the user's machine, such as `prod-ann-3f2a`.
- * @param address The portal's URL, or the kit's endpoints if it is not from a portal.
+ * @param address - The portal's URL, or the kit's endpoints if it is not from a portal.
  */
 export const kitFolderName = (cluster: string, user: string, address: string): string =>
   `${cluster}-${user}-${kitFolderSuffix(address)}`;

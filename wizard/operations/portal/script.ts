@@ -24,7 +24,7 @@ export function withShellVariables(script: string, values: Readonly<Record<strin
 
 /**
  * Returns a shell script that does the same as `quorate join`.
- * @param path The portal path under which the script sends the code or token, and the public key.
+ * @param path - The portal path under which the script sends the code or token, and the public key.
  */
 export const joinScript = (
   target: PortalAddress,

@@ -53,7 +53,7 @@ function compare(later: BackupFacts, earlier: BackupFacts, restores: readonly Pa
 
 /**
  * Judges a later backup that has a lower revision, when the two are not known to be from different clusters.
- * @param restore The last restore between the two backups, if any.
+ * @param restore - The last restore between the two backups, if any.
  */
 function explainLowerRevision({ stamp }: BackupFacts, earlier: BackupFacts, restore: PastRestore | undefined): Verdict {
   if (stamp === undefined) return restore === undefined ? 'unknown' : 'recent';
@@ -65,7 +65,7 @@ function explainLowerRevision({ stamp }: BackupFacts, earlier: BackupFacts, rest
 
 /**
  * Selects the backup with the most recent data, or reports two backups that can't be ordered.
- * @param backups The candidates, sorted by the time in their names, latest first.
+ * @param backups - The candidates, sorted by the time in their names, latest first.
  */
 export function selectBackup(
   backups: readonly [BackupFacts, ...BackupFacts[]],

@@ -85,7 +85,7 @@ export async function readSnapshotStamp({ plan, signal }: Workspace, file: strin
 
 /**
  * Whether a backup is from a cluster with another name, judging by its file name and the hosts' reports in it.
- * @param records The backup's keys and values below `upkeepPrefix`.
+ * @param records - The backup's keys and values below `upkeepPrefix`.
  */
 export function isOfOtherCluster(cluster: string, path: string, records: ReadonlyMap<string, string>): boolean {
   const name = plainName(path);

@@ -210,7 +210,7 @@ async function findPath(
  * Chooses and verifies the backup to recover from. Of several backups, it chooses the one with the most recent data. If
  * the backup with the latest name can't be read, the operator has to name another. It throws `files-refused` if no
  * usable backup is found, or `usage` if a backup needs `identity`.
- * @param place A backup, or a folder of backups. Defaults to the plan's backup folder and the hosts.
+ * @param place - A backup, or a folder of backups. Defaults to the plan's backup folder and the hosts.
  */
 export async function chooseBackup(
   workspace: Workspace,

@@ -122,7 +122,7 @@ const keyPairFiles = [
 
 /**
  * Retires the members' keys and revokes their certificates. The next apply creates new keys.
- * @param notified The members whose peer certificates stay valid, as do any that an earlier recovery spared.
+ * @param notified - The members whose peer certificates stay valid, as do any that an earlier recovery spared.
  * @returns The certificates that stay valid.
  */
 export async function revokeMemberKeys(

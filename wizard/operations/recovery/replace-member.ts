@@ -20,7 +20,8 @@ const finishesStarting = async (workspace: Workspace, member: Member): Promise<b
 
 /**
  * For members that the user installs: what an earlier call has left of this replacement.
- * @returns undefined if there is a member to discard @throws WizardError `answer-refused` for a healthy one
+ * @returns undefined if there is a member to discard
+ * @throws {@link WizardError} `answer-refused` for a healthy one
  */
 async function continueReplacement(
   workspace: Workspace,
@@ -54,7 +55,10 @@ interface ReplaceOptions extends MembershipOptions, Pick<RecoveryRequest, 'revie
   readonly agree?: () => Promise<void>;
 }
 
-/** Replaces a member by an empty one, which may have another address. @throws like `recoverCluster` */
+/**
+ * Replaces a member by an empty one, which may have another address.
+ * @throws The errors of `recoverCluster`
+ */
 export const replaceMember = (workspace: Workspace, member: Member, options: ReplaceOptions): Promise<JoinOutcome> =>
   withMembershipLock(workspace, async () => {
     const { plan, dir, runtime } = workspace;

@@ -10,7 +10,7 @@ import { findResponders } from './live-clusters.js';
 
 /**
  * Describes what `quorate recover` still has to do, or returns undefined if there is nothing.
- * @param absent The members of the plan that the running cluster lacks.
+ * @param absent - The members of the plan that the running cluster lacks.
  */
 export async function findUnfinishedRecovery(
   workspace: Workspace,

@@ -15,7 +15,7 @@ export function restoreByHandSteps({ plan }: Pick<Workspace, 'plan'>): readonly 
 
 /**
  * Explains how to repair members that Quorate does not start.
- * @param hasQuorum Whether the cluster has a quorum, in which case no backup is needed.
+ * @param hasQuorum - Whether the cluster has a quorum, in which case no backup is needed.
  */
 export function unmanagedHint(workspace: Workspace, hasQuorum: boolean): Hint {
   const restart = workspace.runtime.texts.restartMember();

@@ -31,8 +31,8 @@ const serverProbe = (host: string) => ({
 
 /**
  * Issues a client certificate that is valid for a day.
- * @param folder The issuing CA's folder in DIR.
- * @param host If given, the certificate is also a server certificate for this host.
+ * @param folder - The issuing CA's folder in DIR.
+ * @param host - If given, the certificate is also a server certificate for this host.
  */
 export const issueProbeCertificate = (
   opener: AuthorityContext & { readonly plan: Plan },

@@ -206,7 +206,7 @@ async function installAndTest(options: RotateOptions, install: InstallNextCa): P
 
 /**
  * Refuses a supplied CA that differs from the new CA of the rotation in progress.
- * @param folder The folder of that rotation's new CA.
+ * @param folder - The folder of that rotation's new CA.
  */
 async function refuseOtherCa({ dir, supplied }: RotateOptions, folder: string): Promise<void> {
   if (supplied === undefined || (await hasCa(dir, folder, supplied))) return;
@@ -266,7 +266,7 @@ async function activateNext(options: RotateOptions): Promise<void> {
 
 /**
  * Gives clients certificates from the new CA.
- * @param reachable False if the old CA is invalid, so that no request can reach the members.
+ * @param reachable - False if the old CA is invalid, so that no request can reach the members.
  */
 async function replaceKits(options: RotateOptions, reachable: boolean): Promise<void> {
   const { plan, dir, signal, report } = options;

@@ -19,7 +19,7 @@ const handshakeTimeoutMs = 30_000;
 
 /**
  * Runs a TLS handshake in which both sides use `options` and verify each other's chain.
- * @param path The path for the Unix socket.
+ * @param path - The path for the Unix socket.
  */
 async function connectToSelf(options: SecureContextOptions, path: string, signal: AbortSignal): Promise<void> {
   const server = createServer({ ...options, requestCert: true }, (socket) => socket.on('error', () => {}).end('ok'));

@@ -35,7 +35,7 @@ const maxDivergedCopies = 8;
 /**
  * Finds the newest copies that are signed by a key with one of the `fingerprints`. It throws `files-refused` if there
  * is no such copy, or if the newest is damaged.
- * @param place A copy, or a folder that contains copies.
+ * @param place - A copy, or a folder that contains copies.
  */
 export async function findLatestDirCopies(
   { report }: Pick<Session, 'report'>,

@@ -149,7 +149,7 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
 /**
  * Whether to store a copy of DIR after a command failed, since the command may have recorded a revocation. An outdated
  * DIR or a refused plan must not replace the newest copy, and a refusal that changed nothing needs no copy.
- * @param before The digest of DIR when the command began.
+ * @param before - The digest of DIR when the command began.
  */
 async function storesAfterFailure(error: unknown, dir: string, before: string | undefined): Promise<boolean> {
   const code = error instanceof WizardError ? error.code : undefined;

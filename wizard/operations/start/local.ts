@@ -110,7 +110,7 @@ const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({
 
 /**
  * Starts the stopped members, waits until they are ready, and restarts those whose settings have changed.
- * @param plan The plan with the current addresses of members that will be moved.
+ * @param plan - The plan with the current addresses of members that will be moved.
  */
 async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<StartupResult> {
   const options = { ...target, plan, begins: target.newCluster === true || !(await hasBegun(target)) };

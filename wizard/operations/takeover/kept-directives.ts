@@ -71,7 +71,7 @@ function filterDirectives(all: UnitDirectives | undefined, isWanted: DirectiveFi
 
 /**
  * Moves the directives that all members have in common to the cluster level, so that later members get them too.
- * @param changed The plan entries of the members that are taken over.
+ * @param changed - The plan entries of the members that are taken over.
  */
 export function shareDirectives(plan: Plan, changed: readonly Member[]) {
   const all = plan.members.map((member) => changed.find(({ name }) => name === member.name) ?? member);

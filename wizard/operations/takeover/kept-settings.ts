@@ -104,7 +104,7 @@ function findUnusable(plan: Plan, settings: Settings, version: string): Readonly
 /**
  * Copies the old settings that can be kept into the member's plan entry, and returns an outcome for each. A value in
  * the plan takes precedence over the old value.
- * @param version The etcd version after the takeover.
+ * @param version - The etcd version after the takeover.
  */
 export function accountForSettings(plan: Plan, before: Member, old: readonly OldSetting[], version: string): Account {
   const ofUnit = accountForDirectives(plan, before, old.filter(isUnitSetting));

@@ -50,7 +50,7 @@ const implicitVariables =
 
 /**
  * Converts the process's environment to settings.
- * @param unit The unit's text. Variables that it expands are skipped, because the resulting flags already cover them.
+ * @param unit - The unit's text. Variables that it expands are skipped, because the resulting flags already cover them.
  */
 export function fromEnvironment(assignments: readonly string[], unit: string): OldSetting[] {
   const expanded = new Set(unit.match(/(?<=\$\{?)\w+/g));
@@ -107,7 +107,7 @@ function linesInEffect(name: string, earlier: readonly string[], value: string):
 
 /**
  * Returns the unit's directives that Quorate's unit has no equivalent for.
- * @param text The unit, followed by its drop-ins.
+ * @param text - The unit, followed by its drop-ins.
  */
 export function fromUnit(text: string): OldSetting[] {
   const joined = text.replace(/^[ \t]*[#;].*\n/gm, '').replace(/\\\r?\n/g, ' ');

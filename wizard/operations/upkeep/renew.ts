@@ -158,7 +158,7 @@ export function previewRenewal({ report }: Workspace, { files, hosts }: PlannedR
 
 /**
  * Renews the planned certificates, in DIR and on kubeadm's hosts.
- * @param days The new validity. Defaults to the plan's.
+ * @param days - The new validity. Defaults to the plan's.
  */
 export async function renewCertificates(
   workspace: Workspace,

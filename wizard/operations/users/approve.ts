@@ -82,7 +82,7 @@ const normalized = (fingerprint: string): string => fingerprint.replace(/\s/g, '
 
 /**
  * Checks that the request's key has the fingerprint that the user reported.
- * @param told The short fingerprint, or the full fingerprint in the form `SHA256:…`.
+ * @param told - The short fingerprint, or the full fingerprint in the form `SHA256:…`.
  */
 export function checkFingerprint(csr: Pick<CertificateRequest, 'publicKey' | 'where'>, told: string): void {
   const { fingerprint, spoken } = fingerprintsOf(csr);

@@ -152,7 +152,7 @@ async function change(workspace: Workspace, name: string, password: string): Pro
 
 /**
  * Replaces a password in the store and in the user's client kit, and tests it at every member. Safe to repeat.
- * @param password A password that has already been validated. By default, one is generated.
+ * @param password - A password that has already been validated. By default, one is generated.
  */
 export const changePassword = (
   workspace: Workspace,

@@ -129,7 +129,7 @@ function findExtensibleRole(
 
 /**
  * Grants permissions through one of the user's own roles.
- * @param existing The role to extend. If it is undefined, a role is created.
+ * @param existing - The role to extend. If it is undefined, a role is created.
  * @returns The role's name.
  */
 function grantThroughRole(

@@ -33,7 +33,8 @@ export interface GrantResult extends AccessResult {
 
 /**
  * Returns a probe that checks the user's permissions at a member.
- * @param findWrong Receives what the member allows the user, and returns the permissions that are missing or left over.
+ * @param findWrong - Receives what the member allows the user, and returns the permissions that are missing or left
+ * over.
  */
 function permissionsProbe(
   user: string,
@@ -86,7 +87,7 @@ async function readState(workspace: Workspace, { user, permissions }: GrantReque
 
 /**
  * Grants roles or permissions to a user, and verifies them at every member.
- * @param isPermanent Confirms that the grant has no end date, which suppresses the warning about that.
+ * @param isPermanent - Confirms that the grant has no end date, which suppresses the warning about that.
  * @throws {@link WizardError} `answer-refused` if the grant is refused, or `not-running` if the store does not respond.
  */
 export async function grantAccess(

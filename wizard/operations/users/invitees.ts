@@ -149,7 +149,7 @@ function replaceAccess(decision: AccessDecision, invitee: Invitee): void {
 
 /**
  * Refuses a name that is invalid, is root, or belongs to a user outside the plan whose roles this would change.
- * @param owner Where the roles of an existing user with this name come from, if not from the plan.
+ * @param owner - Where the roles of an existing user with this name come from, if not from the plan.
  */
 function checkName(invitee: Invitee, owner: Owner | undefined): void {
   const { name } = invitee;

@@ -70,7 +70,7 @@ export async function writePackedKit(dir: string, name: string, file: string): P
 
 /**
  * Packs the kits of several users. If one fails, the files that were already written are deleted.
- * @param files The output file for each user.
+ * @param files - The output file for each user.
  * @returns The passphrase for each user.
  */
 export async function writePackedKits(

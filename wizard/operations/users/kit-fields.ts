@@ -15,7 +15,7 @@ type KitFields = Omit<User, 'name' | 'roles' | 'until' | 'password'>;
 /**
  * Reads the fields that the user's kit was written with. A field that is not returned counts as unset until the plan is
  * applied.
- * @param planned The user's entry in the plan, unless an edit has deleted it.
+ * @param planned - The user's entry in the plan, unless an edit has deleted it.
  * @returns Undefined if the user has no complete kit.
  */
 export async function readKitFields(dir: string, name: string, planned?: User): Promise<KitFields | undefined> {

@@ -142,7 +142,7 @@ function refuseInvitedUser(plan: Plan, name: string): void {
 
 /**
  * Decides the changes for `user add`. Several users share one role, which is named after the first.
- * @param fields Further fields for each user's entry.
+ * @param fields - Further fields for each user's entry.
  */
 export function decideNewUsers(
   state: AccessState,

@@ -58,7 +58,7 @@ export const withoutStoredPermissions = (
 /**
  * Finds the permissions that would still give revoked access, since the store can't exclude keys from a range. Narrower
  * permissions within a revoked permission are no conflict, because they were granted separately.
- * @param all The permissions in which to look for the revoked permissions.
+ * @param all - The permissions in which to look for the revoked permissions.
  */
 export function findConflicts(
   held: readonly Permission[],

@@ -25,7 +25,7 @@ async function requireUnusedNames(workspace: Workspace, names: readonly string[]
 
 /**
  * Revokes the credentials that former users have for these names. Call it before the new users are added to the plan.
- * @param issuedBy With `portal`, certificates from `quorate cert issue` do not count, as in `revokeFormerHolders`.
+ * @param issuedBy - With `portal`, certificates from `quorate cert issue` do not count, as in `revokeFormerHolders`.
  */
 export async function revokeAccessOfReusedNames(
   workspace: Workspace,

@@ -79,7 +79,7 @@ export function sendPortalRequest(
   });
 }
 
-/** @throws WizardError `not-running` if it is not from a portal, such as from a proxy in front of it */
+/** @throws {@link WizardError} `not-running` if it is not from a portal, such as from a proxy in front of it */
 export function parseResponse<Result>(
   { url }: PortalAddress,
   { status, body }: RawResponse,
@@ -94,7 +94,7 @@ export function parseResponse<Result>(
   }
 }
 
-/** @throws WizardError `not-invited`, `busy` or `usage`, with the portal's message */
+/** @throws {@link WizardError} `not-invited`, `busy` or `usage`, with the portal's message */
 export async function requestPortalJson<Result>(
   target: PortalAddress,
   path: string,

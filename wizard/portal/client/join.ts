@@ -50,7 +50,10 @@ export interface JoinOptions {
   readonly waiting: (fingerprint: string) => void;
 }
 
-/** In the order in which they are written: the first one marks the folder as this portal's, and the last one the kit as complete. */
+/**
+ * In the order in which they are written: the first one marks the folder as this portal's, and the last one the kit as
+ * complete.
+ */
 const kitFilesOf = (name: string): readonly string[] => [
   'portal.url',
   'portal.pub',
@@ -95,7 +98,9 @@ export async function chooseKitFolder(cluster: string, name: string, target: Por
   return resolve(named);
 }
 
-/** @throws WizardError `usage`, `files-refused` unless the folder has no kit, or one that this one may replace */
+/**
+ * @throws {@link WizardError} `usage`, `files-refused` unless the folder has no kit, or one that this one may replace
+ */
 async function checkFolder(folder: string, name: string, target: PortalAddress): Promise<void> {
   if (userNameRule(name) !== undefined) throw new WizardError('usage', `the portal sent an invalid name: ${name}`);
   const reused = [`${name}.key`, `${name}.key.new`, 'on-renew.sh'].map((file) => join(folder, file));
@@ -128,7 +133,10 @@ export const readDeviceId = (folder: string, name: string): Promise<string | und
 export const hasPendingKey = async (folder: string, name: string): Promise<boolean> =>
   userNameRule(name) === undefined && pathExists(await pendingKeyPath(folder, name));
 
-/** Creates a key, gets its certificate, and writes the client kit, also over an earlier one. Continues with the same key after an interruption. */
+/**
+ * Creates a key, gets its certificate, and writes the client kit, also over an earlier one. Continues with the same key
+ * after an interruption.
+ */
 export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
   const { name, folder, target, id, proof, device, signal } = options;
   await checkFolder(folder, name, target);
@@ -158,7 +166,7 @@ export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
 
 /**
  * The kit of a used invitation, if it is the one in the folder. Writes nothing, because it may have been renewed since.
- * @throws WizardError `not-invited` if the invitation was used for another key
+ * @throws {@link WizardError} `not-invited` if the invitation was used for another key
  */
 export async function confirmJoinedKit(options: Omit<JoinOptions, 'device' | 'waiting'>): Promise<JoinedKit> {
   const { name, folder, target, id, proof, signal } = options;
@@ -171,7 +179,10 @@ export async function confirmJoinedKit(options: Omit<JoinOptions, 'device' | 'wa
   return requestPortalJson(target, `/join/${id}/certificate`, { ...proof, key }, signal);
 }
 
-/** Exchanges a job's OIDC token for a kit. @param folderOf chooses its folder */
+/**
+ * Exchanges a job's OIDC token for a kit.
+ * @param folderOf - chooses its folder
+ */
 export async function joinAsJob(
   target: PortalAddress,
   token: string,

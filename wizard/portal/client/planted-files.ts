@@ -6,7 +6,9 @@ import { WizardError } from '../../errors/errors.js';
 
 const writableByOthers = 0o022;
 
-/** Root may write a kit into the folder of a service, so for root an owner counts only where others can create entries. */
+/**
+ * Root may write a kit into the folder of a service, so for root an owner counts only where others can create entries.
+ */
 async function isPlanted(path: string, uid: number): Promise<boolean> {
   const found = await lstat(path).catch(() => undefined);
   if (found === undefined || found.uid === uid || found.uid === 0) return false;
@@ -15,7 +17,7 @@ async function isPlanted(path: string, uid: number): Promise<boolean> {
 
 /**
  * An account that knows the key can sign in as the user, and one that owns the folder can replace the renewal script.
- * @throws WizardError `files-refused`
+ * @throws {@link WizardError} `files-refused`
  */
 export async function refusePlantedFiles(
   paths: readonly string[],

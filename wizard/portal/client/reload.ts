@@ -20,7 +20,10 @@ export const isReloadDue = (folder: string): Promise<boolean> => pathExists(dueM
 export const saveReloadCommand = (folder: string, command: string): Promise<void> =>
   updateKitFile(reloadFileIn(folder), `${command}${isWindows ? '\r' : ''}\n`, privateMode);
 
-/** Runs the kit's reload command, if it has one. @throws WizardError `unverified` */
+/**
+ * Runs the kit's reload command, if it has one.
+ * @throws {@link WizardError} `unverified`
+ */
 export async function runReloadCommand(folder: string): Promise<void> {
   const file = reloadFileIn(folder);
   if (!(await pathExists(file))) return;

@@ -47,10 +47,11 @@ export const renewalTimeOf = async (folder: string): Promise<Date> =>
   renewalTime(await readCertificate((await findKit(folder)).certificate));
 
 /**
- * Gets a new certificate for the key in a kit, with the current CA bundle, endpoints and address of the portal. Replaces the key
- * if the portal asks for another type.
+ * Gets a new certificate for the key in a kit, with the current CA bundle, endpoints and address of the portal.
+ * Replaces the key if the portal asks for another type.
  * @returns when it expires, and what the portal says about the user's permissions
- * @throws WizardError `not-invited` if the user or the device was removed or the certificate is too old, `signed-out`, `not-running`
+ * @throws {@link WizardError} `not-invited` if the user or the device was removed or the certificate is too old,
+ * `signed-out`, `not-running`
  */
 export async function renewKit(
   folder: string,
@@ -158,7 +159,7 @@ async function filesAfter(
   return files.set(kit.certificate, update.certificate);
 }
 
-/** @throws WizardError with the portal's message, unless the request succeeded */
+/** @throws {@link WizardError} with the portal's message, unless the request succeeded */
 function bodyOf({ name, folder }: KitFolder, target: PortalAddress, received: RawResponse): string {
   const { status, body } = received;
   if (status === 200) return body;

@@ -14,7 +14,7 @@ export interface SentRoleRequest {
   readonly contact?: string;
 }
 
-/** @throws WizardError `not-invited`, `not-running`, `busy`, `usage` */
+/** @throws {@link WizardError} `not-invited`, `not-running`, `busy`, `usage` */
 export async function requestRole(
   folder: string,
   target: PortalAddress,

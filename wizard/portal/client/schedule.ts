@@ -9,7 +9,10 @@ import { updateKitFile } from './kit-file.js';
 /** Longer than the scripts' own waits. */
 const timeoutMs = 10 * 60_000;
 
-/** The script prints its result to stderr. @returns whether a scheduler has renewed the kit */
+/**
+ * The script prints its result to stderr.
+ * @returns whether a scheduler has renewed the kit
+ */
 export async function scheduleRenewal(folder: string, signal: AbortSignal): Promise<boolean> {
   // Only code of this installation is run, not the portal's.
   for (const [file, script] of Object.entries(renewalScripts())) await updateKitFile(join(folder, file), script);

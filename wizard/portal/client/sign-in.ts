@@ -9,7 +9,7 @@ interface Shown {
 
 /**
  * Signs in from a terminal: the user types the code at the address, in any browser.
- * @throws WizardError `not-invited`, `not-running`
+ * @throws {@link WizardError} `not-invited`, `not-running`
  */
 export async function signIn(
   target: PortalAddress,

@@ -35,7 +35,9 @@ export interface EnrolmentOffer {
   readonly approve: boolean;
   /** Whether a certificate was already issued. Only the same key can fetch it again. */
   readonly used?: boolean;
-  /** False if the provider gave no refresh token, so that the user has to sign in again when the certificate expires. */
+  /**
+   * False if the provider gave no refresh token, so that the user has to sign in again when the certificate expires.
+   */
   readonly renewable?: boolean;
   /** The portal's time. With a wrong clock, the user's machine would treat certificates as expired or not yet valid. */
   readonly at: string;
@@ -96,7 +98,7 @@ const alreadyUsed = ({ method }: Invitation): EnrolmentError =>
 /** Whether no other key can take the place of the one that it has. */
 const isBoundToKey = ({ state, request }: Invitation): boolean => state === 'joined' || request !== undefined;
 
-/** @param decided with the decisions in the history, which count for an access request */
+/** @param decided - with the decisions in the history, which count for an access request */
 const isApproved = (stored: Invitation, decided: Admission): boolean =>
   stored.state === 'approved' || (stored.request !== undefined && decided.state === 'approved');
 
@@ -108,7 +110,10 @@ interface Transition {
   readonly event?: 'waiting for approval' | 'issued' | undefined;
 }
 
-/** An invitation can outlast the access of its user. @throws WizardError `not-invited` */
+/**
+ * An invitation can outlast the access of its user.
+ * @throws {@link WizardError} `not-invited`
+ */
 async function requireAccess(context: PortalContext, name: string): Promise<UserPermissions> {
   const permissions = await readUserPermissions(context, name, userRemovedError);
   if (permissions.endedAt === undefined) return permissions;
@@ -130,7 +135,10 @@ export class Enrolment {
     this.#invitations = new InvitationMethod(context, this.turns);
   }
 
-  /** Checks the code of an invitation. @throws WizardError `not-invited`, `busy` */
+  /**
+   * Checks the code of an invitation.
+   * @throws {@link WizardError} `not-invited`, `busy`
+   */
   async enter(id: string, code: string): Promise<EnrolmentOffer> {
     const context = this.#context;
     const ticket = newTicket();
@@ -162,7 +170,10 @@ export class Enrolment {
     };
   }
 
-  /** The user who has just signed in, and got this ticket for it. @throws WizardError `not-invited` */
+  /**
+   * The user who has just signed in, and got this ticket for it.
+   * @throws {@link WizardError} `not-invited`
+   */
   async signedInUser(id: string, ticket: string): Promise<string> {
     const { name, method } = await this.#invitations.authorize({ id, ticket });
     if (method !== 'sign-in') throw new EnrolmentError(`${name} has not signed in`);
@@ -176,8 +187,10 @@ export class Enrolment {
   }
 
   /**
-   * Issues a certificate for a public key, once. The same key gets the same certificate again, so that a lost response does no harm.
-   * @throws WizardError `not-invited`, `busy` · PkiError `request-refused` for a key that is too weak
+   * Issues a certificate for a public key, once. The same key gets the same certificate again, so that a lost response
+   * does no harm.
+   * @throws {@link WizardError} `not-invited`, `busy`
+   * @throws {@link PkiError} `request-refused` for a key that is too weak
    */
   async certify(admission: Admission, device: NewDevice): Promise<JoinResult> {
     const context = this.#context;
@@ -232,7 +245,7 @@ export class Enrolment {
     return invitation;
   }
 
-  /** @param known the invitation as the store has it now */
+  /** @param known - the invitation as the store has it now */
   async #transition(
     admission: Admission,
     known: Invitation,

@@ -28,7 +28,10 @@ export function requireInvitation(invitation: Invitation | undefined): Invitatio
   return invitation;
 }
 
-/** Counts a try, and checks the code of an invitation. @throws WizardError `not-invited` */
+/**
+ * Counts a try, and checks the code of an invitation.
+ * @throws {@link WizardError} `not-invited`
+ */
 async function checkCode(records: PortalRecords, id: string, code: string): Promise<Invitation> {
   if (code.length > 64) throw new EnrolmentError('a wrong code');
   // Counted before it is checked, so that several portals or a lost connection give no extra tries.

@@ -4,11 +4,11 @@ import { dummyCodeHash, newId } from '../codes.js';
 import type { PortalContext } from '../context.js';
 
 /**
- * A way to get a first certificate: an invitation, an access request, single sign-on, or the token of a CI job. Each ends in the same
- * record, an admission, for which `Enrolment` certifies one key.
+ * A way to get a first certificate: an invitation, an access request, single sign-on, or the token of a CI job. Each
+ * ends in the same record, an admission, for which `Enrolment` certifies one key.
  */
 export interface EnrolmentMethod<Proof, Result extends Admission = Admission> {
-  /** @throws WizardError `not-invited` unless the proof admits a user */
+  /** @throws {@link WizardError} `not-invited` unless the proof admits a user */
   authorize(proof: Proof): Promise<Result>;
 }
 

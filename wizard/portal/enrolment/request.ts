@@ -37,7 +37,10 @@ export const requestsDisabledError = (): EnrolmentError =>
     'ask the administrator, who can invite you or grant you a role',
   );
 
-/** Rejects a name that is not available to a new user. @throws WizardError `not-invited` */
+/**
+ * Rejects a name that is not available to a new user.
+ * @throws {@link WizardError} `not-invited`
+ */
 function checkNewName(name: string, { files: { settings } }: PortalContext): void {
   const finding = userNameRule(name);
   if (finding !== undefined)
@@ -67,7 +70,10 @@ function reasonOf(request: { readonly reason: string }): string {
   return reason;
 }
 
-/** The end of access that a form gives as a day or a time; undefined if it is empty. @throws WizardError `usage` */
+/**
+ * The end of access that a form gives as a day or a time; undefined if it is empty.
+ * @throws {@link WizardError} `usage`
+ */
 export function parseEndDate(text: string, now: Date): string | undefined {
   if (text === '') return undefined;
   if (parseExpiry(text) > now.getTime()) return new Date(parseExpiry(text)).toISOString();
@@ -82,7 +88,9 @@ export interface Requester extends Required<Pick<AccessRequestTerms, 'proof' | '
 
 const waitingTerms = { method: 'request', approve: true, state: 'waiting', lifeMs: requestLifeMs } as const;
 
-/** Records requests, which an administrator has to approve: of a newcomer for access, and of a user for another role. */
+/**
+ * Records requests, which an administrator has to approve: of a newcomer for access, and of a user for another role.
+ */
 export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
   readonly #context: PortalContext;
   readonly #turns: SerialQueue;
@@ -114,7 +122,10 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
     return { ...admission, secret };
   }
 
-  /** @returns the end of the role @throws WizardError `not-invited`, `usage`, `busy` */
+  /**
+   * @returns the end of the role
+   * @throws {@link WizardError} `not-invited`, `usage`, `busy`
+   */
   async requestRole({ name, deviceName, ...origin }: Requester, request: RoleRequest): Promise<string | undefined> {
     const context = this.#context;
     const { role } = request;

@@ -7,7 +7,7 @@ const maxWaiting = 500;
 export class SerialQueue {
   readonly #limit = pLimit(1);
 
-  /** @throws WizardError `busy` */
+  /** @throws {@link WizardError} `busy` */
   async take<Result>(work: () => Promise<Result>): Promise<Result> {
     if (this.#limit.pendingCount >= maxWaiting)
       throw new WizardError('busy', 'the portal is busy', { hint: 'try again in a minute' });

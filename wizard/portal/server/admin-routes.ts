@@ -40,7 +40,10 @@ const decisionSchema = z.object({
   reason: z.string().default(''),
 });
 
-/** @returns the administrator's name @throws WizardError `not-invited` */
+/**
+ * @returns the administrator's name
+ * @throws {@link WizardError} `not-invited`
+ */
 async function administratorOf(request: PortalRequest): Promise<string> {
   const { administrators } = request.portal;
   const ofSession = administrators.ofSession(readCookie(request, cookie));

@@ -20,7 +20,10 @@ export class AdminAuthenticator {
     this.#context = context;
   }
 
-  /** @param caller whose chain TLS has verified @throws WizardError `not-invited` for others */
+  /**
+   * @param caller - whose chain TLS has verified
+   * @throws {@link WizardError} `not-invited` for others
+   */
   async checkCertificate({ name, serial, certificate }: Caller): Promise<void> {
     const { files, register } = this.#context;
     const { records } = await this.#context.connection();
@@ -45,7 +48,10 @@ export class AdminAuthenticator {
       );
   }
 
-  /** @returns the ticket of a new session @throws WizardError `not-invited` */
+  /**
+   * @returns the ticket of a new session
+   * @throws {@link WizardError} `not-invited`
+   */
   async openSession(token: string): Promise<string> {
     const { store } = await this.#context.connection();
     const by = await redeemAdminLink(store, token, this.#context.now());
@@ -59,7 +65,10 @@ export class AdminAuthenticator {
     return this.#sessions.add({ by, sealId: store.sealId }, this.#context.now());
   }
 
-  /** Sessions end when the portal gets new keys. @returns the administrator's name */
+  /**
+   * Sessions end when the portal gets new keys.
+   * @returns the administrator's name
+   */
   ofSession(ticket: string): string | undefined {
     const session = this.#sessions.find(ticket, this.#context.now());
     return session?.sealId === recordKeyId(this.#context.files.seal) ? session.by : undefined;

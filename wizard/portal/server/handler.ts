@@ -28,7 +28,7 @@ const isFromDir = ({ files }: Portal, { headers }: IncomingMessage): boolean =>
     hash('sha256', `Bearer ${exchangeToken(files.seal)}`, 'buffer'),
   );
 
-/** @throws WizardError `usage` for one that is too large, or from another site */
+/** @throws {@link WizardError} `usage` for one that is too large, or from another site */
 async function readBody(portal: Portal, message: IncomingMessage): Promise<Buffer> {
   if (message.method !== 'POST') return Buffer.alloc(0);
   // CSRF protection: another site could use the browser's client certificate or session.

@@ -136,7 +136,7 @@ ${contactLine(files)}
 
 /**
  * It does not reveal whether there is such an invitation.
- * @param entry with the code for a user who has signed in
+ * @param entry - with the code for a user who has signed in
  */
 export const joinPage = (files: PortalFiles, entry: Pick<AdmissionCode, 'id'> & Partial<AdmissionCode>): string =>
   userPage(
@@ -166,7 +166,7 @@ ${laterSteps(files)}`,
     'join',
   );
 
-/** @throws WizardError `not-invited` unless the plan allows requests */
+/** @throws {@link WizardError} `not-invited` unless the plan allows requests */
 export async function requestPage(context: PortalContext): Promise<string> {
   const { files } = context;
   const { requests } = files.settings;
@@ -220,7 +220,7 @@ ${settings.jobs === undefined ? '' : jobs}`,
   );
 }
 
-/** @param next the provider's address, once the code is accepted */
+/** @param next - the provider's address, once the code is accepted */
 export const terminalSignInPage = (files: PortalFiles, next?: string): string =>
   userPage(
     files,
@@ -237,6 +237,9 @@ export const terminalSignInPage = (files: PortalFiles, next?: string): string =>
 export const messagePage = (files: PortalFiles, message: string): string =>
   userPage(files, html`<p role="status">${message}</p>`);
 
-/** Why a page can't be shown. @param back the path to return to */
+/**
+ * Why a page can't be shown.
+ * @param back - the path to return to
+ */
 export const errorPage = (files: PortalFiles, message: string, back = '/'): string =>
   userPage(files, html`<p role="alert">${message}</p><p><a href="${basePathOf(files.contact)}${back}">Back</a></p>`);

@@ -100,7 +100,10 @@ export class Portal implements PortalContext {
     this.administrators = new AdminAuthenticator(this);
   }
 
-  /** @throws PkiError if a file is missing or unreadable · WizardError `files-refused` if the journal is damaged */
+  /**
+   * @throws {@link PkiError} if a file is missing or unreadable
+   * @throws {@link WizardError} `files-refused` if the journal is damaged
+   */
   static async open(options: PortalOptions): Promise<Portal> {
     const portal = new Portal(options, await readPortalFiles(options.folder), await openJournal(options));
     await portal.register.load();
@@ -118,7 +121,10 @@ export class Portal implements PortalContext {
     return this.#store.get(this.#files, this.now());
   }
 
-  /** Reads its files again if any has changed. @throws like `readPortalFiles` */
+  /**
+   * Reads its files again if any has changed.
+   * @throws The errors of `readPortalFiles`
+   */
   reload(): Promise<void> {
     return this.#reloading(async () => {
       const stamp = await portalFilesStamp(this.#folder, this.#files.settings);
@@ -140,14 +146,17 @@ export class Portal implements PortalContext {
     this.jobs = jobs && new (await import('../enrolment/token.js')).TokenMethod(this);
   }
 
-  /** Revokes the roles whose end date has passed. It is cheap while there are none. @throws ClusterError */
+  /**
+   * Revokes the roles whose end date has passed. It is cheap while there are none.
+   * @throws {@link ClusterError}
+   */
   async expireGrants(): Promise<void> {
     if (this.access.hasOverdueGrants) await this.access.enforce();
   }
 
   /**
    * Rewrites the records that a restore has removed from the store, and deletes the records that are no longer needed.
-   * @throws ClusterError
+   * @throws {@link ClusterError}
    */
   async maintain(): Promise<void> {
     const { records } = await this.connection();

@@ -71,7 +71,7 @@ export const noCertificateError = (hint: string): WizardError =>
 
 /**
  * The holder of the connection's client certificate. The chain is not verified.
- * @throws WizardError `not-invited` without one
+ * @throws {@link WizardError} `not-invited` without one
  */
 export function requireCaller(
   { message }: PortalRequest,

@@ -52,7 +52,7 @@ function logCurveFailures(server: Server, portal: Portal): void {
   });
 }
 
-/** @throws WizardError `port-in-use`, `plan-refused` */
+/** @throws {@link WizardError} `port-in-use`, `plan-refused` */
 const listen = (server: Server, { host, port }: ListenAddress): Promise<void> =>
   new Promise((resolve, reject) => {
     const failed = (cause: NodeJS.ErrnoException): void => {
@@ -100,7 +100,11 @@ function repeat(intervalMs: number, work: () => Promise<void>, failed: (reason: 
   return () => clearInterval(timer);
 }
 
-/** Starts to listen. @returns a function that stops the server. @throws like `listen` */
+/**
+ * Starts to listen.
+ * @returns a function that stops the server.
+ * @throws The errors of `listen`
+ */
 export async function servePortal(portal: Portal): Promise<() => void> {
   const { log } = portal;
   const handler = new RequestHandler(portal);

@@ -130,7 +130,10 @@ export const memberLines = (members: ObservedCluster['members']): readonly strin
     return known.length === 0 ? [] : [`  ${name}: ${known.join('; ')}`];
   });
 
-/** Names the members whose data a backup replaces. A restore does not download it, so only serving members have a revision. */
+/**
+ * Names the members whose data a backup replaces. A restore does not download it, so only serving members have a
+ * revision.
+ */
 export function newerDataWarnings(
   steps: readonly RecoveryStep[],
   { members, clusters, isRestoring }: ObservedCluster,

@@ -220,7 +220,10 @@ export const findListed = <Entry extends ListedMember>(
 ): Entry | undefined =>
   list.find((entry) => entry.name === name) ?? list.find((entry) => entry.name === '' && entry.peerUrl === peerUrl);
 
-/** The entries for which the plan has no member, and that do not serve. A cluster accepts no new member while it has any. */
+/**
+ * The entries for which the plan has no member, and that do not serve. A cluster accepts no new member while it has
+ * any.
+ */
 export const strayEntries = (
   { members: list }: LiveCluster,
   members: readonly MemberState[],

@@ -22,7 +22,7 @@ const keepOnly = (kept: readonly string[], discarded: readonly string[], observe
   command: ['recover', '--replace', ...discarded],
 });
 
-/** @param unmanagedHint what to do about members that Quorate does not start */
+/** @param unmanagedHint - what to do about members that Quorate does not start */
 export function refusalError(
   { reason, subjects, others }: Refusal,
   observed: ObservedCluster,

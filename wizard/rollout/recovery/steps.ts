@@ -61,7 +61,7 @@ function discardData(situation: Situation, members: Members): RecoveryStep[] {
   ];
 }
 
-/** @param oldCluster what becomes of members that return with their data */
+/** @param oldCluster - what becomes of members that return with their data */
 function updatePlan(
   situation: Situation,
   members: Members,
@@ -87,7 +87,7 @@ const join = (situation: Situation, members: Members): RecoveryStep[] => [
   ...stepsFor(staying(situation, situation.members), 'deliver'),
 ];
 
-/** @param moved those that the running cluster knows by another address */
+/** @param moved - those that the running cluster knows by another address */
 export function startSteps(members: Members, moved: Members = []): RecoveryStep[] {
   const installed = members.filter((member) => moved.includes(member) || member.state === 'never-started');
   return [
@@ -182,7 +182,9 @@ export function copySteps(situation: Situation, rebuild: Pick<Rebuild, 'best' | 
   ];
 }
 
-/** One member becomes a cluster of its own, which the others join. Only a restore can raise the revision for Kubernetes. */
+/**
+ * One member becomes a cluster of its own, which the others join. Only a restore can raise the revision for Kubernetes.
+ */
 export function rebuildSteps(situation: Situation, rebuild: Rebuild): RecoveryStep[] {
   const { best, isMoved, isKubernetes } = rebuild;
   const others = situation.members.filter((member) => member !== best);

@@ -63,7 +63,9 @@ requires('etcd').test(
 
 const key = Buffer.from('k').toString('base64');
 
-/** What etcd's own alert rules and its Grafana dashboard read (contrib/mixin), and the types that they take for granted. */
+/**
+ * What etcd's own alert rules and its Grafana dashboard read (contrib/mixin), and the types that they take for granted.
+ */
 const readByMixin: Readonly<Record<string, string>> = {
   etcd_disk_backend_commit_duration_seconds: 'histogram',
   etcd_disk_wal_fsync_duration_seconds: 'histogram',
@@ -266,14 +268,18 @@ test('alarms, members, feature gates and failed promotions have etcd’s metric 
   ]);
 });
 
-/** What only etcd has: Go's own figures, its proxy's, its second store's, and those of bbolt and of its snapshot files. */
+/**
+ * What only etcd has: Go's own figures, its proxy's, its second store's, and those of bbolt and of its snapshot files.
+ */
 const foreign =
   /^(go_|promhttp_|etcd_grpc_proxy_|etcd_debugging_store_|etcd_debugging_snap_|etcd_snap_|etcd_debugging_disk_backend_|etcd_server_go_version)/;
 
 /** What etcd 3.5 or 3.6 has not any more. */
 const gone = /^etcd_debugging_mvcc_((delete|put|range|txn)_total|db_total_size_in_bytes)$/;
 
-/** The keys have no index apart from the store, which a compaction would hold up: only the mark moves before it begins. */
+/**
+ * The keys have no index apart from the store, which a compaction would hold up: only the mark moves before it begins.
+ */
 const missing: readonly string[] = ['etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds'];
 
 /** So that there are series of each metric that has none before it has counted something. */

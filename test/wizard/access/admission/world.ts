@@ -32,7 +32,10 @@ export const deviceOf = (key: KeyObject): { key: string } => ({
   key: createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString(),
 });
 
-/** Runs a command that may fail. @returns its messages */
+/**
+ * Runs a command that may fail.
+ * @returns its messages
+ */
 export const attempt = async ({ dir }: Site, line: string, daysAhead = 0): Promise<string> =>
   (await runHere([...line.split(' '), '--dir', dir], daysAhead)).stderr;
 

@@ -6,7 +6,7 @@ const steps = 30;
 const frequent = ['add-user', 'sign-in', 'request', 'request-role', 'grant', 'snapshot', 'restore', 'wait', 'enforce'];
 const choices = [...Object.keys(operations), ...frequent];
 
-/** @param trace is called after each step: `runHistory(seed, console.log)` shows what led to a failure */
+/** @param trace - is called after each step: `runHistory(seed, console.log)` shows what led to a failure */
 export function runHistory(
   seed: number,
   trace?: (operation: string, world: World) => void,

@@ -1,5 +1,5 @@
-// What administrators, users and accidents do. Each operation changes the model, and then calls the product as the command does.
-// It returns false if it is not possible now.
+// What administrators, users and accidents do. Each operation changes the model, and then calls the product as the
+// command does. It returns false if it is not possible now.
 
 import { clusterOperations } from './operations/cluster.js';
 import { roleOperations } from './operations/roles.js';

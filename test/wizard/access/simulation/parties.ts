@@ -1,4 +1,5 @@
-// DIR, the portal and a host's upkeep without their files and connections. Every decision and merge is the product's own.
+// DIR, the portal and a host's upkeep without their files and connections. Every decision and merge is the product's
+// own.
 
 import { desiredAccess, existsAmong, usersWithPendingDecisions } from '../../../../wizard/access/desired/desired.js';
 import { type AccessFacts, type Authorities, byName, planFacts } from '../../../../wizard/access/desired/facts.js';

@@ -6,7 +6,10 @@ import type { AccessStep } from '../../../../wizard/access/steps.js';
 import type { UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
 import type { Permission } from '../../../../wizard/client/permissions.js';
 
-/** A cluster's users and roles, and Quorate's keys in it. Values are replaced and never changed, so a snapshot is a shallow copy. */
+/**
+ * A cluster's users and roles, and Quorate's keys in it. Values are replaced and never changed, so a snapshot is a
+ * shallow copy.
+ */
 export class FakeStore {
   users = new Map<string, readonly string[]>([['root', ['root']]]);
   roles = new Map<string, readonly Permission[]>([['root', []]]);

@@ -30,7 +30,9 @@ export class World implements Surroundings {
   otherDir: FakeDir;
   groupRoles: Record<string, string[]> = { dev: ['a'], ops: ['a', 'root'] };
   isProviderDown = false;
-  /** Names of which a decision is known only to a party that is off. Until it is back, the others act on what they know. */
+  /**
+   * Names of which a decision is known only to a party that is off. Until it is back, the others act on what they know.
+   */
   readonly unsettled = new Set<string>();
   /** After a restore without the portal's journal, users of single sign-on get no role until the portal runs. */
   awaitsPortal = false;
@@ -108,7 +110,10 @@ export class World implements Surroundings {
     model.users.get(name)?.optional.add(step.role);
   }
 
-  /** Invariants 3 and 4: the store has the granted roles, and no others. @param isEnforced whether end dates were just enforced */
+  /**
+   * Invariants 3 and 4: the store has the granted roles, and no others.
+   * @param isEnforced - whether end dates were just enforced
+   */
   checkStore(isEnforced: boolean): void {
     const { model, store } = this;
     for (const name of new Set([...store.users.keys(), ...model.users.keys()]))
@@ -144,7 +149,9 @@ export class World implements Surroundings {
     }
   }
 
-  /** Invariant 11. It reads through a copy of DIR, because a report that synchronizes would hide what the others miss. */
+  /**
+   * Invariant 11. It reads through a copy of DIR, because a report that synchronizes would hide what the others miss.
+   */
   checkReport(): void {
     const { model, store, portal } = this;
     const before = [store.history, portal.history] as const;

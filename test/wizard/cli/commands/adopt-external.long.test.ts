@@ -23,7 +23,10 @@ const ownNames = 'DNS:node1,DNS:localhost,IP:127.0.0.1';
 
 const freeUrls = async (): Promise<string[]> => (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
 
-/** One etcd with kubeadm's layout. @param isK3s peers have a CA of their own, and the member's certificate has k3s's name */
+/**
+ * One etcd with kubeadm's layout.
+ * @param isK3s - peers have a CA of their own, and the member's certificate has k3s's name
+ */
 async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames) {
   const folder = temporaryFolder(t);
   const [pki, peerCa] = [join(folder, 'pki/etcd'), join(folder, 'peer-ca')];

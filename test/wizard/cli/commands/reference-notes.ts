@@ -43,7 +43,7 @@ interface Section {
   readonly has: (command: string) => boolean;
 }
 
-/** @param words the first words of its commands */
+/** @param words - the first words of its commands */
 const group = (title: string, ...words: readonly string[]): Section => ({
   title,
   has: (command) => words.includes(command.split(' ')[0] ?? ''),

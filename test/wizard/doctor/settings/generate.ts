@@ -237,7 +237,7 @@ function formatsOf(
   };
 }
 
-/** @param pki a folder with ca.crt, ca.key, m.crt and m.key */
+/** @param pki - a folder with ca.crt, ca.key, m.crt and m.key */
 export function generate(
   count: number,
   seed: number,

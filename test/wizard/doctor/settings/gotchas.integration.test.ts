@@ -9,8 +9,9 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { requires } from '../../../support/required-tools.js';
 import { examine } from './examine.js';
 
-// What people do wrong with etcd and its certificates, each made with openssl and a line of settings, and found on a machine that has
-// nothing of ours. What is only seen on members that run is in live.test.ts, strangers.test.ts and certificates/live.test.ts.
+// What people do wrong with etcd and its certificates, each made with openssl and a line of settings, and found on a
+// machine that has nothing of ours. What is only seen on members that run is in live.test.ts, strangers.test.ts and
+// certificates/live.test.ts.
 
 /** What openssl makes: usages, names, kind of key, days. */
 interface Made {

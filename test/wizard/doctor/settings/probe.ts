@@ -1,4 +1,5 @@
-// Run in a network namespace of its own: starts the command in its arguments, and prints whether etcd serves and who can read.
+// Run in a network namespace of its own: starts the command in its arguments, and prints whether etcd serves and who
+// can read.
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';

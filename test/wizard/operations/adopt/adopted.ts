@@ -38,7 +38,10 @@ export async function handMade(t: ExecutionContext, setup: Partial<Setup>) {
       t.true(code === 0 || code === 2, stderr);
       return stdout + stderr;
     },
-    /** Copies a kit out of DIR. @returns whether it can then write this key with etcdctl */
+    /**
+     * Copies a kit out of DIR.
+     * @returns whether it can then write this key with etcdctl
+     */
     async handOut(user: string, key: string): Promise<() => Promise<boolean>> {
       const folder = temporaryFolder(t);
       await cp(join(dir, 'users', user), folder, { recursive: true });

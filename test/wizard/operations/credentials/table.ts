@@ -14,7 +14,10 @@ export type Engine = 'included' | 'etcd';
 type Open = 'nothing' | 'watches' | 'connections';
 
 interface Row {
-  /** Prepares the command. @returns its arguments */
+  /**
+   * Prepares the command.
+   * @returns its arguments
+   */
   command(kit: Kit, setting: Setting): string | Promise<string>;
   /** For the kinds of users that the command applies to. */
   readonly stillWorks: Partial<Record<HolderKind, readonly string[]>>;

@@ -64,7 +64,7 @@ function installerVerdict({ plan, layout, member, release, tools }: HostCheckInp
   return { errors: textsOf('error'), warnings: textsOf('warning') };
 }
 
-/** @param lines replace the lines of `plainServer` that have their keys */
+/** @param lines - replace the lines of `plainServer` that have their keys */
 function judgeHost(lines: string, setup: Setup = {}): Verdict {
   const { engine = 'included', version = '0.1.0', libraries = ['libc.so.6'], isAdopted = false } = setup;
   const own = { ...member, ...setup.member };

@@ -17,7 +17,10 @@ const running = 'state active\nruns-at CLIENT https://10.0.0.2:2379\nruns-at PEE
 const listening = (invocation: string): string => `${running}port 0200000A:094C\ninvocation ${invocation}\n`;
 const stopped = 'state inactive\n';
 
-/** @param before what the host reports before the connections are tried @param probed what its own connection has met */
+/**
+ * @param before - what the host reports before the connections are tried
+ * @param probed - what its own connection has met
+ */
 const hostOf = (member: Member, before: string, after: string, probed: string) => ({
   facts: parseHostFacts(before),
   host: { member, run: async () => probed, inspect: async () => parseHostFacts(after) },

@@ -193,7 +193,9 @@ function started(t: ExecutionContext, program: string, ...flags: readonly string
   });
 }
 
-/** Prometheus with the files of `quorate monitoring`, and a node exporter with the metrics of certificates and backups. */
+/**
+ * Prometheus with the files of `quorate monitoring`, and a node exporter with the metrics of certificates and backups.
+ */
 async function prometheusOf(t: ExecutionContext, cluster: TestCluster, folder: string) {
   const [nodePort, port] = await freePorts(2);
   const metrics = join(folder, 'metrics');

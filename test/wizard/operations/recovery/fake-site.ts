@@ -125,7 +125,7 @@ export class FakeSite extends FakeNetwork {
     return [{ id: disk.clusterId, members, serving, outsiders, alarms: [], hasPendingAccess: this.hasPendingAccess }];
   }
 
-  /** @param read the members whose data was asked for */
+  /** @param read - the members whose data was asked for */
   observe(read: readonly string[], withBackup: boolean): ObservedCluster {
     const members = [...this.plan].map(([name, address]) => this.#observeMember(name, address, read.includes(name)));
     const inData = members.flatMap(({ stored }) => (typeof stored === 'object' ? stored.members : []));
@@ -148,7 +148,10 @@ export class FakeSite extends FakeNetwork {
     return snapshotOf(this.machineOf(source.name)?.disk ?? assert.fail('the source has no data'));
   }
 
-  /** Yields wherever the command can be killed. @throws StepFailure */
+  /**
+   * Yields wherever the command can be killed.
+   * @throws StepFailure
+   */
   *perform(step: RecoveryStep, replacements: Replacements): Generator<void> {
     if (step.kind === 'replace-data') {
       this.isRestoring = true;

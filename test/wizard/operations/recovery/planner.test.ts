@@ -1,4 +1,5 @@
-// The situations that the simulation does not produce: data that was tampered with, and clusters that split by other means.
+// The situations that the simulation does not produce: data that was tampered with, and clusters that split by other
+// means.
 
 import assert from 'node:assert';
 import test from 'ava';

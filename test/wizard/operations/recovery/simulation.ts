@@ -290,7 +290,10 @@ export class Simulation {
     }
   }
 
-  /** Checks the site after each effect of the step. @returns false if the command was killed */
+  /**
+   * Checks the site after each effect of the step.
+   * @returns false if the command was killed
+   */
   #perform(step: RecoveryStep, replacements: Replacements, budget: { left: number }): boolean {
     for (const _ of this.#site.perform(step, replacements)) {
       this.#checkOneCluster();

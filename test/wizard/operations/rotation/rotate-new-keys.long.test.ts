@@ -25,7 +25,10 @@ function sharedSecrets({ dir }: TestCluster, copy: string): readonly string[] {
   return [...secretsIn(dir)].filter(([, secret]) => leaked.has(secret)).map(([path]) => path);
 }
 
-/** A certificate for root that openssl signs with a CA key of the copy. @param issuer path without extension */
+/**
+ * A certificate for root that openssl signs with a CA key of the copy.
+ * @param issuer - path without extension
+ */
 function signedWith(issuer: string, ca: string): KitCopy {
   const [key, cert] = [`${issuer}-root.pem`, `${issuer}-root.crt`];
   const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', key];

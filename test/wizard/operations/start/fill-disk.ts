@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { connectAsRoot } from '../../../../wizard/client/client.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 
-// As a process of its own: `put DIR` puts large values until one is not acknowledged and prints how many were; `check DIR N`
-// fails unless the first N are all there.
+// As a process of its own: `put DIR` puts large values until one is not acknowledged and prints how many were;
+// `check DIR N` fails unless the first N are all there.
 
 const [what, dir = '', count = '0'] = process.argv.slice(2);
 const { plan } = parsePlanText(readFileSync(join(dir, 'quorate.yaml'), 'utf8'), 'quorate.yaml');

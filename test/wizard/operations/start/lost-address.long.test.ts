@@ -19,7 +19,10 @@ get_address() { ip address flush dev own; ip address add "$1/24" dev own; }
 ip link set lo up; ip link add own type veth peer name other; ip link set own up; ip link set other up
 get_address 198.18.0.1`;
 
-/** Runs the script in a network of its own. @returns the last line of its output */
+/**
+ * Runs the script in a network of its own.
+ * @returns the last line of its output
+ */
 async function runOnLaptop(t: ExecutionContext, script: string): Promise<string | undefined> {
   const cwd = temporaryFolder(t);
   t.teardown(() => quorate(['down', '--dir', join(cwd, 'quorate')]));

@@ -10,7 +10,10 @@ async function urlsOf(cluster: TestCluster): Promise<Map<string, readonly string
   return new Map(members.map(({ name, peerUrls, clientUrls }) => [name, [...clientUrls, ...peerUrls]]));
 }
 
-/** Gives members other ports in the plan. @returns what the cluster is to say of them */
+/**
+ * Gives members other ports in the plan.
+ * @returns what the cluster is to say of them
+ */
 async function move(cluster: TestCluster, names: readonly string[]): Promise<Map<string, readonly string[]>> {
   const expected = new Map<string, readonly string[]>();
   for (const name of names) {

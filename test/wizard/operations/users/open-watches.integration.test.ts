@@ -6,7 +6,10 @@ import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 import { done } from '../../portal/kits.js';
 
-/** Starts a watch. @returns a function that writes a value until the watch has received it */
+/**
+ * Starts a watch.
+ * @returns a function that writes a value until the watch has received it
+ */
 function watchAs(t: ExecutionContext, cluster: TestCluster, user: string): (value: string) => Promise<true> {
   const watcher = spawn('etcdctl', [...kitFlags(cluster, user), 'watch', '/app/key'], {
     stdio: ['ignore', 'pipe', 'ignore'],

@@ -40,7 +40,10 @@ export function openFolder(t: ExecutionContext, name = 'Ann Lee'): string {
   return join(parent, name);
 }
 
-/** A PATH with the system's programs and Quorate. @param replaced the script of a program, or undefined to omit it */
+/**
+ * A PATH with the system's programs and Quorate.
+ * @param replaced - the script of a program, or undefined to omit it
+ */
 export function pathWith(t: ExecutionContext, replaced: Readonly<Record<string, string | undefined>> = {}): string {
   const folder = openFolder(t, 'bin');
   const scripts = {
@@ -64,7 +67,10 @@ export interface Session {
   readonly typed?: readonly string[] | undefined;
 }
 
-/** Runs lines in the home folder. @returns all that they print */
+/**
+ * Runs lines in the home folder.
+ * @returns all that they print
+ */
 export async function paste(
   lines: string,
   { home, path, shell = 'dash', environment, typed }: Session,

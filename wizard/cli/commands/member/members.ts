@@ -147,7 +147,10 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
   await deployMembershipChange(openWorkspace({ ...context, confirm: async () => true }, removal.plan), options);
 }
 
-/** Refuses invalid names, because the name is part of the paths that are moved. @throws WizardError `usage` */
+/**
+ * Refuses invalid names, because the name is part of the paths that are moved.
+ * @throws {@link WizardError} `usage`
+ */
 function checkName(name: string): void {
   const finding = memberNameRule(name);
   if (finding !== undefined) throw usageError(finding.what);
@@ -180,7 +183,7 @@ export async function replaceMemberCommand(context: Context, given: Options<'mem
   return code;
 }
 
-/** @throws WizardError `usage` without a terminal to confirm on, `cancelled` */
+/** @throws {@link WizardError} `usage` without a terminal to confirm on, `cancelled` */
 async function agreeToNewCluster({ terminal }: Context, given: Options<'member replace'>): Promise<void> {
   if (given.forceNewCluster === true) return;
   const words = [given.name, given.address].filter((word) => word !== undefined);

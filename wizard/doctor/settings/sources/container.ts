@@ -94,7 +94,7 @@ export interface DockerRun {
   readonly command: readonly string[];
 }
 
-/** @param args those after `run` */
+/** @param args - those after `run` */
 export function parseDockerRun(args: readonly string[]): DockerRun {
   const options: [string, string][] = [];
   let at = 0;

@@ -68,7 +68,7 @@ export class SourceFiles {
     for (const { name } of given) this.#read.add(name);
   }
 
-  /** @throws WizardError `files-refused`, PkiError for a file that can't be read */
+  /** @throws {@link WizardError} `files-refused`, PkiError for a file that can't be read */
   static async open(paths: readonly string[]): Promise<SourceFiles> {
     return new SourceFiles(await Promise.all([...new Set(paths)].map(readSource)));
   }
@@ -108,7 +108,7 @@ export class SourceFiles {
 
   /**
    * Adds a file that a script writes or a ConfigMap contains.
-   * @param use `named`: it is only read if a setting names it
+   * @param use - `named`: it is only read if a setting names it
    */
   embed(container: string, path: string, content: string, use: 'always' | 'named'): void {
     if (this.#given.length >= maxFiles) {

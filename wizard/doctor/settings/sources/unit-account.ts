@@ -18,7 +18,7 @@ export interface UnitAccount {
 const mountDirectives = ['RootDirectory', 'RootImage', 'BindPaths', 'BindReadOnlyPaths'];
 const managedFolders = { StateDirectory: '/var/lib', RuntimeDirectory: '/run', CacheDirectory: '/var/cache' };
 
-/** @param values those of a directive, in order */
+/** @param values - those of a directive, in order */
 export function readUnitAccount(values: (key: string) => readonly string[]): UnitAccount | undefined {
   const last = (key: string): string => values(key).at(-1) ?? '';
   const words = (key: string): string[] => values(key).flatMap((line) => line.split(/\s+/));

@@ -27,7 +27,10 @@ interface Directive {
   readonly where: string;
 }
 
-/** The tree that a unit is installed in: '' for this machine, a folder for a copy of a host. Undefined for a single file. */
+/**
+ * The tree that a unit is installed in: '' for this machine, a folder for a copy of a host. Undefined for a single
+ * file.
+ */
 const rootOf = (path: string): string | undefined =>
   /^(.*?)(?:\/etc|\/run|\/usr\/lib|\/lib)\/systemd\/system\//.exec(path)?.[1];
 

@@ -22,7 +22,7 @@ const asInGo = (tags: Tags): Tags =>
 
 /**
  * Parses all documents as Go programs do: the last of two equal keys counts.
- * @param version etcd and Kubernetes read 1.1, in which `yes` is a boolean; Docker Compose reads 1.2
+ * @param version - etcd and Kubernetes read 1.1, in which `yes` is a boolean; Docker Compose reads 1.2
  * @returns undefined if the file is invalid, which is reported with this code
  */
 export function readYamlDocuments(

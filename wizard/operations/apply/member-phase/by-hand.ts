@@ -12,7 +12,7 @@ interface WorkByHand {
 
 /**
  * Describes how a file under /etc was changed by hand. Returns undefined if nothing suggests that it was.
- * @param isOutdated Whether DIR has changed since the last upload, which explains a missing or different file.
+ * @param isOutdated - Whether DIR has changed since the last upload, which explains a missing or different file.
  */
 function describeFile({ path, defect }: FileChange, isOutdated: boolean): string | undefined {
   if (!path.startsWith('/etc/')) return undefined;
@@ -44,7 +44,7 @@ function obstacleChange({ kind, unit, subject }: HostObstacle, member: string): 
 
 /**
  * Lists the files and units that were changed by hand on the members' hosts.
- * @param outdated The members whose files in DIR have changed since the last upload.
+ * @param outdated - The members whose files in DIR have changed since the last upload.
  */
 export function findWorkByHand(facts: readonly MemberFacts[], outdated: readonly string[]): WorkByHand {
   const changes: Change[] = [];

@@ -69,7 +69,7 @@ function describeAvailability({ list }: LiveMembers, restarted: readonly string[
 
 /**
  * Lists the restarts of the named members, as one change for each flag or unit directive that differs.
- * @param fallback The subject to use if no difference is found, because DIR already has the new settings.
+ * @param fallback - The subject to use if no difference is found, because DIR already has the new settings.
  */
 export async function restartChanges(
   workspace: Workspace,

@@ -51,7 +51,7 @@ function compareQuota(planned: string | undefined, reported: number | undefined)
 
 /**
  * Compares a running member's settings with the plan. If the member does not report them, only the quota is compared.
- * @param present The same member, with the address at which it currently responds.
+ * @param present - The same member, with the address at which it currently responds.
  */
 export async function compareRunningSettings(
   { plan, dir, runtime, engine, signal }: Workspace,

@@ -108,7 +108,7 @@ async function warnOfWithdrawnAccess(workspace: Workspace, live: LiveMembers, ap
 /**
  * Reports the changes that are still pending after a command that ran only some phases. If the cluster can't be
  * observed, it only warns.
- * @param apply The command that runs the remaining phases.
+ * @param apply - The command that runs the remaining phases.
  */
 export async function reportChangesNotInEffect(session: Session, apply: string): Promise<void> {
   try {

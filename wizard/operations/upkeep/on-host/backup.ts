@@ -84,7 +84,7 @@ function roleOf(status: MemberStatus): BackupState['role'] {
 
 /**
  * Saves or uploads a backup on this host, if one is due.
- * @param elsewhere When the host of another leader saved its last backup.
+ * @param elsewhere - When the host of another leader saved its last backup.
  */
 export async function backUpOnHost(
   site: HostBackupContext,

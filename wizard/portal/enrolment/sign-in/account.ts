@@ -24,24 +24,36 @@ export interface OidcAccount {
   readonly userInfo?: Claims | undefined;
   readonly userInfoFailure?: string | undefined;
   readonly refreshToken?: string | undefined;
-  /** Some providers give a refresh token only after an explicit consent (OpenID Connect Core 11). Others refuse to ask for it. */
+  /**
+   * Some providers give a refresh token only after an explicit consent (OpenID Connect Core 11). Others refuse to ask
+   * for it.
+   */
   readonly needsConsent?: boolean;
 }
 
 export const claimsOf = ({ idToken, userInfo }: OidcAccount): Claims => ({ ...idToken, ...userInfo });
 
-/** Why an account gets no access. @param reason for the log; the user is told `what` only */
+/**
+ * Why an account gets no access.
+ * @param reason - for the log; the user is told `what` only
+ */
 export const noAccessError = (
   reason: string,
   what = "your account can't get access here",
   hint = 'ask the cluster administrator to check the portal log for the reason',
 ): WizardError => new WizardError('not-invited', what, { reason, hint });
 
-/** Why a certificate is not renewed. @param reason for the log */
+/**
+ * Why a certificate is not renewed.
+ * @param reason - for the log
+ */
 export const signedOutError = (reason: string): WizardError =>
   new WizardError('signed-out', 'your account no longer has access, or you have to sign in again', { reason });
 
-/** The user name of an account. @throws WizardError `not-invited` */
+/**
+ * The user name of an account.
+ * @throws {@link WizardError} `not-invited`
+ */
 export function userNameFromClaims(
   account: OidcAccount,
   { signIn, nameConstraints }: Pick<PortalFile, 'signIn' | 'nameConstraints'>,
@@ -62,7 +74,10 @@ export function userNameFromClaims(
   return name;
 }
 
-/** Some providers, such as Amazon Cognito, send the claim as a string. @throws WizardError `not-invited` */
+/**
+ * Some providers, such as Amazon Cognito, send the claim as a string.
+ * @throws {@link WizardError} `not-invited`
+ */
 function checkVerified(address: string, claim: unknown, isAssumed: boolean): void {
   if (claim === true || claim === 'true') return;
   if (claim !== undefined)
@@ -87,7 +102,7 @@ const hasOverage = (claims: Claims, path: string): boolean =>
 /**
  * Many providers omit the claim for a user without groups, so a missing claim means no groups, unless its source (ID
  * token or userinfo) is missing too.
- * @param lastFrom where the groups were the last time
+ * @param lastFrom - where the groups were the last time
  * @returns the groups, or why they are unknown
  */
 export function groupsFromClaims(

@@ -74,7 +74,10 @@ export class SignInFlows {
     };
   }
 
-  /** Starts a browser's sign-in for the terminal that shows this code. @throws WizardError `not-invited` */
+  /**
+   * Starts a browser's sign-in for the terminal that shows this code.
+   * @throws {@link WizardError} `not-invited`
+   */
   startForTerminal(code: string): Promise<BrowserSignIn> {
     const terminal = this.#handovers.take(normalizeCode(code), this.#context.now());
     if (terminal === undefined)
@@ -88,7 +91,7 @@ export class SignInFlows {
 
   /**
    * @returns where the browser has to go once more, if the provider needs a consent; undefined if a terminal continues
-   * @throws WizardError `not-invited`, `not-running`
+   * @throws {@link WizardError} `not-invited`, `not-running`
    */
   async finish(ticket: string, search: string): Promise<AdmissionCode | BrowserSignIn | undefined> {
     const started = this.#browsers.take(ticket, this.#context.now());

@@ -58,7 +58,10 @@ export class OidcProvider {
     this.#options = options;
   }
 
-  /** Reads the provider's metadata. @returns the scopes that are requested, and whether its device flow is used */
+  /**
+   * Reads the provider's metadata.
+   * @returns the scopes that are requested, and whether its device flow is used
+   */
   async discover(): Promise<{ readonly scope: string; readonly hasDeviceFlow: boolean }> {
     const configuration = await this.#configured();
     // Entra ID allows it only for clients without a secret, and says so only after the user has signed in.
@@ -68,7 +71,7 @@ export class OidcProvider {
   }
 
   /**
-   * @param consent whether the user is asked, once more, to allow renewals
+   * @param consent - whether the user is asked, once more, to allow renewals
    * @returns the address at which the browser signs in
    */
   async start(
@@ -94,7 +97,7 @@ export class OidcProvider {
     return { address: address.href, checks };
   }
 
-  /** @param search of the address to which the provider has sent the browser */
+  /** @param search - of the address to which the provider has sent the browser */
   async finish(search: string, checks: AuthorizationChecks): Promise<OidcAccount> {
     const configuration = await this.#configured();
     const address = new URL(search, this.#options.callback);
@@ -103,7 +106,7 @@ export class OidcProvider {
     );
   }
 
-  /** @param signal ends the wait for the user */
+  /** @param signal - ends the wait for the user */
   async startDevice(signal: AbortSignal): Promise<DeviceSignIn> {
     const configuration = await this.#configured();
     // Keycloak can require PKCE here too.
@@ -124,7 +127,7 @@ export class OidcProvider {
 
   /**
    * Refreshes an account's claims.
-   * @param keep records the next refresh token, because the old one may work only once
+   * @param keep - records the next refresh token, because the old one may work only once
    * @returns undefined if the provider does not know the account any more, has disabled it, or has ended the sign-in
    */
   async refresh(

@@ -112,7 +112,7 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
   /**
    * Refreshes a user's claims from the provider, and updates their roles. Serialized per user, because a refresh token
    * may work only once.
-   * @throws WizardError `signed-out`, `not-running`
+   * @throws {@link WizardError} `signed-out`, `not-running`
    */
   refresh(name: string): Promise<void> {
     return this.#inTurn(name, () => this.#refresh(name));
@@ -131,7 +131,10 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
     return this.#settings.checkMinutes ?? defaultCheckMinutes;
   }
 
-  /** Finds the users who have left, without waiting for them to renew. @throws ClusterError */
+  /**
+   * Finds the users who have left, without waiting for them to renew.
+   * @throws {@link ClusterError}
+   */
   async checkUsers(): Promise<void> {
     const now = this.#context.now().getTime();
     const lastOf = ({ name, at, isStale }: PortalUser): number =>
@@ -241,7 +244,10 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
     throw signedOutError(reason);
   }
 
-  /** The refresh token is kept, so that a retry has the same result, and a suspended user can renew once the provider accepts it. */
+  /**
+   * The refresh token is kept, so that a retry has the same result, and a suspended user can renew once the provider
+   * accepts it.
+   */
   async #revokeRoles(person: PortalUser, reason: string, groups: string[] = []): Promise<void> {
     await applyRoles(this.#context, { ...person, roles: [], groups, failing: undefined, isStale: undefined }, reason);
     if (person.roles.length > 0) this.#context.log('lost access', { name: person.name, had: person.roles, reason });

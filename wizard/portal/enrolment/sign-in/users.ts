@@ -14,8 +14,9 @@ import type { PortalContext } from '../../context.js';
 import { noAccessError, type OidcAccount, signedOutError, userNameFromClaims } from './account.js';
 
 /**
- * The user of an account. Only issuer and subject are stable (OpenID Connect Core 5.7), so a known account keeps its name.
- * @throws WizardError `not-invited` if the name of a new one is not valid, or belongs to another user
+ * The user of an account. Only issuer and subject are stable (OpenID Connect Core 5.7), so a known account keeps its
+ * name.
+ * @throws {@link WizardError} `not-invited` if the name of a new one is not valid, or belongs to another user
  */
 export async function resolveAccountUser(
   context: PortalContext,
@@ -52,9 +53,10 @@ export async function resolveAccountUser(
 }
 
 /**
- * Saves an account, and gives its user the roles of their groups, besides those that they have requested. Safe to repeat.
- * @param reason for the history
- * @throws WizardError `not-invited` if the store lacks a role, or the name has another owner
+ * Saves an account, and gives its user the roles of their groups, besides those that they have requested. Safe to
+ * repeat.
+ * @param reason - for the history
+ * @throws {@link WizardError} `not-invited` if the store lacks a role, or the name has another owner
  */
 export function applyRoles(context: PortalContext, person: PortalUser, reason?: string): Promise<void> {
   const { access, accounts } = context;

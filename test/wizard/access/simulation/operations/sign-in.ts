@@ -15,7 +15,10 @@ const rolesOf = ({ groupRoles }: World, groups: readonly string[]): string[] => 
   ...new Set(groups.flatMap((group) => groupRoles[group] ?? [])),
 ];
 
-/** The portal's check of one user. @returns whether it succeeded */
+/**
+ * The portal's check of one user.
+ * @returns whether it succeeded
+ */
 function check(world: World, name: string, hasOtherSucceeded: boolean): boolean {
   const { portal, model } = world;
   const [user, found] = [userOf(world, name), portal.find(name)];

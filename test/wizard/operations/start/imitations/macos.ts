@@ -4,7 +4,10 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 
-/** Native packages still have to load their Linux binaries. The loader of crc32 is bundled, so only its function names it. */
+/**
+ * Native packages still have to load their Linux binaries. The loader of crc32 is bundled, so only its function names
+ * it.
+ */
 const isNativeLoader = (caller: string): boolean => /node_modules|\(node:|at node:|requireNative|isMusl/.test(caller);
 
 Object.defineProperty(process, 'platform', {
