@@ -30,7 +30,11 @@ const access = {
 const onHost = { members: [{ name: 'm1', host: '192.0.2.1' }], access };
 
 const plans: Readonly<Record<string, object>> = {
-  'members on this machine': { access, portal: { host: 'localhost' }, pki: { authority: 'intermediate' } },
+  'members on this machine': {
+    access,
+    portal: { host: 'localhost', port: 11_444 },
+    pki: { authority: 'intermediate' },
+  },
   'systemd units': {
     ...onHost,
     cluster: { name: 'demo', run: 'systemd', filesOnly: true },

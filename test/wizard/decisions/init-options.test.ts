@@ -419,7 +419,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     }),
     plans(`${filesOnly} --for http`, { access: { users: [{ name: 'http', application: 'http', password: true }] } }),
     plans(
-      '--set portal.host=127.0.0.1 portal.requests.roles={app-writer}',
+      '--set portal.host=127.0.0.1 portal.port=11443 portal.requests.roles={app-writer}',
       { portal: { requests: { roles: ['app-writer'] } } },
       3,
     ),
