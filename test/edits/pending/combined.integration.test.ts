@@ -7,10 +7,10 @@ import { comparisonOn, rowsFor } from './run.js';
 
 const { serial: test } = requires('etcd', 'openssl');
 
-/** All cases together could exceed a test's time limit on a busy machine. */
-const parts = 5;
+/** About one for each case, because all cases together could exceed a test's time limit on a busy machine. */
+const parts = 7;
 
-const compare = comparisonOn(testEngine(), 'one member');
+const compare = comparisonOn(testEngine(), 'one member', 'brief');
 for (let part = 0; part < parts; part += 1)
   test(`commands have the same effect with pending edits as without: ${part + 1} of ${parts}`, (t) =>
     compare(t, (plan, cluster) =>

@@ -1,4 +1,4 @@
-// The cases that take too long for CI. single.long.test.ts runs them on etcd.
+// Edits that need another first plan than combined.integration.test.ts has. single.long.test.ts runs them on etcd.
 
 import { testEngine } from '../../support/engines.js';
 import { requires } from '../../support/required-tools.js';

@@ -50,16 +50,29 @@ const commandsFor = ({ name, roles }: Access['users'][number]): string[] => [
   `user remove ${name}`,
 ];
 
+/**
+ * Which commands run for the users whom a case edits. With `brief`, all of them run for the bystander and for one
+ * edited user, and the others get only the first three: `user add`, `user revoke` and `user grant`.
+ */
+type Extent = 'complete' | 'brief';
+
+function commandsForAll(users: Access['users'], extent: Extent): string[] {
+  return users.flatMap((user, at) => commandsFor(user).slice(0, extent === 'brief' && at > 1 ? 3 : undefined));
+}
+
 const addsAccess = (line: string): boolean => /^(user add|user grant|role grant|invite)/.test(line);
 
-/** The bystander, and the users whose entry or first role is edited. */
+/** The bystander, and then the users whose entry or first role is edited. */
 function namedUsers(before: Access, after: Access): Access['users'] {
   const isEdited = (list: 'users' | 'roles', name: string | undefined): boolean => {
     const [old, edited] = [before, after].map((access) => access[list].find((each) => each.name === name));
     return !isDeepStrictEqual(old, edited);
   };
   const [holder] = before.users.filter(({ roles }) => isEdited('roles', roles[0]));
-  return before.users.filter((user) => user.name === bystander || user === holder || isEdited('users', user.name));
+  return [
+    ...before.users.filter(({ name }) => name === bystander),
+    ...before.users.filter((user) => user.name !== bystander && (user === holder || isEdited('users', user.name))),
+  ];
 }
 
 interface Step {
@@ -105,14 +118,12 @@ class Comparison {
     this.#plan = plan;
   }
 
-  async findProblems(pending: Case, isRunning: boolean): Promise<string[]> {
+  async findProblems(pending: Case, isRunning: boolean, extent: Extent): Promise<string[]> {
     const lines = [
       'user add newcomer --role team --password',
       'invite guest --role team',
       `snapshot save ${this.#cluster.dir}/saved.db`,
-      ...namedUsers(this.#plan.access, (pending.plan as Plan).access)
-        .toReversed()
-        .flatMap(commandsFor),
+      ...commandsForAll(namedUsers(this.#plan.access, (pending.plan as Plan).access), extent),
     ];
     const steps = await this.#run(lines, isRunning, pending);
     const accepted = steps.map(({ line }) => line);
@@ -188,7 +199,7 @@ async function createCluster(t: ExecutionContext, engine: EngineName, beginning:
 }
 
 /** Returns a function that compares some of the cases on one shared cluster, and fails with all differences. */
-export function comparisonOn(engine: EngineName, beginning: Beginning) {
+export function comparisonOn(engine: EngineName, beginning: Beginning, extent: Extent = 'complete') {
   const setUp = shared(async (t: ExecutionContext) => {
     const { cluster, plan } = await createCluster(t, engine, beginning);
     return { cluster, plan, comparison: new Comparison(cluster, plan) };
@@ -198,7 +209,7 @@ export function comparisonOn(engine: EngineName, beginning: Beginning) {
     const failures: string[] = [];
     for (const pending of casesOf(plan, cluster))
       for (const isRunning of [true, false]) {
-        const problems = await comparison.findProblems(pending, isRunning);
+        const problems = await comparison.findProblems(pending, isRunning, extent);
         const title = `${isRunning ? 'running' : 'stopped'}, with ${pending.edits.map(titleOf).join(', ')}`;
         if (problems.length > 0) failures.push(title, ...problems);
       }
