@@ -181,9 +181,11 @@ export class Terminal {
 
   /**
    * Holds back further messages for `conclude`, which prints them below the headline. A prompt, an error or the end of
-   * the command prints them earlier, so that none is lost.
+   * the command prints them earlier, so that none is lost. `--verbose` holds nothing back, so that its log shows how
+   * far a killed command got.
    */
   holdMessages(): void {
+    if (this.verbose) return;
     this.#held ??= [];
     watchPrompts(this.#onPrompt);
   }

@@ -116,7 +116,7 @@ export const recoveryOperations = {
     next: (model) => ({ ...model, copy: 'old' }),
     async run(world, [survivor = '', decision = '']) {
       await loseAllDisksBut(world, [survivor]);
-      const { code, stderr } = await world.operator.run(['recover', '--yes', ...world.releaseArgs], {
+      const { code, stderr } = await world.operator.run(['recover', '--yes', '--verbose', ...world.releaseArgs], {
         killAfter: 'created a new cluster',
       });
       if (code !== null) throw new Error(`the recovery was not interrupted: ${stderr}`);

@@ -23,7 +23,7 @@ function loseData({ at }: TestCluster, ...names: readonly string[]): void {
 
 async function killRecovery(cluster: TestCluster, after: string): Promise<void> {
   const killHook = new URL('../../../lifecycle/kill-hook.js', import.meta.url);
-  const { stderr } = await cluster.run(['recover', '--yes'], {
+  const { stderr } = await cluster.run(['recover', '--yes', '--verbose'], {
     NODE_OPTIONS: `--import=${killHook}`,
     KILL_AFTER: after,
   });
