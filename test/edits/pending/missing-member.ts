@@ -92,14 +92,17 @@ async function checkForeignMember(t: ExecutionContext, cluster: Cluster): Promis
   const first = cluster.member('m1');
   const added = { name: 'm4', host: first.host, clientPort: cluster.port('client'), peerPort: cluster.port('peer') };
   const root = connectionOf(cluster, 'root', first);
-  const succeeds = (...words: readonly string[]): Promise<unknown> =>
-    until(words.join(' '), async () => (await runEtcdctl(root, ...words)).outcome === 'allowed');
-  await succeeds('member', 'add', 'm4', '--learner', `--peer-urls=${peerUrlOf(added)}`);
+  const addLearner = ['member', 'add', 'm4', '--learner', `--peer-urls=${peerUrlOf(added)}`];
+  await until('m4 is added', async () => (await runEtcdctl(root, ...addLearner)).outcome === 'allowed');
   t.deepEqual(await revoke(cluster, 'cy'), { ...everywhere, unconfirmed: [`unverified ${peerUrlOf(added)}`] });
 
   const [, id = ''] = /^(\w+), unstarted/m.exec(await etcdctlFor(root)('member', 'list')) ?? [];
   await startByHand(cluster, added);
-  await succeeds('member', 'promote', id);
+  // With auth enabled, only etcd's leader accepts a promotion.
+  await until('m4 is promoted', async () => {
+    const promote = (member: Member) => runEtcdctl(connectionOf(cluster, 'root', member), 'member', 'promote', id);
+    return (await cluster.atEveryMember(promote)).some(({ outcome }) => outcome === 'allowed');
+  });
   await until(
     'm4 serves',
     async () => (await runEtcdctl(connectionOf(cluster, 'app', added), 'get', '/app/a')).outcome === 'allowed',
