@@ -1,39 +1,29 @@
 // The CA as the package exports it: with checked options.
 
+import { z } from 'zod';
 import * as pki from '#pki';
-import {
-  CallChecker,
-  type Check,
-  type Fields,
-  ifGiven,
-  listOf,
-  objectWith,
-  optional,
-  required,
-  text,
-  textArgument,
-} from './options.js';
+import { CallChecker, chosenBy, type Fields, objectWith, optional, required, textArgument } from './call-checker.js';
 
 const checker = new CallChecker((message, hint) => new pki.PkiError('request-refused', message, { hint }));
 
 const customProfile = objectWith<pki.CustomProfile>({
-  name: text,
-  extendedUsages: listOf(text),
-  nameKinds: listOf(text),
+  name: z.string(),
+  extendedUsages: z.array(z.string()),
+  nameKinds: z.array(z.string()),
   namesRequired: optional,
-  commonName: text,
+  commonName: z.string(),
   organization: optional,
   daysDefault: required,
   daysMax: required,
 });
 
-const profile: Check = (value, path) => (typeof value === 'string' ? undefined : customProfile(value, path));
+const profile = chosenBy((value) => (typeof value === 'string' ? z.string() : customProfile));
 
 const leafFields: Fields<Parameters<pki.Authority['recertify']>[0]> = {
   profile,
-  commonName: text,
+  commonName: z.string(),
   organization: optional,
-  names: listOf(text),
+  names: z.array(z.string()),
   optionalNames: optional,
   fallbackCommonName: optional,
   days: optional,
@@ -47,7 +37,7 @@ function checkCalls(authority: pki.Authority): pki.Authority {
     recertify: [objectWith({ ...leafFields, days: required })],
     delegate: [
       objectWith<Parameters<pki.Authority['delegate']>[0]>({
-        commonName: text,
+        commonName: z.string(),
         days: required,
         keyType: optional,
         peerDomain: optional,
@@ -60,14 +50,14 @@ function checkCalls(authority: pki.Authority): pki.Authority {
 }
 
 const createOptions = objectWith<pki.CreateAuthorityOptions>({
-  folder: text,
-  commonName: text,
+  folder: z.string(),
+  commonName: z.string(),
   organization: optional,
   passphrase: optional,
   keyType: optional,
   days: optional,
   now: optional,
-  root: ifGiven(objectWith({ commonName: text, days: required })),
+  root: objectWith({ commonName: z.string(), days: required }).optional(),
   token: optional,
   permitted: optional,
 });
@@ -88,6 +78,6 @@ export const createAuthority: typeof pki.createAuthority = checker.async(
  */
 export const openAuthority: typeof pki.openAuthority = checker.async(
   'openAuthority',
-  [textArgument('folder'), ifGiven(textArgument('passphrase'))],
+  [textArgument('folder'), textArgument('passphrase').optional()],
   async (folder, passphrase) => checkCalls(await pki.openAuthority(folder, passphrase)),
 );

@@ -1,19 +1,8 @@
 // The store client as the package exports it: with checked options.
 
+import { z } from 'zod';
 import * as cluster from '#cluster';
-import {
-  CallChecker,
-  type Check,
-  type Fields,
-  ifGiven,
-  isObject,
-  listOf,
-  objectWith,
-  optional,
-  required,
-  text,
-  textArgument,
-} from './options.js';
+import { CallChecker, chosenBy, type Fields, objectWith, optional, required, textArgument } from './call-checker.js';
 import type { AccessReport, ClientKit } from './types.js';
 
 const checker = new CallChecker((message, hint) => new cluster.ClusterError('invalid-argument', message, { hint }));
@@ -21,18 +10,21 @@ const checker = new CallChecker((message, hint) => new cluster.ClusterError('inv
 type OperationOf<Kind> = Extract<cluster.Operation, { kind: Kind }>;
 
 const callFields: Fields<cluster.CallOptions> = { signal: optional, timeoutMs: optional };
-const call = ifGiven(objectWith(callFields));
+const call = objectWith(callFields).optional();
 const keyRangeFields: Fields<cluster.KeyRange> = { key: required, end: optional };
 
-/** A key that was read can be passed on as a range, with its other fields. */
-function rangeWith<Options>(fields: Fields<Options>): Check {
-  const check = objectWith(fields);
-  return (given, path) => {
-    if (!isObject(given) || given.createRevision === undefined) return check(given, path);
-    const { value, createRevision, modRevision, version, lease, ...rest } = given;
-    return check(rest, path);
-  };
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null;
+
+function withoutStoredFields(given: unknown): unknown {
+  if (!isObject(given) || given.createRevision === undefined) return given;
+  const { value, createRevision, modRevision, version, lease, ...rest } = given;
+  return rest;
 }
+
+/** A key that was read can be passed on as a range, with its other fields. */
+const rangeWith = <Options>(fields: Fields<Options>): z.ZodType =>
+  z.preprocess(withoutStoredFields, objectWith(fields));
 
 const range = rangeWith<OperationOf<'range'>>({
   ...keyRangeFields,
@@ -51,8 +43,9 @@ const range = rangeWith<OperationOf<'range'>>({
 });
 
 const deleteRange = rangeWith<OperationOf<'delete-range'>>({ ...keyRangeFields, kind: optional, prevKv: optional });
-const keyOrRange: Check = (value, path) =>
-  typeof value === 'string' || value instanceof Uint8Array ? undefined : deleteRange(value, path);
+const keyOrRange = chosenBy((value) =>
+  typeof value === 'string' || value instanceof Uint8Array ? optional : deleteRange,
+);
 
 const put = objectWith<OperationOf<'put'>>({
   kind: required,
@@ -67,18 +60,21 @@ const put = objectWith<OperationOf<'put'>>({
 const against = objectWith({ target: required, number: optional, lease: optional, value: optional });
 const compare = rangeWith<cluster.Compare>({ ...keyRangeFields, result: required, against });
 
-const operation: Check = (value, path) => {
-  const checks = { range, put, 'delete-range': deleteRange, txn };
-  const [, check] = Object.entries(checks).find(([kind]) => isObject(value) && value.kind === kind) ?? [];
-  const hint = 'create it with putOperation, deleteOperation or rangeOperation';
-  return check === undefined ? { what: `the option "${path}" is not an operation`, hint } : check(value, path);
-};
+const noOperation = z.custom(() => false, {
+  params: { fault: 'is not an operation', hint: 'create it with putOperation, deleteOperation or rangeOperation' },
+});
 
-const txn: Check = objectWith<OperationOf<'txn'>>({
+const operation: z.ZodType = chosenBy((value) => {
+  const schemas = { range, put, 'delete-range': deleteRange, txn };
+  const [, schema] = Object.entries(schemas).find(([kind]) => isObject(value) && value.kind === kind) ?? [];
+  return schema ?? noOperation;
+});
+
+const txn = objectWith<OperationOf<'txn'>>({
   kind: optional,
-  compare: ifGiven(listOf(compare)),
-  success: ifGiven(listOf(operation)),
-  failure: ifGiven(listOf(operation)),
+  compare: z.array(compare).optional(),
+  success: z.array(operation).optional(),
+  failure: z.array(operation).optional(),
 });
 
 function checkAuthCalls({ auth }: cluster.EtcdClient): void {
@@ -87,7 +83,7 @@ function checkAuthCalls({ auth }: cluster.EtcdClient): void {
     disable: [call],
     status: [call],
     authenticate: [optional, optional, call],
-    userAdd: [optional, ifGiven(textArgument('password')), call],
+    userAdd: [optional, textArgument('password').optional(), call],
     userGet: [optional, call],
     userList: [call],
     userDelete: [optional, call],
@@ -110,11 +106,11 @@ function checkCalls(client: cluster.EtcdClient): cluster.EtcdClient {
     put: [optional, optional, call],
     delete: [keyOrRange, call],
     txn: [txn, call],
-    compact: [optional, ifGiven(objectWith({ ...callFields, physical: optional }))],
+    compact: [optional, objectWith({ ...callFields, physical: optional }).optional()],
     status: [optional, call],
     leases: [call],
     lease: [optional, call],
-    memberList: [ifGiven(objectWith({ ...callFields, serializable: optional }))],
+    memberList: [objectWith({ ...callFields, serializable: optional }).optional()],
     memberAdd: [optional, optional, call],
     memberRemove: [optional, call],
     memberUpdate: [optional, optional, call],
@@ -132,8 +128,8 @@ function checkCalls(client: cluster.EtcdClient): cluster.EtcdClient {
 }
 
 const connectOptions = objectWith<cluster.ConnectOptions & Pick<ClientKit, 'files'> & AccessReport>({
-  endpoints: listOf(text),
-  tls: ifGiven(objectWith<cluster.ClientTls>({ ca: optional, cert: optional, key: optional })),
+  endpoints: z.array(z.string()),
+  tls: objectWith<cluster.ClientTls>({ ca: optional, cert: optional, key: optional }).optional(),
   token: optional,
   sockets: optional,
   onCall: optional,

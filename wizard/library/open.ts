@@ -1,5 +1,6 @@
+import { z } from 'zod';
 import { usageError } from '../errors/usage.js';
-import { CallChecker, ifGiven, listOf, objectWith, optional, text, textArgument } from './options.js';
+import { CallChecker, objectWith, optional, textArgument } from './call-checker.js';
 import type {
   AddUserOptions,
   Cluster,
@@ -12,17 +13,17 @@ import type {
 const checker = new CallChecker(usageError);
 
 const openOptions = objectWith<OpenClusterOptions>({
-  dir: text,
+  dir: z.string(),
   plan: optional,
   caPassphrase: optional,
   onWarning: optional,
   signal: optional,
 });
-const operationOptions = ifGiven(objectWith<OperationOptions>({ signal: optional }));
-const texts = ifGiven(listOf(text));
+const operationOptions = objectWith<OperationOptions>({ signal: optional }).optional();
+const texts = z.array(z.string()).optional();
 const prefixFields = { read: texts, write: texts, readwrite: texts, signal: optional };
-const grantFields = { ...prefixFields, until: ifGiven(text) };
-const userOptions = objectWith<AddUserOptions>({ roles: texts, application: ifGiven(text), ...grantFields });
+const grantFields = { ...prefixFields, until: z.string().optional() };
+const userOptions = objectWith<AddUserOptions>({ roles: texts, application: z.string().optional(), ...grantFields });
 
 async function open(options: OpenClusterOptions): Promise<Cluster> {
   // Programs that only issue certificates or connect do not load the operations.

@@ -1,35 +1,36 @@
 // The rendering functions as the package exports them: with checked options.
 
+import { z } from 'zod';
 import * as templates from '#templates';
-import { CallChecker, ifGiven, listOf, objectWith, optional, required, text } from './options.js';
+import { CallChecker, objectWith, optional, required } from './call-checker.js';
 
 const checker = new CallChecker((message, hint) => new templates.TemplateError(message, {}, hint));
 
 const unit = objectWith<templates.MemberUnit>({
-  description: text,
+  description: z.string(),
   documentation: optional,
-  command: listOf(text),
+  command: z.array(z.string()),
   finalExitCode: optional,
   lowPort: optional,
-  environmentFile: text,
-  user: text,
+  environmentFile: z.string(),
+  user: z.string(),
   dataFolder: optional,
   writesLogs: optional,
   prefix: optional,
-  dataLink: ifGiven(text),
+  dataLink: z.string().optional(),
   checksScript: optional,
   account: optional,
-  readinessPorts: ifGiven(objectWith({ client: required, peer: optional })),
+  readinessPorts: objectWith({ client: required, peer: optional }).optional(),
   notifiesFromChild: optional,
-  directives: ifGiven(objectWith<templates.UnitDirectives>({ Unit: optional, Service: optional })),
+  directives: objectWith<templates.UnitDirectives>({ Unit: optional, Service: optional }).optional(),
 });
 
 const copies = objectWith<templates.CertificateUnits>({
-  user: text,
+  user: z.string(),
   account: optional,
-  from: text,
-  to: text,
-  files: listOf(text),
+  from: z.string(),
+  to: z.string(),
+  files: z.array(z.string()),
   prefix: optional,
 });
 
@@ -46,28 +47,28 @@ const podFields = objectWith<templates.PodFields>({
 });
 
 const pod = objectWith<templates.StaticPod>({
-  name: text,
-  component: text,
-  image: text,
-  command: listOf(text),
+  name: z.string(),
+  component: z.string(),
+  image: z.string(),
+  command: z.array(z.string()),
   variables: required,
-  certificateFolder: text,
-  dataFolder: text,
+  certificateFolder: z.string(),
+  dataFolder: z.string(),
   logFolder: optional,
   metricsPort: required,
   lowPort: optional,
-  dataLink: ifGiven(text),
-  fields: ifGiven(podFields),
+  dataLink: z.string().optional(),
+  fields: podFields.optional(),
 });
 
 const secret = objectWith<templates.TlsSecret>({
-  name: text,
+  name: z.string(),
   namespace: optional,
   // Kubernetes has a default for it.
   type: optional,
   certificatePem: optional,
   keyPem: optional,
-  caPem: text,
+  caPem: z.string(),
   extra: optional,
 });
 

@@ -62,6 +62,9 @@ test('every method of the client names an unknown option before it sends anythin
     ['put', ['k', 'v', { lease: 1n }], /unknown option "lease"/],
     ['txn', [{ compares: [] }], /unknown option "compares"/],
     ['txn', [{ success: [{ ...library.putOperation('k', 'v'), ttl: 1 }] }], /unknown option "success\[0\].ttl"/],
+    ['txn', [{ success: ['k'] }], /"success\[0\]" is not an operation/],
+    ['txn', [{ failure: [{ kind: 'put' }] }], /"failure\[0\].key" is missing/],
+    ['range', ['k'], /the argument with the options must be an object/],
     ['txn', [{ compare: [{ key, result: 'equal' }] }], /"compare\[0\].against" is missing/],
   ]);
   await allFail(t, library, 'invalid-argument', [
