@@ -223,7 +223,7 @@ export interface MemberDriver {
   installedAs?(session: Session): Promise<ClusterIdentity | undefined>;
   /** The `cluster.instance` that was deployed; empty for none. */
   deployedInstance?(dir: string): Promise<string | undefined>;
-  /** Maps each member's name to the version that its host had when it was last reached. */
+  /** Maps each member's name to the version of etcd or Quorate that its host had when it was last reached. */
   releases?(dir: string): Promise<ReadonlyMap<string, string>>;
   /** Why a member that is known to be stopped has no process, if there is no fault. */
   stopReason?(dir: string, member: string): Promise<{ readonly ended: StopReason; readonly reason: string }>;

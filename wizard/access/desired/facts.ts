@@ -41,8 +41,9 @@ export interface Authorities {
   readonly isLogCurrent: boolean;
   readonly removals: ReadonlyMap<string, Removal>;
   /**
-   * If set, the plan can't postpone or remove an end date that is in the log, except for the roles listed here by user.
-   * Commands that do not apply the whole plan set this, so that a pending edit of the plan extends no user's access.
+   * If this is set, the plan can't postpone or remove a role's end date that the access history has recorded. The map
+   * lists each user's roles that are exempt. Commands that apply only part of the plan set it, so that a pending edit
+   * extends nobody's access.
    */
   readonly redated?: ReadonlyMap<string, readonly string[]> | undefined;
   /** If set, single sign-on users get the roles that these settings assign to their last known groups. */

@@ -20,7 +20,10 @@ export interface MemberReport {
   readonly ended?: StopReason;
   /** The command that fixes the problem, if known. */
   readonly next?: string;
-  /** The arguments of the command in `next`, unless `recover` repairs the member. */
+  /**
+   * The arguments of the command in `next`. They are absent if the member is merely stopped, or if `recover` repairs
+   * it.
+   */
   readonly command?: readonly string[];
   readonly id?: string;
   readonly clusterId?: string;

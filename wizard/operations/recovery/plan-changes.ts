@@ -73,7 +73,10 @@ async function findMovedHosts(
 }
 
 export interface Amendment {
-  /** Adds the members and addresses that the plan file lacks, where that discards no data. */
+  /**
+   * This edit puts back the members that an interrupted recovery took out of the plan, and updates the addresses of
+   * hosts that have moved. Neither change discards a member's data.
+   */
   readonly edit: PlanEdit;
   readonly names: readonly string[];
   /** The replacements that are left after `edit`, which excludes hosts that have only moved. */

@@ -29,7 +29,7 @@ export interface VerifiedDirCopy {
 /** The copy to continue from, followed by those that have diverged from it. */
 export type LatestDirCopies = readonly [VerifiedDirCopy, ...VerifiedDirCopy[]];
 
-/** The limit on diverged copies, which are all held in memory. */
+/** Limits the copies of DIR that have diverged from the newest copy, because a pull holds all of them in memory. */
 const maxDivergedCopies = 8;
 
 /**

@@ -156,7 +156,7 @@ interface Goal {
   readonly context: HostContext;
   readonly request: RolloutRequest;
   readonly releaseFor: (facts: HostFacts) => Promise<Release | undefined>;
-  /** The names of the adopted members. */
+  /** The names of the adopted members that `quorate deploy` has not taken over yet, according to DIR. */
   readonly adopted: ReadonlySet<string>;
   /** Whether the members' data is replaced with restored data. */
   readonly usesRestored: boolean;
