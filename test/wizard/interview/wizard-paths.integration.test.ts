@@ -199,6 +199,16 @@ terminal.test('in a menu of names that begin with digits, a digit is part of a n
   await plain.shows(/Remove 1st/);
 });
 
+terminal.test("for files that are not installed yet, the menu's first entry writes the installers", async (t) => {
+  const dir = join(temporaryFolder(t), 'quorate');
+  const init = ['init', '127.0.0.9', '--port', '9', '--files-only', '--yes', '--dir', dir];
+  t.like(await runHere(init), { code: 0 });
+  const pane = openPane(t, command(dir));
+  await pane.shows(/What do you want to do.*\n❯ write the installers/);
+  pane.press('Enter');
+  await pane.shows(/quorate deploy --script \S+members --dir/);
+});
+
 terminal.test('on an existing cluster each task leads to a command, and back', async (t) => {
   const dir = await madeCluster(t, ['ann']);
   const pane = openPane(t, `clear; ${command(dir)}`);
