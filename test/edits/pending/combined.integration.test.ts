@@ -2,8 +2,9 @@
 
 import { testEngine } from '../../support/engines.js';
 import { requires } from '../../support/required-tools.js';
-import { combinedCases } from './cases.js';
-import { comparisonOn, rowsFor } from './run.js';
+import type { Cluster } from '../cluster.js';
+import { type Case, combinedCases } from './cases.js';
+import { clusterStates, comparisonOn, rowsFor } from './run.js';
 
 const { serial: test } = requires('etcd', 'openssl');
 
@@ -11,8 +12,10 @@ const { serial: test } = requires('etcd', 'openssl');
 const parts = 7;
 
 const compare = comparisonOn(testEngine(), 'one member', 'brief');
-for (let part = 0; part < parts; part += 1)
-  test(`commands have the same effect with pending edits as without: ${part + 1} of ${parts}`, (t) =>
-    compare(t, (plan, cluster) =>
-      combinedCases(rowsFor['one member'], plan, cluster).filter((_, at) => at % parts === part),
-    ));
+for (let part = 0; part < parts; part += 1) {
+  const casesOf = (plan: object, cluster: Cluster): Case[] =>
+    combinedCases(rowsFor['one member'], plan, cluster).filter((_, at) => at % parts === part);
+  for (const state of clusterStates)
+    test(`on a ${state} cluster, pending edits change no command's effect: ${part + 1} of ${parts}`, (t) =>
+      compare(t, casesOf, [state]));
+}

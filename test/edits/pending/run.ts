@@ -198,19 +198,26 @@ async function createCluster(t: ExecutionContext, engine: EngineName, beginning:
   return { cluster, plan };
 }
 
+export const clusterStates = ['running', 'stopped'] as const;
+type ClusterState = (typeof clusterStates)[number];
+
 /** Returns a function that compares some of the cases on one shared cluster, and fails with all differences. */
 export function comparisonOn(engine: EngineName, beginning: Beginning, extent: Extent = 'complete') {
   const setUp = shared(async (t: ExecutionContext) => {
     const { cluster, plan } = await createCluster(t, engine, beginning);
     return { cluster, plan, comparison: new Comparison(cluster, plan) };
   });
-  return async (t: ExecutionContext, casesOf: (plan: object, cluster: Cluster) => readonly Case[]): Promise<void> => {
+  return async (
+    t: ExecutionContext,
+    casesOf: (plan: object, cluster: Cluster) => readonly Case[],
+    states: readonly ClusterState[] = clusterStates,
+  ): Promise<void> => {
     const { cluster, plan, comparison } = await setUp(t);
     const failures: string[] = [];
     for (const pending of casesOf(plan, cluster))
-      for (const isRunning of [true, false]) {
-        const problems = await comparison.findProblems(pending, isRunning, extent);
-        const title = `${isRunning ? 'running' : 'stopped'}, with ${pending.edits.map(titleOf).join(', ')}`;
+      for (const state of states) {
+        const problems = await comparison.findProblems(pending, state === 'running', extent);
+        const title = `${state}, with ${pending.edits.map(titleOf).join(', ')}`;
         if (problems.length > 0) failures.push(title, ...problems);
       }
     t.is(failures.length, 0, failures.join('\n'));
