@@ -58,6 +58,14 @@ export async function copyOffSite(
   }
 }
 
+function killGroup(leader: number): void {
+  try {
+    process.kill(-leader, 'SIGKILL');
+  } catch {
+    // The group has ended, but a process that left it still holds the command's stderr.
+  }
+}
+
 /** Runs a shell command. Returns a description of its failure, or undefined if it succeeded. */
 function run(
   command: string,
@@ -78,7 +86,7 @@ function run(
       said = `${said}${text}`.slice(-maxSaid);
     });
     const end = (): void => {
-      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+      if (child.pid !== undefined) killGroup(child.pid);
       child.stderr?.destroy();
     };
     late.addEventListener('abort', end, { once: true });
