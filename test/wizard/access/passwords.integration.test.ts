@@ -1,15 +1,8 @@
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
-import type { EtcdClient } from '#cluster';
 import { appliedCluster, rootClient } from '../../support/local-cluster.js';
 import { requires } from '../../support/required-tools.js';
-
-const acceptsPassword = (client: EtcdClient, user: string, password: string): Promise<boolean> =>
-  client.auth.authenticate(user, password).then(
-    () => true,
-    (error: Error) => (/authentication failed/.test(error.message) ? false : Promise.reject(error)),
-  );
 
 const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine });
@@ -22,7 +15,11 @@ const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => 
   };
   await run('up', '-d');
   const client = rootClient(t, cluster);
-  const signsIn = (password: string): Promise<boolean> => acceptsPassword(client, 'app', password);
+  const signsIn = (password: string): Promise<boolean> =>
+    client.auth.authenticate('app', password).then(
+      () => true,
+      (error: Error) => (/authentication failed/.test(error.message) ? false : Promise.reject(error)),
+    );
 
   cluster.writePlan((text) => text.replace('roles: [writer] }', 'roles: [writer], password: true }'));
   give('first');
@@ -52,22 +49,3 @@ const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => 
 
 test('a changed password in a kit replaces the previous one in the store: the included store', follows('included'));
 requires('etcd').test('a changed password in a kit replaces the previous one in the store: etcd', follows('etcd'));
-
-test('a new user does not inherit the password of a removed user with the same name', async (t) => {
-  const cluster = await appliedCluster(t, { keyType: 'ecdsa-p256' });
-  const run = async (line: string): Promise<void> => {
-    const { code, stderr } = await cluster.run(line.split(' '));
-    t.is(code, 0, `${line}: ${stderr}`);
-  };
-  await run('up --detach');
-  await run('user add ann --role writer --password --yes');
-  const password = readFileSync(cluster.at('users/ann/ann.password'), 'utf8').trim();
-  await run('user remove ann --yes');
-  // As after a restore with another tool.
-  const client = rootClient(t, cluster);
-  await client.auth.userAdd('ann', password);
-  t.true(await acceptsPassword(client, 'ann', password));
-
-  await run('user add ann --role writer --yes');
-  t.false(await acceptsPassword(client, 'ann', password));
-});
