@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { parse, stringify } from 'yaml';
 import { testEngine } from '../support/engines.js';
 import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
@@ -101,6 +102,25 @@ serial('a mistake under access stops neither a backup nor a revocation', async (
   t.deepEqual([await reads('app'), await reads('bob')], [true, false]);
   cluster.writePlan(() => `${valid}upkeep: { backups: { encrypt: maybe } }\n`);
   t.like(await attempt('upkeep'), { code: 1 }, 'it would save a backup that is not encrypted');
+});
+
+serial('a mistake in what new certificates get stops neither a backup nor a revocation', async (t) => {
+  const { cluster, attempt, run, reads, read } = await setUp(t);
+  const valid = read('quorate.yaml');
+  t.teardown(() => cluster.writePlan(() => valid));
+  for (const name of ['cy', 'dee']) await run(`user add ${name} --role writer`);
+  const key = read('members/m1/etc/quorate/server.key');
+  const plan = parse(read('quorate.yaml'));
+  plan.members[0].keyType = 'rsa';
+  cluster.writePlan(() => stringify({ ...plan, pki: { ...plan.pki, certDays: 0, profiles: [{ name: 'ca' }] } }));
+  for (const line of ['upkeep', 'cert renew cy']) t.like(await attempt(line), { code: 1 }, line);
+  await run(`snapshot save ${temporaryFolder(t)}/saved.db`);
+  await run('cert revoke cy');
+  await run('user remove cy');
+  await run('user revoke dee writer');
+  t.false(await reads('dee'));
+  await run('user remove dee');
+  t.is(read('members/m1/etc/quorate/server.key'), key);
 });
 
 serial('each permanent grant to a temporary user gets a warning, as does an end date in a few minutes', async (t) => {

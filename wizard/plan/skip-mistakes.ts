@@ -22,10 +22,30 @@ function settingsPath(path: PlanPath): PlanPath | undefined {
   return path.slice(0, depth + (path[depth] === 'systemd' ? 3 : 2));
 }
 
-/** The user, role or section to leave out. */
+const issuingFields: readonly unknown[] = [
+  'keyType',
+  'caDays',
+  'intermediateDays',
+  'certDays',
+  'longLived',
+  'organization',
+  'profiles',
+];
+
+/** The field to leave out for a mistake that only concerns new certificates. */
+function issuingPath(path: PlanPath): PlanPath | undefined {
+  if (path[0] === 'pki' && issuingFields.includes(path[1])) return path.slice(0, 2);
+  return path[0] === 'members' && path[2] === 'keyType' ? path.slice(0, 3) : undefined;
+}
+
+/** A member's key type counts as a part of `pki`. */
+const sectionOf = (path: PlanPath): unknown => (issuingPath(path) === undefined ? path[0] : 'pki');
+
+/** The user, role, section or field to leave out. */
 function tolerablePath(path: PlanPath): PlanPath | undefined {
   if (path[0] === 'access') return path.slice(0, 3);
-  return path[0] === 'portal' || path[0] === 'upkeep' ? path.slice(0, 1) : settingsPath(path);
+  if (path[0] === 'portal' || path[0] === 'upkeep') return path.slice(0, 1);
+  return issuingPath(path) ?? settingsPath(path);
 }
 
 /** An unknown role gives no access, so the entry that names it can stay as it is. */
@@ -41,7 +61,7 @@ interface SkipOptions {
   readonly text: string;
   readonly file: string;
   readonly keyType: KeyType;
-  /** Also skips mistakes in users, roles, the portal and upkeep. */
+  /** Also skips mistakes in users, roles, the portal, upkeep and the fields for new certificates. */
   readonly isTolerant: boolean;
 }
 
@@ -58,7 +78,7 @@ export function skipMistakes(error: unknown, { text, file, keyType, isTolerant }
   while (deletions.length <= maxSkippedParts) {
     try {
       const { plan } = parsePlan(applyFieldEdits(readYamlValue(text), deletions), file, keyType, isIgnored);
-      return { plan, warnings, skipped: { error, sections: deletions.map(({ path }) => path[0]) } };
+      return { plan, warnings, skipped: { error, sections: deletions.map(({ path }) => sectionOf(path)) } };
     } catch (remaining) {
       const path = partOf(mistakesIn(remaining)[0]?.path ?? []);
       if (path === undefined) break;

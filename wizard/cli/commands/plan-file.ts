@@ -20,21 +20,24 @@ import { noteOtherKit } from './other-kit.js';
 interface ReadOptions {
   /** Also print the warnings that most commands omit. */
   readonly allWarnings?: boolean;
-  /** A section of the plan that has to be valid, even for a command that otherwise skips invalid sections. */
-  readonly needs?: keyof Plan;
+  /** Sections of the plan that have to be valid, even for a command that otherwise skips invalid sections. */
+  readonly needs?: readonly (keyof Plan)[];
 }
 
 /**
  * Reads the plan in DIR and prints its warnings. Returns undefined if there is no plan.
  * @throws {@link WizardError} `plan-refused` if the plan is invalid.
  */
-export async function findPlan(context: Context, { allWarnings, needs }: ReadOptions = {}): Promise<Plan | undefined> {
+export async function findPlan(
+  context: Context,
+  { allWarnings, needs = [] }: ReadOptions = {},
+): Promise<Plan | undefined> {
   const { dir, terminal } = context;
   const path = join(dir, planFile);
   const text = await readTextIfPresent(path);
   if (text === undefined) return undefined;
   const { plan: edited, warnings, skipped } = await parseDirPlan(context, text);
-  if (skipped?.sections.includes(needs)) throw skipped.error;
+  if (skipped !== undefined && needs.some((section) => skipped.sections.includes(section))) throw skipped.error;
   const plan = await viewPlan(context, edited);
   for (const warning of warnings) if (allWarnings || !warning.isMinor) printPlanFinding(terminal, warning);
   if (!context.hasDirOption) noteOtherKit(context, plan, 'dir');

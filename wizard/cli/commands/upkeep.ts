@@ -51,10 +51,11 @@ import { readPlanOrStandalone } from './plan-file.js';
 import { runUpkeepGuarded } from './upkeep-guard.js';
 
 /**
- * Reads the plan, and requires a valid `upkeep` section. Without that section, upkeep could delete backups that should
- * be kept, or leave new ones unencrypted.
+ * Reads the plan, and requires valid `upkeep` and `pki` sections. Without them, upkeep could delete backups that should
+ * be kept, leave new ones unencrypted, or renew certificates for too long.
  */
-const readUpkeepPlan = (context: Context): Promise<Plan> => readPlanOrStandalone(context, true, { needs: 'upkeep' });
+const readUpkeepPlan = (context: Context): Promise<Plan> =>
+  readPlanOrStandalone(context, true, { needs: ['upkeep', 'pki'] });
 
 /** Runs `quorate upkeep`. Exits with 1 if a task failed. */
 export async function upkeepCommand(context: Context, given: Options<'upkeep'>): Promise<ExitCode> {
