@@ -9,7 +9,7 @@ import { temporaryFolder } from '../support/folders.js';
 import { copyOut } from '../support/kit-copies.js';
 import { createLink } from '../support/network-link.js';
 import { freePort } from '../support/ports.js';
-import { execute, startProgram } from '../support/programs.js';
+import { execute, startProgram, startStoppable } from '../support/programs.js';
 import { requires } from '../support/required-tools.js';
 import { inKit, shell } from '../support/shell.js';
 import { eventually } from '../support/wait.js';
@@ -105,10 +105,12 @@ async function startPatroni(t: ExecutionContext, { kind, program, grant, edit = 
   // PostgreSQL refuses to run as root.
   await shell(`chown -R postgres ${folder}`);
   const asPostgres = `setpriv --reuid=postgres --regid=postgres --clear-groups env --chdir=${folder}`.split(' ');
-  startProgram(t, [...link.wrapper, ...kit.wrapper, ...asPostgres, program, 'patroni.yml']);
+  const line = [...link.wrapper, ...kit.wrapper, ...asPostgres, program, 'patroni.yml'];
+  const { stop } = startStoppable(t, line);
+  const restart = (): Promise<unknown> => stop().then(() => startProgram(t, line));
   const curl = `curl -s --noproxy '*' --max-time 10 -o /dev/null -w '%{http_code}' http://${api}`;
   await prints(`${curl}/primary`, /^200$/);
-  return { ...store, curl };
+  return { ...store, curl, restart };
 }
 
 for (const program of ['patroni', 'patroni-4']) {
@@ -124,12 +126,17 @@ for (const program of ['patroni', 'patroni-4']) {
   for (const kind of ['included', 'etcd'] as const)
     serial(`${kind}: ${program} starts while its first host is down, and survives a restore`, async (t) => {
       const edit = (settings: string): string => settings.replace('hosts: [', '$&"127.0.0.1:2379", ');
-      const { run, folder, curl } = await startPatroni(t, { kind, program, grant: '', edit });
+      const { run, folder, curl, restart } = await startPatroni(t, { kind, program, grant: '', edit });
       await run(`snapshot save ${folder}/backup.db`);
       await run('down');
       // After a failed request, Patroni asks for the member list again.
       await shell(`${curl}/config -X PATCH -d '{"ttl": 32}'`);
-      await run(`snapshot restore ${folder}/backup.db --yes`);
+      const restored = await run(`snapshot restore ${folder}/backup.db --yes`);
+      // Recent releases of etcd reject the old token that Debian 12's Patroni keeps sending.
+      if (kind === 'etcd' && program === 'patroni') {
+        t.regex(restored, /restart Patroni/);
+        await restart();
+      }
       await prints(`${curl}/config -X PATCH -d '{"ttl": 31}'`, /^200$/);
       t.regex(await run('kv get --as root /service/db/config'), /"ttl":31/);
       await prints(`${curl}/primary`, /^200$/);

@@ -192,7 +192,7 @@ onServersWithS3.test(`hosts back up by themselves, and a key restores all that w
   await eventually(async () => t.truthy(await h2.run("quorate status | grep 'last good backup: 2'")), 60);
   t.regex(await h2.run('quorate member list'), /m3 +voter/);
   t.notRegex(await h2.run('quorate doctor || true'), /^error/m);
-  t.regex(await h2.run('quorate snapshot save /root/running.db 2>&1'), /from https:.*verified/);
+  t.regex(await h2.run('quorate snapshot save /root/running.db --json'), /"endpoint": ?"https:/);
   t.is(await h2.run('find /etc /var -name ca.key'), '');
 
   // A second administrator, while the first one changes the cluster too.
@@ -230,7 +230,7 @@ onServersWithS3.test(`hosts back up by themselves, and a key restores all that w
   const unit = engine === 'etcd' ? 'etcd' : 'quorate';
   t.regex(
     await h3.run(`systemctl stop ${unit}; quorate snapshot save /root/stopped.db 2>&1`),
-    /m3 is stopped[\s\S]*verified/,
+    /m3 is stopped, so the latest writes may be missing/,
   );
 
   await Promise.all([h1, h2, h3].map((host) => host.stop()));
