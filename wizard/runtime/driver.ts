@@ -50,6 +50,17 @@ export interface FileChange {
   readonly defect?: string;
 }
 
+/** A flag, variable, unit directive or pod field whose value on a host differs from the plan's. */
+export interface SettingChange {
+  /** Where it is set. `unit` and `service` are the sections of a systemd unit. */
+  readonly place: 'flags' | 'environment' | 'unit' | 'service' | 'pod';
+  readonly name: string;
+  /** The value on the host, with secrets hidden. Undefined if it is not set. */
+  readonly present: string | undefined;
+  /** The value that follows from the plan, in the same form. */
+  readonly planned: string | undefined;
+}
+
 /** The value of `FileChange.defect` for a file that the host lacks. */
 export const missingFile = 'is missing';
 
@@ -72,8 +83,12 @@ export interface HostObstacle {
 export interface HostState {
   readonly isInstalled: boolean;
   readonly isRunning: boolean;
+  /** Whether something listens on the member's client port, if the host reports that. */
+  readonly isListening?: boolean;
   readonly hasData: boolean;
   readonly changes: readonly FileChange[];
+  /** What differs within the files that an installed member starts with. */
+  readonly settingChanges?: readonly SettingChange[];
   readonly obstacles?: readonly HostObstacle[];
   readonly release: ReleaseName | undefined;
   /** The scopes of the changes that take effect when the member next starts. */

@@ -10,7 +10,7 @@ import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
 import { clientUrl, type Member, peerUrl, plannedEtcdVersion, uncertifiedAddresses } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { FileChange, HostState, RolloutRequest } from '../driver.js';
+import type { FileChange, HostState, RolloutRequest, SettingChange } from '../driver.js';
 import { releaseCallbacks } from '../planned-release.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
 import { fileChanges } from './changes.js';
@@ -21,6 +21,7 @@ import { type HostFacts, runsForeignEtcd } from './facts.js';
 import { Host, type HostContext } from './host.js';
 import { type ReleaseUse, reasonsToKeep } from './node-requirements.js';
 import type { HostWithFacts } from './preflight.js';
+import { compareSettings } from './setting-changes.js';
 import { type FileContents, hostFiles, plannedHostFiles } from './tree.js';
 
 /** A reachable host with its desired state. */
@@ -208,9 +209,11 @@ function stateOf(target: ComparedHost, { context, adopted }: Goal): HostState {
   return {
     isInstalled: isInstalled(facts),
     isRunning: isForeign ? facts.foreign?.version !== undefined : facts.runs && !runsForeignEtcd(facts),
+    isListening: facts.ports.has(present.clientPort),
     hasData: facts.data.length > 0,
     // A member that is not in DIR yet has no files to compare.
     changes: files.size === 0 ? [] : [...changedFiles(target, context), ...changedTools(target, context)],
+    settingChanges: isInstalled(facts) && !isForeign ? changedSettings(target, context) : [],
     obstacles: facts.obstacles,
     release: facts.release,
     pendingRestart: facts.pendingRestart,
@@ -230,6 +233,14 @@ const changedFiles = ({ member, facts, files, present }: ComparedHost, context: 
     texts: facts.texts,
     defects: facts.defects,
     isMoved: uncertifiedAddresses(member, present).length > 0,
+  });
+
+/** Compares the member's start files. A file that is missing, or a masked unit, has no settings to compare. */
+const changedSettings = ({ member, facts, files }: ComparedHost, { layout }: HostContext): readonly SettingChange[] =>
+  layout.startFiles(member).flatMap((path) => {
+    const present = facts.texts.get(path);
+    const planned = files.get(path)?.toString();
+    return present && planned ? compareSettings(path, present, planned) : [];
   });
 
 /**

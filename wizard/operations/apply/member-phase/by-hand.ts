@@ -4,10 +4,10 @@ import { type FileChange, type HostObstacle, type MemberFacts, missingFile } fro
 import type { Change } from '../../edits/change.js';
 import { automaticChange, manualChange } from '../../edits/change.js';
 
-interface WorkByHand {
+export interface WorkByHand {
   readonly changes: readonly Change[];
-  /** The members whose hosts need an upload for another reason than a change by hand. */
-  readonly otherwiseDiffering: readonly string[];
+  /** The files that need an upload for another reason than a change by hand. */
+  readonly otherFiles: readonly { readonly member: string; readonly path: string }[];
 }
 
 /**
@@ -48,16 +48,16 @@ function obstacleChange({ kind, unit, subject }: HostObstacle, member: string): 
  */
 export function findWorkByHand(facts: readonly MemberFacts[], outdated: readonly string[]): WorkByHand {
   const changes: Change[] = [];
-  const otherwiseDiffering: string[] = [];
+  const otherFiles: WorkByHand['otherFiles'][number][] = [];
   for (const { member, host } of facts) {
     if (host === undefined) continue;
     const { name } = member;
     for (const file of host.changes.filter(({ effect }) => effect !== 'optional')) {
       const what = host.isInstalled ? describeFile(file, outdated.includes(name)) : undefined;
-      if (what === undefined) otherwiseDiffering.push(name);
+      if (what === undefined) otherFiles.push({ member: name, path: file.path });
       else changes.push(automaticChange('member', 'change', `${file.path} on ${name}`, `${what}; is installed again`));
     }
     changes.push(...(host.obstacles ?? []).map((obstacle) => obstacleChange(obstacle, name)));
   }
-  return { changes, otherwiseDiffering };
+  return { changes, otherFiles };
 }

@@ -22,10 +22,12 @@ export interface CheckOptions extends DeployOptions {
   readonly checkPreview?: (preview: RolloutPreview) => void;
 }
 
-/** Whether the member has pending files that a dry run misses. A dry run renders only settings, units and manifests. */
-function getsOtherFiles({ dir, runtime }: Workspace, steps: readonly ApplyStep[], member: Member): boolean {
+/** Lists the member's pending files that a dry run misses. A dry run renders only settings, units and manifests. */
+export function unrenderedFiles({ dir, runtime }: Workspace, steps: readonly ApplyStep[], member: Member): string[] {
   const rendered = runtime.layout.files(member, dir).map(({ path }) => path);
-  return stepsOfMember(steps, member.name).some(({ artifact }) => !rendered.includes(artifact.path));
+  return stepsOfMember(steps, member.name)
+    .map(({ artifact }) => artifact.path)
+    .filter((path) => !rendered.includes(path));
 }
 
 /**
@@ -40,7 +42,9 @@ export async function checkHostsFirst(
   const { plan, dir, now, runtime } = workspace;
   const steps = await computePendingSteps(plan, dir, now());
   if (steps.length + revoke.length === 0 && options.replaceCa !== true) return;
-  const outdated = options.members.filter((member) => revoke.length > 0 || getsOtherFiles(workspace, steps, member));
+  const outdated = options.members.filter(
+    (member) => revoke.length > 0 || unrenderedFiles(workspace, steps, member).length > 0,
+  );
   try {
     await deployWithTakeover(workspace, {
       ...options,

@@ -1,22 +1,24 @@
 // The member phase of an apply, for members on hosts that Quorate reaches over SSH.
 
+import { basename } from 'node:path';
 import type { ApplyStep } from '../../../artifacts/apply.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
 import { formatRelease } from '../../../packaging/release.js';
 import type { Member } from '../../../plan/plan.js';
-import type { RolloutStep } from '../../../runtime/driver.js';
+import type { MemberFacts, RolloutStep } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace.js';
 import { deploy, describeDowngrades } from '../../deploy/deploy.js';
 import { findDataLeftBehind } from '../../deploy/left-behind.js';
 import type { Change } from '../../edits/change.js';
-import { manualChange, refusedChange } from '../../edits/change.js';
+import { automaticChange, isAutomatic, manualChange, refusedChange } from '../../edits/change.js';
 import type { LiveMembers } from '../../member-state/live.js';
-import { findWorkByHand } from './by-hand.js';
-import { checkHostsFirst } from './check-first.js';
+import { findWorkByHand, type WorkByHand } from './by-hand.js';
+import { checkHostsFirst, unrenderedFiles } from './check-first.js';
+import { listSettingChanges, listUploads, type Upload } from './host-differences.js';
 import type { ChangeList, MemberPhase } from './phase.js';
-import { changeOfMembers, joinChange, restartChanges, stepsOfMember } from './phase.js';
+import { changeOfMembers, joinChange, stepsOfMember } from './phase.js';
 import { compareEtcdVersion } from './running-version.js';
 
 const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): string[] => [
@@ -31,8 +33,38 @@ async function findOutdatedHosts({ plan, dir, runtime }: Workspace, steps: reado
     .filter((name) => pending.includes(name) || stepsOfMember(steps, name).length > 0);
 }
 
-const uploadChanges = (names: readonly string[]): Change[] =>
-  changeOfMembers([...new Set(names)], 'files on hosts', (list) => `updates ${list}`);
+/** How DIR differs from the plan, and from its record of the hosts. */
+interface DirState {
+  readonly steps: readonly ApplyStep[];
+  /** The members whose hosts have outdated files, judging from DIR alone. */
+  readonly outdated: readonly string[];
+}
+
+/** Returns the files that a host gets. DIR's record counts only for a host that can't be inspected. */
+function uploadsTo(
+  workspace: Workspace,
+  { member, host }: MemberFacts,
+  { steps, outdated }: DirState,
+  { otherFiles }: WorkByHand,
+): Upload[] {
+  const unnamed = [{ member: member.name, files: [] }];
+  if (host === undefined) return outdated.includes(member.name) ? unnamed : [];
+  if (!host.isInstalled) return unnamed;
+  const paths = [
+    ...otherFiles.filter((file) => file.member === member.name).map(({ path }) => path),
+    ...unrenderedFiles(workspace, steps, member),
+  ];
+  const { toolsLink } = workspace.runtime.layout.hostLayout();
+  const names = paths.map((path) => (path === toolsLink ? path : basename(path)));
+  return names.length === 0 ? [] : [{ member: member.name, files: [...new Set(names)].sort() }];
+}
+
+/** Lists a record in DIR that the hosts contradict, as after an edit was undone. `status` relies on that record. */
+function outdatedRecord({ dir }: Workspace, { steps, outdated }: DirState): Change[] {
+  if (steps.length > 0 || outdated.length === 0) return [];
+  const effect = `records that the files of ${outdated.join(', ')} are up to date`;
+  return [automaticChange('files', 'change', `state in ${basename(dir)}`, effect)];
+}
 
 /**
  * Lists the members that need a restart to run the plan's etcd version. A host may have that version installed while
@@ -49,13 +81,13 @@ const staleProcesses = ({ plan }: Workspace, { serving }: LiveMembers, restarted
 async function previewRollout(
   workspace: Workspace,
   live: LiveMembers,
-  outdated: readonly string[],
+  ofDir: DirState,
   release: ReleaseOptions,
 ): Promise<ChangeList> {
   const rollout = await deploy(workspace, { members: workspace.plan.members, release, dryRun: true });
   const steps = [...rollout.phases.flat(), ...rollout.deferred.map(({ step }) => step)];
   const switched = steps.find((step) => step.kind === 'switch-release');
-  const byHand = findWorkByHand(rollout.facts, outdated);
+  const byHand = findWorkByHand(rollout.facts, ofDir.outdated);
   const newRelease = switched && `release ${formatRelease(switched.to)}`;
   const changes = [
     ...describeDowngrades(rollout).map((versions) =>
@@ -65,14 +97,18 @@ async function previewRollout(
         `use the newer version, or run ${command('deploy --allow-downgrade')}`,
       ),
     ),
-    ...uploadChanges([...outdated, ...byHand.otherwiseDiffering]),
+    ...listUploads(rollout.facts.flatMap((facts) => uploadsTo(workspace, facts, ofDir, byHand))),
     ...byHand.changes,
     ...staleProcesses(workspace, live, [...membersWith(steps, 'restart'), ...membersWith(steps, 'take-over')]),
     ...changeOfMembers(membersWith(steps, 'switch-release'), newRelease ?? '', (names) => `is installed on ${names}`),
     ...changeOfMembers(membersWith(steps, 'start'), 'stopped members', (names) => `starts ${names}`),
     ...changeOfMembers(membersWith(steps, 'update-peer-url'), 'peer URLs', (names) => `updates those of ${names}`),
-    ...(await restartChanges(workspace, live, membersWith(steps, 'restart'), newRelease)),
+    ...listSettingChanges(rollout.facts, live, {
+      members: membersWith(steps, 'restart'),
+      otherReason: newRelease ?? 'settings of members',
+    }),
   ];
+  if (!changes.some(isAutomatic)) changes.push(...outdatedRecord(workspace, ofDir));
   return { changes, unknown: rollout.facts.flatMap(({ failure }) => failure ?? []) };
 }
 
@@ -89,11 +125,11 @@ export const hostMembers: MemberPhase = {
     const outdated = (await findOutdatedHosts(workspace, steps)).filter(
       (name) => !added.some((member) => member.name === name),
     );
-    const ofDir = { changes: uploadChanges(outdated), unknown: [] };
+    const ofDir = { changes: listUploads(outdated.map((member) => ({ member, files: [] }))), unknown: [] };
     const { changes, unknown } =
       depth === 'quick'
         ? ofDir
-        : await previewRollout(workspace, live, outdated, release).catch((error: unknown) => {
+        : await previewRollout(workspace, live, { steps, outdated }, release).catch((error: unknown) => {
             if (error instanceof WizardError && error.code === 'host-failed') return { ...ofDir, unknown: [error] };
             const refused = error instanceof WizardError ? findDataLeftBehind(workspace, live, error) : [];
             if (refused.length === 0) throw error;

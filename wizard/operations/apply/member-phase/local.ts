@@ -10,16 +10,19 @@ import { knownAddress } from '../../../runtime/local/known-members.js';
 import { localDataFolder } from '../../../runtime/local/launch.js';
 import { borrowAddressSteps, hasLostAddress, hasLostPeers } from '../../../runtime/local/lost-address.js';
 import { dataFault } from '../../../runtime/local/member-faults.js';
+import { readStartedSettings } from '../../../runtime/local/start-record.js';
 import { readWrittenMember } from '../../../runtime/written.js';
 import { mapConcurrent } from '../../../util/concurrent.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Change } from '../../edits/change.js';
-import { manualChange, refusedChange } from '../../edits/change.js';
+import { automaticChange, manualChange, refusedChange } from '../../edits/change.js';
 import { withoutMembers } from '../../member-state/added.js';
+import { describeChangedSettings } from '../../member-state/changed-settings.js';
+import type { LiveMembers } from '../../member-state/live.js';
 import { prepareAddedMembers } from '../../start/join.js';
 import { startCluster } from '../../start/local.js';
 import type { MemberPhase } from './phase.js';
-import { changeOfMembers, joinChange, restartChanges } from './phase.js';
+import { changeOfMembers, describeRestarts, joinChange } from './phase.js';
 
 async function refuseLostPeers({ plan, dir }: Workspace): Promise<void> {
   for (const member of plan.members) {
@@ -43,6 +46,21 @@ async function findObstacles({ plan, dir }: Workspace, { member, present, host }
     return [manualChange('member', `member ${member.name}`, fault.why, fault.next)];
   const hint = `set dataDir back; or run ${command('down')}, move the data, and run ${command('apply --live')}`;
   return [refusedChange('dataDir', `the data of ${member.name} is in ${before}, not in ${planned}`, hint)];
+}
+
+/** Lists the restarts of the named members, as one change for each flag that differs from their settings files. */
+async function restartChanges(workspace: Workspace, live: LiveMembers, names: readonly string[]): Promise<Change[]> {
+  const bySubject = new Map<string, string[]>();
+  for (const member of workspace.plan.members.filter(({ name }) => names.includes(name))) {
+    const flags = await describeChangedSettings(workspace, member);
+    // The file may have changed since the member started. Only a digest of its earlier settings is recorded.
+    const isComplete = flags.length > 0 && (await readStartedSettings(workspace.dir, member.name)) !== undefined;
+    for (const subject of isComplete ? flags : [...flags, 'settings of members'])
+      bySubject.set(subject, [...(bySubject.get(subject) ?? []), member.name]);
+  }
+  return [...bySubject].map(([subject, members]) =>
+    automaticChange('member', 'change', subject, describeRestarts(live, members)),
+  );
 }
 
 export const localMembers: MemberPhase = {

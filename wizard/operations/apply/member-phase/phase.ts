@@ -11,9 +11,7 @@ import type { Verification } from '../../../probes/verification.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange } from '../../edits/change.js';
-import { describeChangedSettings } from '../../member-state/changed-settings.js';
 import type { LiveMembers } from '../../member-state/live.js';
-import { describeChangedUnitLines } from './unit-lines.js';
 
 export interface ListOptions {
   /** How thorough the comparison is. `quick` does not log in to hosts or test passwords. */
@@ -61,35 +59,12 @@ export const changeOfMembers = (
   effect: (names: string) => string,
 ): Change[] => (names.length === 0 ? [] : [automaticChange('member', 'change', subject, effect(names.join(', ')))]);
 
-function describeAvailability({ list }: LiveMembers, restarted: readonly string[]): string {
+/** Describes the restart of the named members, and what it means for clients. */
+export function describeRestarts({ list }: LiveMembers, names: readonly string[]): string {
+  const restarts = `restarts ${names.join(', ')}`;
   const voters = list?.filter(({ learner }) => !learner).length;
-  if (voters !== undefined && quorumSize(voters) === voters) return '; requests fail meanwhile';
-  return restarted.length > 1 ? ', one at a time' : '';
-}
-
-/**
- * Lists the restarts of the named members, as one change for each flag or unit directive that differs.
- * @param fallback - The subject to use if no difference is found, because DIR already has the new settings.
- */
-export async function restartChanges(
-  workspace: Workspace,
-  live: LiveMembers,
-  names: readonly string[],
-  fallback = 'settings of members',
-): Promise<Change[]> {
-  const members = workspace.plan.members.filter(({ name }) => names.includes(name));
-  const bySubject = new Map<string, string[]>();
-  for (const member of members) {
-    const settings = [
-      ...(await describeChangedSettings(workspace, member)),
-      ...(await describeChangedUnitLines(workspace, member)),
-    ];
-    for (const subject of settings.length > 0 ? settings : [fallback])
-      bySubject.set(subject, [...(bySubject.get(subject) ?? []), member.name]);
-  }
-  return [...bySubject].flatMap(([subject, affected]) =>
-    changeOfMembers(affected, subject, (list) => `restarts ${list}${describeAvailability(live, affected)}`),
-  );
+  if (voters !== undefined && quorumSize(voters) === voters) return `${restarts}; requests fail meanwhile`;
+  return names.length > 1 ? `${restarts}, one at a time` : restarts;
 }
 
 /**

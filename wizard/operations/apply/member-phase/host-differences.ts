@@ -1,0 +1,80 @@
+// Lists how the hosts' settings and files differ from the plan. Pure.
+
+import type { MemberFacts } from '../../../runtime/driver.js';
+import { formatPlannedSetting, formatPresentValue } from '../../../runtime/setting-texts.js';
+import { formatNames } from '../../../util/format.js';
+import { automaticChange, type Change } from '../../edits/change.js';
+import type { LiveMembers } from '../../member-state/live.js';
+import { describeRestarts } from './phase.js';
+
+/** One difference on one member's host. Members whose differences are otherwise equal share a line of the list. */
+interface Difference {
+  readonly member: string;
+  readonly subject: string;
+  /** The value that the host has, if the subject is a setting. */
+  readonly was?: string;
+  readonly restarts: boolean;
+}
+
+export interface PlannedRestarts {
+  readonly members: readonly string[];
+  /** The subject for a restart that no setting explains. */
+  readonly otherReason: string;
+}
+
+/** Groups items by a key, in the order of their first appearance. */
+function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): (readonly [Item, ...Item[]])[] {
+  const groups = new Map<string, readonly [Item, ...Item[]]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    groups.set(keyOf(item), group === undefined ? [item] : [...group, item]);
+  }
+  return [...groups.values()];
+}
+
+function differencesOf({ member: { name: member }, host }: MemberFacts, planned: PlannedRestarts): Difference[] {
+  const restarts = planned.members.includes(member);
+  const differences = (host?.settingChanges ?? []).map(
+    (change): Difference => ({
+      member,
+      restarts,
+      subject: formatPlannedSetting(change),
+      was: formatPresentValue(change),
+    }),
+  );
+  if (!restarts) return differences;
+  // An interrupted command has installed them, and the host reports only its files.
+  if (host?.pendingRestart.includes('settings'))
+    return [...differences, { member, restarts, subject: 'installed settings that are not loaded yet' }];
+  return differences.length > 0 ? differences : [{ member, restarts, subject: planned.otherReason }];
+}
+
+/** Lists each setting and unit line that differs on a host, with both values, and the other reasons for restarts. */
+export function listSettingChanges(
+  facts: readonly MemberFacts[],
+  live: LiveMembers,
+  planned: PlannedRestarts,
+): Change[] {
+  const differences = facts.flatMap((each) => differencesOf(each, planned));
+  return groupBy(differences, ({ member, ...rest }) => JSON.stringify(rest)).map((group) => {
+    const [{ subject, was, restarts }] = group;
+    const members = group.map(({ member }) => member);
+    const action = restarts ? describeRestarts(live, members) : `is installed on ${members.join(', ')}`;
+    return automaticChange('member', 'change', subject, was === undefined ? action : `${was}; ${action}`);
+  });
+}
+
+export interface Upload {
+  readonly member: string;
+  /** The names of the files. Empty for a first installation, which uploads all. */
+  readonly files: readonly string[];
+}
+
+/** Lists the uploads, with one change for the members that get the same files. */
+export const listUploads = (uploads: readonly Upload[]): Change[] =>
+  groupBy(uploads, ({ files }) => files.join('/')).map((group) => {
+    const [{ files }] = group;
+    const names = files.length === 0 ? '' : `: ${formatNames(files)}`;
+    const members = group.map(({ member }) => member).join(', ');
+    return automaticChange('member', 'change', 'files on hosts', `updates ${members}${names}`);
+  });
