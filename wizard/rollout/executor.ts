@@ -23,6 +23,7 @@ import type { Workspace } from '../workspace.js';
 import { progressText } from './describe.js';
 import { observeCluster } from './observe.js';
 import { canRestart, hasQuorum, type ObservedState, type Rollout } from './planner.js';
+import { rollbackError } from './rollback-error.js';
 
 /** The client is recreated after this time, because the route to members may be known only once they listen. */
 const reconnectMs = 3_000;
@@ -42,6 +43,7 @@ export class RolloutExecutor {
   done: RolloutStep[] = [];
   readonly #workspace: Workspace;
   readonly #driver: RolloutDriver;
+  readonly #facts: readonly MemberFacts[];
   /** The plan's members, with the addresses at which they run. */
   readonly #addresses: Map<string, Member>;
   /** The members that are restarted one at a time. */
@@ -52,6 +54,7 @@ export class RolloutExecutor {
   constructor(workspace: Workspace, driver: RolloutDriver, facts: readonly MemberFacts[], observed: ObservedState) {
     this.#workspace = workspace;
     this.#driver = driver;
+    this.#facts = facts;
     this.#addresses = new Map(
       [...workspace.plan.members, ...facts.map(({ present }) => present)].map((member) => [member.name, member]),
     );
@@ -242,10 +245,7 @@ export class RolloutExecutor {
       );
     // Further lines are the member's log, which has been printed already.
     const [reason] = cause.message.split('\n');
-    const hint = `fix the cause above, then run ${command('deploy')} again`;
-    return new WizardError(cause.code, `${names.join(', ')} failed with the new ${change}: ${reason}\n${outcome}`, {
-      cause,
-      hint,
-    });
+    const summary = `${names.join(', ')} failed with the new ${change}: ${reason}\n${outcome}`;
+    return rollbackError(this.#workspace.plan, this.#facts, { members: names, summary }, cause);
   }
 }

@@ -1,0 +1,85 @@
+// Takes the values of `apply --set` out of the plan again after a rollback, so that no later command installs them.
+
+import { relative } from 'node:path';
+import { memberTree } from '../../dir/layout.js';
+import { draftPlan } from '../../dir/plan-store.js';
+import { WizardError } from '../../errors/errors.js';
+import { type Member, plannedEtcdVersion } from '../../plan/plan.js';
+import { withEarlierStartFields } from '../../plan/start-fields.js';
+import { describeRemainingEdits, type Rollback } from '../../rollout/rollback-error.js';
+import { rollOut } from '../../rollout/rollout.js';
+import type { MemberFacts, SettingChange } from '../../runtime/driver.js';
+import { compareSettings } from '../../runtime/hosts/setting-changes.js';
+import { formatPlannedSetting } from '../../runtime/setting-texts.js';
+import type { Workspace } from '../../workspace.js';
+import { changePlan } from '../change-plan.js';
+
+/** Renders the files that a member starts with, keyed by their path on its host. */
+function renderStartFiles({ runtime }: Workspace, member: Member): ReadonlyMap<string, string> {
+  const layout = runtime.layout.hostLayout();
+  const files = layout
+    .files(member)
+    .map(({ path, content }) => [layout.hostPath(relative(memberTree(member.name), path)), content] as const);
+  return new Map(files.filter(([path]) => layout.startFiles(member).includes(path)));
+}
+
+/** Lists the settings of a member that the edit had changed. */
+function editedSettings(restored: Workspace, edited: Workspace, member: Member): SettingChange[] {
+  const editedMember = edited.plan.members.find(({ name }) => name === member.name) ?? member;
+  const before = renderStartFiles(restored, member);
+  return [...renderStartFiles(edited, editedMember)].flatMap(([path, text]) =>
+    compareSettings(path, before.get(path) ?? text, text),
+  );
+}
+
+/** Lists the values of the edit that a member's host still has, because that member started well with them. */
+function findKeptValues(restored: Workspace, edited: Workspace, { member, host }: MemberFacts): string[] {
+  const isOnHost = ({ place, name, planned }: SettingChange): boolean =>
+    (host?.settingChanges ?? []).some((each) => each.place === place && each.name === name && each.present === planned);
+  const settings = editedSettings(restored, edited, member).filter(isOnHost).map(formatPlannedSetting);
+  const version = plannedEtcdVersion(edited.plan);
+  const hasVersion = version !== undefined && version !== plannedEtcdVersion(restored.plan);
+  return hasVersion && host?.release?.version === version ? [...settings, `etcd ${version}`] : settings;
+}
+
+function describeKeptValues(restored: Workspace, edited: Workspace, facts: readonly MemberFacts[]): string[] {
+  return facts.flatMap((each) => {
+    const { name } = each.member;
+    if (each.host === undefined) return `${name} can't be reached, so it may still have the new value`;
+    const values = findKeptValues(restored, edited, each);
+    return values.length === 0 ? [] : `${name} still has ${values.join('; ')}`;
+  });
+}
+
+/**
+ * Restores the fields that members start with, and DIR's files. The caller must hold DIR's lock.
+ * @param edited - The workspace with the plan that failed.
+ * @param earlierText - The plan file before the edit.
+ * @returns The error to report. It is `failure` if the edit has changed no such field.
+ */
+export async function undoEdit(
+  edited: Workspace,
+  earlierText: string,
+  rollback: Rollback,
+  failure: WizardError,
+): Promise<WizardError> {
+  const edit = (text: string): string => withEarlierStartFields(text, earlierText);
+  const { text } = await draftPlan(edited, edit);
+  if (text === undefined) return failure;
+  const restored = await changePlan(edited, { edit });
+  // Without scopes, a rollout changes no member. It inspects the hosts, and records in DIR what they have.
+  const { facts } = await rollOut(restored, { members: restored.plan.members, scopes: new Set() });
+  const kept = describeKeptValues(restored, edited, facts);
+  const lines = [
+    rollback.summary,
+    text === earlierText
+      ? 'the plan is as it was before this command'
+      : "the members' settings in the plan are as they were before this command; its other edits remain",
+    ...kept,
+    ...describeRemainingEdits(restored.plan, facts, rollback),
+  ];
+  const retry = { text: 'fix the cause above, or set another value' };
+  const revert = { text: 'to give all members the settings of the plan', command: ['apply', '--live'] };
+  const hint = kept.length === 0 ? [retry] : [retry, revert];
+  return new WizardError(failure.code, lines.join('\n'), { cause: failure, hint });
+}

@@ -1,0 +1,40 @@
+// The fields of a plan that a rollback undoes on a host: those that only affect how a member is started.
+
+import { isDeepStrictEqual } from 'node:util';
+import { withValue } from './edit-text.js';
+import { readYamlValue } from './yaml-text.js';
+
+const clusterFields = ['settings', 'cipherSuites', 'systemd', 'pod', 'image', 'etcdVersion'];
+const memberFields = ['settings', 'systemd', 'listen'];
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A valid plan as it is written, without defaults. */
+interface WrittenPlan {
+  readonly cluster: Fields;
+  readonly members?: readonly Fields[];
+}
+
+function withFieldsOf(source: Fields, target: Fields, names: readonly string[]): Fields {
+  const copied = Object.fromEntries(names.map((name) => [name, source[name]]));
+  return Object.fromEntries(Object.entries({ ...target, ...copied }).filter(([, value]) => value !== undefined));
+}
+
+/**
+ * Gives a plan the start fields of an earlier version. Other differences stay, because they may have taken effect: a
+ * user whose certificates were revoked must not return.
+ * @returns `earlierText` itself if nothing else differs.
+ * @throws {@link WizardError} `answer-refused` if the text can't be edited.
+ */
+export function withEarlierStartFields(text: string, earlierText: string): string {
+  const plan = readYamlValue(text) as WrittenPlan;
+  const earlier = readYamlValue(earlierText) as WrittenPlan;
+  const restoreMember = (member: Fields): Fields =>
+    withFieldsOf(earlier.members?.find(({ name }) => name === member.name) ?? member, member, memberFields);
+  const restored = {
+    ...plan,
+    cluster: withFieldsOf(earlier.cluster, plan.cluster, clusterFields),
+    ...(plan.members && { members: plan.members.map(restoreMember) }),
+  };
+  return isDeepStrictEqual(restored, earlier) ? earlierText : withValue(text, restored);
+}
