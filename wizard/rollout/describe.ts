@@ -57,6 +57,7 @@ export function rolloutLines({ phases }: Rollout): readonly string[] {
 const reasons: Readonly<Record<DeferredStep['reason'], string>> = {
   scope: 'other changes wait for a deployment',
   quorum: 'the cluster would lose its quorum',
+  unresponsive: 'no majority responds, but it may still serve its clients',
   host: 'a required host did not respond',
 };
 

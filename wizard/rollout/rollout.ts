@@ -3,13 +3,22 @@
 import { hasAdminFiles } from '../dir/admin-files.js';
 import { withLock } from '../dir/lock.js';
 import { WizardError } from '../errors/errors.js';
+import { beginWork } from '../errors/work.js';
 import type { ChangeScope, MemberFacts, RolloutDriver, RolloutRequest } from '../runtime/driver.js';
 import { withSshPool } from '../runtime/ssh/ssh-pool.js';
 import type { Workspace } from '../workspace.js';
 import { deferredLines } from './describe.js';
 import { RolloutExecutor } from './executor.js';
 import { observeUntilStable, offlineObservation } from './observe.js';
-import { type DeferredStep, type DesiredState, type ObservedState, planRollout, type Rollout } from './planner.js';
+import {
+  type DeferredStep,
+  type DesiredState,
+  hasQuorum,
+  type ObservedState,
+  planRollout,
+  type Rollout,
+} from './planner.js';
+import { mayHaveUnseenQuorum } from './unseen-quorum.js';
 
 export interface PlannedRollout extends Rollout {
   readonly facts: readonly MemberFacts[];
@@ -75,7 +84,13 @@ async function planAndExecute(
   const canAsk = options.dryRun !== true || (await hasAdminFiles(workspace.dir));
   const { members, versions } =
     needsCluster && canAsk ? await observeUntilStable(workspace, addresses, facts) : offline;
-  const rollout = { ...planRollout(desired, members, scopes), facts, observed: members };
+  // Without a quorum, running members are restarted together. That is an outage if they only seem to have none.
+  const restarts = planRollout(desired, members, scopes)
+    .phases.flat()
+    .some(({ kind }) => kind === 'restart');
+  const isInDoubt = restarts && canAsk && !hasQuorum(members);
+  const mayHaveQuorum = isInDoubt && (await mayHaveUnseenQuorum(workspace, addresses, members));
+  const rollout = { ...planRollout(desired, members, scopes, mayHaveQuorum), facts, observed: members };
 
   const changed = rollout.phases.flat().filter((step) => startsMember(step) && step.scope !== 'certificates');
   const checked = facts.filter(
@@ -86,6 +101,8 @@ async function planAndExecute(
   await options.review?.(rollout);
   if (options.dryRun === true) return rollout;
 
+  // Even if every step is deferred, DIR changes: it records those restarts as pending.
+  if (mayHaveQuorum) beginWork();
   const executor = new RolloutExecutor(workspace, driver, facts, members);
   try {
     await executor.run(rollout);
@@ -102,6 +119,9 @@ async function planAndExecute(
 /** The deferred steps within the scopes. */
 export const blockedSteps = ({ deferred }: Rollout, scopes: ReadonlySet<ChangeScope>): readonly DeferredStep[] =>
   deferred.filter(({ step }) => scopes.has(step.scope));
+
+const unresponsiveHint =
+  'if the members are busy, or a firewall hides their client ports, fix that and run the same command again; to restart them together, which interrupts their clients, stop them first';
 
 /** How to complete a rollout, beginning with the remedy for the first host that could not be used. */
 export function retryHint(failed: readonly MemberFacts[]): string {
@@ -126,5 +146,8 @@ export function incompleteRolloutError(
   ];
   const names = failed.map(({ member }) => member.name).join(', ');
   const consequence = failures.length === 0 ? [] : [`changes stay pending for ${names}`];
-  return new WizardError(failures[0]?.code ?? 'unhealthy', [...lines, ...consequence].join('\n'), { hint });
+  const isUnresponsive = blocked.some(({ reason }) => reason === 'unresponsive');
+  return new WizardError(failures[0]?.code ?? 'unhealthy', [...lines, ...consequence].join('\n'), {
+    hint: isUnresponsive ? unresponsiveHint : hint,
+  });
 }

@@ -25,20 +25,26 @@ function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
   });
 }
 
+const unresponsiveError = (): WizardError =>
+  new WizardError('unhealthy', 'no majority of the members responds, so a restart might interrupt the cluster', {
+    hint: [{ text: 'if the machine is busy, try again later; otherwise', command: ['recover'] }],
+  });
+
 /** Returns the error that explains why the rollout does not restart this member. */
 function obstacleOf(name: string, { facts, deferred, observed }: PlannedRollout): WizardError {
   const failure = facts.find(({ member }) => member.name === name)?.failure;
   if (failure !== undefined) return failure;
   if (deferred.some(({ step, reason }) => step.member === name && reason === 'quorum'))
     return quorumAtRiskError(name, observed);
+  if (deferred.some(({ reason }) => reason === 'unresponsive')) return unresponsiveError();
   return new WizardError('plan-differs', `${name} would load a change that is not in effect yet`, {
     hint: [{ text: 'to review that change, and restart with it', command: ['apply', '--live'] }],
   });
 }
 
 /**
- * If no majority responds, the rollout restarts members together, as there seems to be no quorum to lose. But running
- * members may only be slow to respond to this machine, and still serve their clients.
+ * A rollout restarts members together if they show signs of having no quorum, because its change may repair that. A
+ * plain restart changes nothing, so it does not rely on those signs, and never stops a running majority at once.
  */
 function refuseUnseenOutage({ facts, observed, phases }: PlannedRollout): void {
   if (hasQuorum(observed)) return;
@@ -49,9 +55,7 @@ function refuseUnseenOutage({ facts, observed, phases }: PlannedRollout): void {
     return running.length - stopping.length >= needed;
   });
   if (keepsMajority || running.length < needed) return;
-  throw new WizardError('unhealthy', 'no majority of the members responds, so a restart might interrupt the cluster', {
-    hint: [{ text: 'if the machine is busy, try again later; otherwise', command: ['recover'] }],
-  });
+  throw unresponsiveError();
 }
 
 function announcePause({ plan, report }: Workspace, observed: ObservedState): void {
