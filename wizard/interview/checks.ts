@@ -10,7 +10,7 @@ import { readLocalEtcd } from '../engine/etcd-tools.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
 import { WizardError } from '../errors/errors.js';
 import type { ReleaseOptions } from '../packaging/release.js';
-import type { Plan } from '../plan/plan.js';
+import { hasHostUpkeep, type Plan } from '../plan/plan.js';
 import { publicAddress } from '../plan/server-addresses.js';
 import { parseServerList } from '../plan/server-list.js';
 import { unusableHostsError } from '../runtime/ssh/connect.js';
@@ -104,7 +104,9 @@ export function createSetupChecks(context: Context): SetupChecks {
   return {
     survey: (servers) => once(['survey', servers], () => survey(context, servers)),
     preflight: (plan, release) =>
-      once(['preflight', plan.cluster, plan.members, release], () => showPreflight(plan, release)),
+      once(['preflight', plan.cluster, plan.members, hasHostUpkeep(plan), plan.portal?.member, release], () =>
+        showPreflight(plan, release),
+      ),
     ownCa: (files, plan) =>
       once(['ca', files, plan.cluster, plan.members, plan.access], () =>
         checkOwnCa(context, files, plan).catch(asFailure),

@@ -1,10 +1,11 @@
-import type { ReleaseOptions } from '../../packaging/release.js';
+import type { Release, ReleaseOptions } from '../../packaging/release.js';
+import { hasHostUpkeep } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { escapeInvisible } from '../../util/format.js';
 import { releaseCallbacks } from '../planned-release.js';
 import { connectAllOrThrow } from '../ssh/connect.js';
 import { Host, type HostContext } from './host.js';
-import { checkHost } from './host-checks.js';
+import { checkHost, hostWarnings } from './host-checks.js';
 import { createReleaseResolver } from './inspection.js';
 import { checkNetwork, probeHost, throwFindings } from './preflight.js';
 
@@ -14,7 +15,7 @@ import { checkNetwork, probeHost, throwFindings } from './preflight.js';
  *   `engine-missing` if a release is unavailable.
  */
 export async function preflightNewCluster(context: HostContext, options: ReleaseOptions): Promise<void> {
-  const { plan, layout, signal } = context;
+  const { plan, layout, signal, report } = context;
   const hosts = plan.members.map((member) => new Host(context, member));
   await connectAllOrThrow(hosts, signal);
   const inspected = await mapConcurrent(hosts, async (host) => ({ host, facts: await host.inspect() }));
@@ -35,19 +36,25 @@ export async function preflightNewCluster(context: HostContext, options: Release
     inspected.map(({ facts }) => facts),
     options,
   );
-  const findings = await mapConcurrent(inspected, async ({ host, facts }) => {
+  const toolsByArchitecture = new Map<string, Release | undefined>();
+  for (const architecture of new Set(inspected.map(({ facts }) => facts.architecture))) {
+    const tools = await layout.toolsRelease?.({ ...options, ...releaseCallbacks(context), architecture });
+    toolsByArchitecture.set(architecture, tools);
+  }
+  const checks = await mapConcurrent(inspected, async ({ host, facts }) => {
     const probe = await probeHost(host);
     const release = await releaseFor(facts);
-    const check = { plan, layout, member: host.member, facts, probe, release, isAdopted: false, versions: [] };
-    return checkHost(check).map((finding) => ({ ...finding, member: label(host) }));
+    const { member } = host;
+    const needsTools = hasHostUpkeep(plan) || member.name === plan.portal?.member;
+    const tools = needsTools ? toolsByArchitecture.get(facts.architecture) : undefined;
+    return { plan, layout, host, member, facts, probe, release, tools, isAdopted: false, versions: [] };
   });
-  for (const architecture of new Set(inspected.map(({ facts }) => facts.architecture)))
-    await layout.toolsRelease?.({ ...options, ...releaseCallbacks(context), architecture });
   throwFindings([
-    ...findings.flat(),
+    ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: label(check.host) }))),
     ...(await checkNetwork(
       inspected,
       plan.members.map(({ name }) => name),
     )),
   ]);
+  for (const warning of checks.flatMap(hostWarnings)) report.warnOnce(warning);
 }

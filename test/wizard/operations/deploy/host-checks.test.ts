@@ -142,6 +142,8 @@ test(refuses, 'an old glibc', 'libc 2.17\n', /has glibc 2\.17, and the release n
 test(refuses, 'a missing library', '', /library libatomic\.so\.1 is missing/, { libraries: ['libatomic.so.1'] });
 const needyTools: Setup = { tools: { requirements: { libraries: ['libatomic.so.1'], glibcMinor: 28 } } };
 test(refuses, 'a library that only backups need', '', /libatomic\.so\.1 is missing/, needyTools);
+const newerTools: Setup = { tools: { requirements: { libraries: [], glibcMinor: 38 } } };
+test(refuses, 'a glibc that is too old only for backups', '', /needs 2\.38; .*upkeep\.onHosts=false/, newerTools);
 test(passes, 'tools that the host has', 'tools-release /opt/quorate-tools/new\n', needyTools);
 test(refuses, 'tools for another processor', '', /portal is for aarch64/, { tools: { architecture: 'aarch64' } });
 test(refuses, 'a read-only /opt', 'read-only-release /opt\n', /\/opt is on a read-only file system/);
