@@ -13,7 +13,7 @@ import { wasMember } from './known-members.js';
 import { localDataFolder } from './launch.js';
 import { lostAddressFault } from './lost-address.js';
 import { dataState, isWritingData, readClusterId } from './member-data.js';
-import { logPath, readIsolationReason, readLastLoggedError } from './member-log.js';
+import { logPath, readIsolationReason, readLastLoggedError, readLastLogLine } from './member-log.js';
 
 /** The command for a member whose data is lost. A single member has no others to copy it from, and needs a backup. */
 const lostDataCommand = ({ members }: Plan, name: string): string =>
@@ -177,12 +177,18 @@ export function tooFewMembersError(
   return new WizardError('member-failed', what, { faults, hint: faults[0]?.next ?? command('doctor') });
 }
 
-export const stopReasonTexts: Readonly<Record<StopReason, string>> = {
+const stopReasonTexts: Readonly<Record<StopReason, string>> = {
   'not-started': 'not started yet',
   stopped: 'stopped',
   'machine-restarted': 'exited when this machine was restarted',
-  killed: 'its process was killed, and its log has no error',
+  killed: 'its process exited or was killed',
 };
+
+/** Says why a member is not running. Some errors are logged like ordinary messages, so the last line is quoted. */
+export async function describeStopReason(dir: string, name: string, reason: StopReason): Promise<string> {
+  const line = reason === 'killed' ? await readLastLogLine(dir, name) : undefined;
+  return line === undefined ? stopReasonTexts[reason] : `${stopReasonTexts[reason]}; its log ends with: ${line}`;
+}
 
 export async function readStopReason(dir: string, name: string): Promise<StopReason> {
   const end = await uncleanExitReason(dir, name);

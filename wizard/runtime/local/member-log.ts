@@ -1,6 +1,7 @@
 import { appendFile, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runFolder } from '../../dir/layout.js';
+import { escapeInvisible } from '../../util/format.js';
 import { type ExitReason, finalError, formatLogLines, plainLine } from '../log-patterns.js';
 
 // Reads from a member's log why it exited. The log has JSON lines, and at its end the error in plain text.
@@ -44,6 +45,14 @@ const lineBytes = 4096;
 export async function readLogTail(dir: string, name: string, count: number): Promise<string> {
   const text = await textSince(logPath(dir, name), 0, count * lineBytes).catch(() => '');
   return text.trimEnd().split('\n').slice(-count).join('\n');
+}
+
+const maxQuotedLength = 300;
+
+/** The last line of a member's log, as plain text for a message. Undefined if the log is empty. */
+export async function readLastLogLine(dir: string, name: string): Promise<string | undefined> {
+  const line = (await linesSince(dir, name, 0, tailBytes)).at(-1);
+  return line && escapeInvisible(plainLine(line).replace(/\s+/g, ' ').slice(0, maxQuotedLength));
 }
 
 /** The error that the member exited with, or else the end of its log. */

@@ -23,7 +23,7 @@ import { refuseIgnoredSettings } from './ignored-settings.js';
 import { forgetMember, knownAddress, rememberMembers, wasMember } from './known-members.js';
 import { localDataFolder, localSettings } from './launch.js';
 import { dataState } from './member-data.js';
-import { diagnoseUnresponsive, readStopReason, stopReasonTexts } from './member-faults.js';
+import { describeStopReason, diagnoseUnresponsive, readStopReason } from './member-faults.js';
 import { logPath, readLogTail } from './member-log.js';
 import { stopMember } from './member-process.js';
 
@@ -149,7 +149,7 @@ function driverOf(plan: Plan): MemberDriver {
 
     async stopReason(dir, name) {
       const ended = await readStopReason(dir, name);
-      return { ended, reason: stopReasonTexts[ended] };
+      return { ended, reason: await describeStopReason(dir, name, ended) };
     },
   };
 }
