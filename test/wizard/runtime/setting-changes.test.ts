@@ -1,7 +1,7 @@
 import test from 'ava';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { compareSettings } from '../../../wizard/runtime/hosts/setting-changes.js';
 import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
+import { compareSettings } from '../../../wizard/runtime/setting-changes.js';
 import { formatPlannedSetting, formatPresentValue } from '../../../wizard/runtime/setting-texts.js';
 
 const listChanges = (path: string, present: string, planned: string): string[] =>

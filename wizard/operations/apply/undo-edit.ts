@@ -9,7 +9,7 @@ import { withEarlierStartFields } from '../../plan/start-fields.js';
 import { describeRemainingEdits, type Rollback } from '../../rollout/rollback-error.js';
 import { rollOut } from '../../rollout/rollout.js';
 import type { MemberFacts, SettingChange } from '../../runtime/driver.js';
-import { compareSettings } from '../../runtime/hosts/setting-changes.js';
+import { compareSettings } from '../../runtime/setting-changes.js';
 import { formatPlannedSetting } from '../../runtime/setting-texts.js';
 import type { Workspace } from '../../workspace.js';
 import { changePlan } from '../change-plan.js';

@@ -12,6 +12,7 @@ import { clientUrl, type Member, peerUrl, plannedEtcdVersion, uncertifiedAddress
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { FileChange, HostState, RolloutRequest, SettingChange } from '../driver.js';
 import { releaseCallbacks } from '../planned-release.js';
+import { compareSettings } from '../setting-changes.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
 import { fileChanges } from './changes.js';
 import { findViolations } from './conditions.js';
@@ -21,7 +22,6 @@ import { type HostFacts, runsForeignEtcd } from './facts.js';
 import { Host, type HostContext } from './host.js';
 import { type ReleaseUse, reasonsToKeep } from './node-requirements.js';
 import type { HostWithFacts } from './preflight.js';
-import { compareSettings } from './setting-changes.js';
 import { type FileContents, hostFiles, plannedHostFiles } from './tree.js';
 
 /** A reachable host with its desired state. */
