@@ -120,8 +120,10 @@ async function planAndExecute(
 export const blockedSteps = ({ deferred }: Rollout, scopes: ReadonlySet<ChangeScope>): readonly DeferredStep[] =>
   deferred.filter(({ step }) => scopes.has(step.scope));
 
-const unresponsiveHint =
-  'if the members are busy, or a firewall hides their client ports, fix that and run the same command again; to restart them together, which interrupts their clients, stop them first';
+const unresponsiveHint = [
+  'if the members are busy, or a firewall hides their client ports, fix that and run the same command again',
+  'to restart them together, which interrupts their clients, stop them first',
+].join('; ');
 
 /** How to complete a rollout, beginning with the remedy for the first host that could not be used. */
 export function retryHint(failed: readonly MemberFacts[]): string {
