@@ -1,10 +1,20 @@
 import { templateFile } from './files.js';
 
-/** The entry scripts in host/. The other files there are included by these. */
-export type HostScript = 'systemd' | 'static-pod' | 'installer' | 'kubeadm' | 'files' | 'survey' | 'start-checks';
+/** The run modes for which a host script installs members. */
+export type HostRunMode = 'systemd' | 'static-pod';
 
-const read = (name: string): string => templateFile(`host/${name}.sh`);
+/** The entry scripts in host/. The other files there are included by these. */
+export type HostScript =
+  | HostRunMode
+  | `${HostRunMode}-installer`
+  | 'installer'
+  | 'kubeadm'
+  | 'files'
+  | 'survey'
+  | 'start-checks';
+
+const assemble = (name: string): string =>
+  templateFile(`host/${name}.sh`).replace(/^\. \.\/([\w-]+)\.sh$/gm, (_, part: string) => assemble(part));
 
 /** The text of a script, in which each line `. ./NAME.sh` is replaced by that file. */
-export const hostScript = (name: HostScript): string =>
-  read(name).replace(/^\. \.\/([\w-]+)\.sh$/gm, (_, part: string) => read(part));
+export const hostScript = (name: HostScript): string => assemble(name);

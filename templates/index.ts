@@ -12,7 +12,7 @@ export {
 } from './applications.js';
 export { type CertificateUnits, certificateUnits } from './certificate-units.js';
 export { templateFile } from './files.js';
-export { type HostScript, hostScript } from './host-scripts.js';
+export { type HostRunMode, type HostScript, hostScript } from './host-scripts.js';
 export { type InstalledFile, type InstallSteps, installGuide } from './install-guide.js';
 export { installerText } from './installer.js';
 export { type Kit, kitReadme } from './kit.js';

@@ -1,20 +1,20 @@
-// The text of an installer: a summary for its reviewer, its shell code, and the member's files that are not secret.
+// The text of an installer: its shell code, a summary for its reviewer, and the member's files that are not secret.
 
-import { hostScript } from './host-scripts.js';
+import { type HostRunMode, hostScript } from './host-scripts.js';
 import { TemplateError } from './quoting.js';
 
 export interface InstallerText {
   readonly cluster: string;
   readonly member: string;
   readonly host: string;
-  /** The lines of the header that list what it does to the host. */
+  readonly run: HostRunMode;
+  /** The lines of `--help` that list what it does to the host. */
   readonly effects: readonly string[];
   /** By name, or by path on the host. Each ends with a line break. */
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** `--help` prints it. */
-const header = ({ cluster, member, host, effects }: InstallerText): string => `\
+const helpText = ({ cluster, member, host, effects }: InstallerText): string => `\
 Installs or updates the member ${member} of the cluster ${cluster}. Run it as root on ${host}.
 It contains the member's private keys, so delete it afterwards.
 
@@ -34,10 +34,12 @@ If a running member fails with a new release or new settings, it gets the previo
 All shell code is text in this file. To read it: sed '/^# ARCHIVE$/q' install-${member}.sh | less
 Search for these comments:
   MAIN          the steps, in their order
+  FILE host.sh  the functions that inspect and change the host
+  END OF CODE   up to here, all installers of this release and run mode are identical
   FILE values   this member's names and paths
   FILE /etc/... the files that are installed and are not secret
-  FILE host.sh  the functions that inspect and change the host; quorate deploy runs the same ones over SSH
-  ARCHIVE       a tar archive: releases, certificates, keys, other private files, and the data for the checks`;
+  ARCHIVE       a tar archive: releases, certificates, keys, other private files, and the data for the checks
+`;
 
 function fileSection([name, content]: readonly [string, string]): string {
   if (/^# (FILE |ARCHIVE$)/m.test(content) || !content.endsWith('\n'))
@@ -50,7 +52,10 @@ function fileSection([name, content]: readonly [string, string]): string {
  * @throws {@link TemplateError}
  */
 export function installerText(installer: InstallerText): string {
-  const comment = header(installer).replace(/^/gm, '# ').replace(/ $/gm, '');
-  const script = hostScript('installer').replace('\n', () => `\n${comment}\n\n`);
-  return `${script}\n${Object.entries(installer.files).map(fileSection).join('')}# ARCHIVE\n`;
+  const sections = {
+    'host.sh': `${hostScript(`${installer.run}-installer`)}# END OF CODE\n`,
+    help: helpText(installer),
+    ...installer.files,
+  };
+  return `${hostScript('installer')}\n${Object.entries(sections).map(fileSection).join('')}# ARCHIVE\n`;
 }

@@ -1,4 +1,8 @@
 #!/bin/sh
+# An installer of Quorate. Run it with --help to see which member it installs, and what it changes on the host.
+# It contains the member's private keys, so delete it afterwards.
+#
+# The code comes first. Up to the line "# END OF CODE", all installers of a release and run mode are identical.
 set -eu
 export PATH="/usr/local/sbin:/usr/local/bin:${PATH:-/usr/bin}:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -10,7 +14,7 @@ usage() {
 option='' is_dry_run=false deletes_data=false ignores_quorum=false
 for argument in "$@"; do
   case $argument in
-    --help | -h) sed -n '1d; /^#/!q; s/^# \{0,1\}//p' "$0"; exit ;;
+    --help | -h) sed -n '1,/^# FILE help$/d; /^# FILE /q; p' "$0"; exit ;;
     --dry-run) is_dry_run=true ;;
     --data) deletes_data=true ;;
     --ignore-quorum) ignores_quorum=true ;;

@@ -5,6 +5,7 @@ manifest=$4/etcd.yaml
 stopped=${4%/*}/etcd.yaml.stopped
 . ./common.sh
 . ./data.sh
+. ./data-replacement.sh
 . ./pods.sh
 
 # Prints the member's state in one line, and then its manifest. DATA is not known yet.

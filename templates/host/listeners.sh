@@ -32,14 +32,9 @@ own_ports() { ports_of "$(member_pids)"; }
 # At any port: without a quorum, the included store listens only for its peers.
 is_listening() { [ -n "$(own_ports)" ]; }
 
-owns_port() { own_ports | grep -qx "$1"; }
-
 # A socket has to exist before and after the member's are listed, because the member may start or exit meanwhile.
 other_ports() {
   before=$(listeners)
   own=$(own_ports)
   listeners | grep -xF "${before:-none}" | cut -d ' ' -f 1 | grep -vxF "${own:-none}" || true
 }
-
-# Like http_get, unless another program has that port.
-ask_member() { if owns_port "$1"; then http_get "$@"; fi; }

@@ -15,6 +15,8 @@ pod_runs() {
   fi
 }
 
+listens() { listening_sockets | grep -q ":$(printf %04X "$port")\$"; }
+
 # Waits up to 100 s until that pod is gone. A closed port is not enough: the kubelet may be about to restart its container.
 await_pod_exit() {
   deadline=$(($(date +%s) + 100))

@@ -24,6 +24,8 @@ can_restore_settings() {
   [ "$(tar -xOf "$saved_settings" | location_in)" = "$(location_in $(start_files))" ]
 }
 
+keeps_exiting() { process | grep -qE '^(crashes ([3-9]|..)|unit-state failed)'; }
+
 has_exited() { process | grep -qE '^(crashes [1-9]|unit-state failed)'; }
 
 # After a restart, which leaves the settings untried if systemd rejects the unit. A member that runs with new settings keeps

@@ -1,4 +1,4 @@
-import type { HostScript, InstallSteps, ServiceAccount, Variables } from '#templates';
+import type { HostRunMode, InstallSteps, ServiceAccount, Variables } from '#templates';
 import { crlFileName } from '../dir/layout.js';
 import type { NextStep } from '../errors/hints.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
@@ -51,7 +51,7 @@ interface CommonLayout {
 
 /** What differs between systemd units and static pods. */
 export interface HostLayout extends CommonLayout {
-  readonly script: HostScript;
+  readonly script: HostRunMode;
   /** The folder of the revocation list, relative to a member's tree. */
   readonly crlFolder: string;
   readonly startTimeoutMs: number;

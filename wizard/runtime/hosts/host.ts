@@ -14,7 +14,7 @@ import type { DeploymentContext, FileContents } from './tree.js';
 /** The context of operations on hosts, which must run within `withSshPool`. */
 export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'report'> {}
 
-/** The actions that `run_action` in templates/host/common.sh accepts. */
+/** The actions that `run_action` in templates/host/ssh-actions.sh accepts. */
 type ScriptAction =
   | 'inspect'
   | 'identify'

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { replaceFile } from '#pki';
-import { hostScript, installerText } from '#templates';
+import { installerText } from '#templates';
 import { knownAuthorities, revokedSerials } from '../../dir/authority-history.js';
 import { memberFiles } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
@@ -170,6 +170,7 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     cluster: plan.cluster.name,
     member: member.name,
     host: member.host,
+    run: layout.script,
     effects: describeEffects(
       member,
       files.map(([path]) => path),
@@ -178,7 +179,6 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     files: {
       values: valuesText(member, options),
       ...Object.fromEntries(reviewable),
-      'host.sh': hostScript(layout.script),
     },
   });
   const contents = {

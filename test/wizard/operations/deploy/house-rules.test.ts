@@ -63,7 +63,7 @@ test.serial('an installer has its shell code and units as text, and its keys onl
   await run('deploy', '--script', join(dir, 'members'));
   const path = join(dir, 'members/install-m1.sh');
   const [text = '', archive = ''] = readFileSync(path, 'utf8').split('\n# ARCHIVE\n');
-  for (const part of [hostScript('systemd'), read(unitPath), read('quorate/start-checks.sh')])
+  for (const part of [hostScript('systemd-installer'), read(unitPath), read('quorate/start-checks.sh')])
     t.true(text.includes(part.trimEnd()));
   t.notRegex(text, /PRIVATE KEY|\0/);
   t.notRegex(archive, /#!\/bin\/sh/);
@@ -71,6 +71,18 @@ test.serial('an installer has its shell code and units as text, and its keys onl
   t.regex((await execute('sh', [path, '--help'])).stdout, /--dry-run.*\/etc\/systemd\/system\/etcd\.service/s);
   for (const options of [['--dryrun'], ['--data'], ['--uninstall', '--recover']])
     await t.throwsAsync(execute('sh', [path, '--dry-run', ...options]), { code: 2 });
+});
+
+test.serial('the installers of different members and clusters begin with the same code', async (t) => {
+  const codeOf = async (...options: readonly string[]): Promise<string> => {
+    const { dir, run } = await init(t, ...options);
+    await run('deploy', '--script', join(dir, 'members'));
+    const [code = ''] = readFileSync(join(dir, 'members/install-m1.sh'), 'utf8').split('\n# END OF CODE\n');
+    return code;
+  };
+  const code = await codeOf();
+  t.regex(code, /^# MAIN.*^# FILE host\.sh$/ms);
+  t.is(await codeOf('--name', 'other', '--data-dir', '/srv/other', '--set', 'cluster.instance=other'), code);
 });
 
 test("a rollout waits as long as the plan's TimeoutStartSec, within limits", (t) => {

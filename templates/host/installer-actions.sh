@@ -1,0 +1,37 @@
+# The actions that only an installer requests. It has no client certificate, so it watches the member's process.
+
+owns_port() { own_ports | grep -qx "$1"; }
+
+# Like http_get, unless another program has that port.
+ask_member() { if owns_port "$1"; then http_get "$@"; fi; }
+
+# Fails unless the member listens and has data within $1 seconds.
+await_member() {
+  deadline=$(($(date +%s) + $1))
+  until is_listening && has_raft_log; do
+    if keeps_exiting || [ "$(date +%s)" -ge $deadline ]; then return 1; fi
+    sleep 0.5
+  done
+}
+
+# After an upgrade: fails unless the member listens for 5 s in a row within $1 seconds.
+await_upgrade() {
+  is_upgrading || return 0
+  stable=0
+  for _ in $(seq "$1"); do
+    if owns_port "$port"; then stable=$((stable + 1)); else stable=0; fi
+    [ $stable -lt 5 ] || return 0
+    if keeps_exiting; then break; fi
+    sleep 1
+  done
+  return 1
+}
+
+run_action() {
+  case $action in
+    inspect_without_lock) inspect ;;
+    probe_without_writing | has_exited | can_ask | is_listening) "$action" ;;
+    ask_member | await_member | await_upgrade) "$action" "$@" ;;
+    *) run_shared_action "$@" ;;
+  esac
+}

@@ -1,0 +1,21 @@
+# The actions that only commands over SSH request. Installers do not contain them.
+. ./peers.sh
+. ./data-replacement.sh
+. ./dir-copy.sh
+
+# The folder whose absence keeps the member from starting, if there is one.
+lost_data() { [ -e "$data_link" ] || readlink "$data_link" || true; }
+
+run_action() {
+  case $action in
+    identify | process | lost_data | package_facts | probe_peers | free_kilobytes) "$action" "$@" ;;
+    lease | end_lease | copy_header | list_backups | send_backup) "$action" "$@" ;;
+    foreign_process | foreign_unit | foreign_file) "$action" "$@" ;;
+    # These take the lock once their input is complete.
+    take_over | receive_data | store_copy) "$action" "$@" ;;
+    inspect) lock; inspect; [ "$run $command" != "systemd etcd" ] || foreign_facts ;;
+    stop | start_alone | remove_tools | set_new_cluster | set_initial_cluster) lock; "$action" "$@" ;;
+    retire_member | archive_data | use_data | send_data | patch_log) lock; "$action" "$@" ;;
+    *) run_shared_action "$@" ;;
+  esac
+}
