@@ -30,6 +30,7 @@ usage: sh install-${member}.sh [OPTION...]
 It checks the host first, and then changes only what differs. It
 ${effects.map((line) => `  ${line}`).join('\n')}
 If a running member fails with a new release or new settings, it gets the previous ones back.
+Unless it fails, its last line is "result: changed", "result: unchanged", or with --dry-run "result: would change".
 
 All shell code is text in this file. To read it: sed '/^# ARCHIVE$/q' install-${member}.sh | less
 Search for these comments:

@@ -27,10 +27,12 @@ await_upgrade() {
   return 1
 }
 
+is_portal_active() { systemctl is-active --quiet "$prefix-portal"; }
+
 run_action() {
   case $action in
     inspect_without_lock) inspect ;;
-    probe_without_writing | has_exited | can_ask | is_listening) "$action" ;;
+    probe_without_writing | has_exited | can_ask | is_listening | is_portal_active) "$action" ;;
     ask_member | await_member | await_upgrade) "$action" "$@" ;;
     *) run_shared_action "$@" ;;
   esac

@@ -219,10 +219,12 @@ elif [ "$option" = --uninstall ] || ! has "owner-state archived"; then
 fi
 
 if [ "$option" = --uninstall ]; then
-  if $is_dry_run; then describe_removal; exit; fi
+  describe_removal >"$files/description"
+  if $is_dry_run; then finish_dry_run; fi
   host remove
   echo "removed $member"
   if $deletes_data; then host remove_data; echo "removed its data"; fi
+  print_result changed
   exit
 fi
 
@@ -242,7 +244,8 @@ restart=false
 if [ "$option" != --replace-ca ] && ! $ignores_quorum && is_running && needs_restart; then check_quorum; fi
 
 { reason_to_keep release; reason_to_keep tools; } | uniq | sed 's/^/warning: /' >&2
-if $is_dry_run; then describe_installation; exit; fi
+describe_installation >"$files/description"
+if $is_dry_run; then warn_of_local_changes; finish_dry_run; fi
 
 if lacks_release; then install_release; fi
 if lacks_tools; then send upload_tools tools "$(value tools)"; fi
@@ -260,4 +263,5 @@ if [ "$(value portal)" = true ]; then
   host await_portal || { echo "error: $member is installed, but its portal is not running" >&2; exit 1; }
 fi
 report
+print_result changed
 exit
