@@ -58,11 +58,31 @@ WantedBy=timers.target
 interface HostUpkeepUnits extends Pick<UpkeepUnits, 'cluster' | 'command'> {
   /** The prefix of the unit names. */
   readonly prefix: string;
-  readonly isSandboxed: boolean;
+  /** Without it, the service has no sandbox. */
+  readonly sandbox: UpkeepFolders | undefined;
 }
 
-/** The sandbox for upkeep on a host. The file system stays writable, because backups may go to any folder. */
-const hostUpkeepSandbox = `CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER
+/** The folders that upkeep on a host may write to, besides its state in /var/lib. */
+interface UpkeepFolders {
+  readonly backups: string;
+  /** Whether to create the folder for backups, which upkeep can't do from inside the sandbox. */
+  readonly createsBackups: boolean;
+  readonly metrics: string;
+}
+
+function hostUpkeepSandbox(prefix: string, { backups, createsBackups, metrics }: UpkeepFolders): string {
+  const create = createsBackups ? `ExecStartPre=-+mkdir -p ${quoteExecArgument(backups)}\n` : '';
+  return `${create}
+# The sandbox: it can write only to these folders. With "-", a folder may be missing.
+StateDirectory=${escapeUnitValue(prefix)}-upkeep
+StateDirectoryMode=0700
+ReadWritePaths=-${escapeUnitValue(backups)} -${escapeUnitValue(metrics)}
+ProtectSystem=strict
+ProtectHome=read-only
+${hostUpkeepRestrictions}`;
+}
+
+const hostUpkeepRestrictions = `CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER
 NoNewPrivileges=yes
 PrivateDevices=yes
 ProtectClock=yes
@@ -86,7 +106,7 @@ export const hostUpkeepUnits = ({
   prefix,
   cluster,
   command,
-  isSandboxed,
+  sandbox,
 }: HostUpkeepUnits): Readonly<Record<string, string>> => ({
   [`${prefix}-upkeep.service`]: `${header('Maintains the store as its user root, with admin.crt and admin.key. The timer starts it.')}[Unit]
 Description=Backups, compaction and defragmentation of ${escapeUnitValue(cluster)}
@@ -102,7 +122,7 @@ Nice=10
 UMask=0077
 KillSignal=SIGINT
 TimeoutStartSec=1d
-${isSandboxed ? hostUpkeepSandbox : ''}`,
+${sandbox === undefined ? '' : hostUpkeepSandbox(prefix, sandbox)}`,
   [`${prefix}-upkeep.timer`]: `${header('Starts the upkeep every hour, which does what is due.')}[Unit]
 Description=Hourly upkeep of ${escapeUnitValue(cluster)}
 

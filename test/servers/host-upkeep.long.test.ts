@@ -119,6 +119,25 @@ upkeep: { onHosts: true, backups: { ${backups} } }
   };
   await host.run('install -d -o admin -m 2700 /home/admin/backups /var/lib/prometheus/node-exporter');
 
+  const forgetBackups = async (): Promise<void> => {
+    await done('kv', 'del', '/quorate/upkeep/', '--prefix', '--yes');
+    await host.run('rm -r /var/lib/quorate-upkeep');
+  };
+  const probes = ['/etc/probe', '/root/probe', '/home/admin/probe', '/usr/local/bin/probe', '/var/lib/quorate/probe'];
+  const dropIn = '/etc/systemd/system/quorate-upkeep.service.d/probe.conf';
+  const tryWrites = `[Service]\nExecStartPost=-touch ${probes.join(' ')} /var/lib/quorate-upkeep/probe`;
+
+  await backUpWith('');
+  await host.run('rm -r /var/backups/quorate');
+  await forgetBackups();
+  await host.run(`echo '${tryWrites}' | install -D -m 644 /dev/stdin ${dropIn}; systemctl daemon-reload`);
+  await host.run('systemctl start quorate-upkeep.service');
+  t.regex(await host.run('ls /var/backups/quorate'), /^demo-.*\.db$/m);
+  const written = await host.run(`ls ${probes.join(' ')} /var/lib/quorate-upkeep/probe || true`);
+  t.is(written, '/var/lib/quorate-upkeep/probe\n');
+  await host.run(`rm ${dropIn}; systemctl daemon-reload`);
+
+  await forgetBackups();
   await backUpWith('hostFolder: /home/admin/backups');
   t.regex(await host.run('ls /home/admin/backups'), /^demo-.*\.db$/m);
   t.is(await host.run('ls /var/lib/prometheus/node-exporter'), 'quorate-host.prom\n');
@@ -126,8 +145,7 @@ upkeep: { onHosts: true, backups: { ${backups} } }
   t.log(rating);
   t.regex(rating, / OK /);
 
-  await done('kv', 'del', '/quorate/upkeep/', '--prefix', '--yes');
-  await host.run('rm -r /var/lib/quorate-upkeep');
+  await forgetBackups();
   await backUpWith("command: 'mount -t tmpfs share /mnt && sudo -u admin tee /mnt/{name} >/dev/null'");
   t.regex(await host.run('ls /mnt'), /^demo-.*\.db$/m);
 });

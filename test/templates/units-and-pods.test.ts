@@ -300,6 +300,7 @@ for (const installation of installations) {
       t.like(readUnit(files, `${prefix}-upkeep.service`), {
         ExecStart: `${tools} upkeep --dir /etc/${prefix}`,
         NoNewPrivileges: noNewPrivileges,
+        ProtectSystem: noNewPrivileges && 'strict',
       });
       for (const name of ['upkeep.json', 'admin.crt', 'admin.key']) t.true(files.has(`/etc/${prefix}/${name}`), name);
     }

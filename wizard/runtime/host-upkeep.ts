@@ -4,6 +4,9 @@ import * as z from 'zod';
 import { backupRecipients, backupSettings, type Plan } from '../plan/plan.js';
 import { commonLayout } from './host-layout.js';
 
+/** The folder from which Prometheus' node exporter reads metrics files. */
+export const exporterFolder = '/var/lib/prometheus/node-exporter';
+
 export const hostUpkeepSchema = z.object({
   version: z.literal(1),
   backups: z.object({

@@ -33,7 +33,7 @@ import {
 import type { Session } from '../../../dir/session.js';
 import { otherEndpoints } from '../../../doctor/members.js';
 import { isFragmented } from '../../../doctor/metrics.js';
-import type { HostUpkeepSettings } from '../../../runtime/host-upkeep.js';
+import { exporterFolder, type HostUpkeepSettings } from '../../../runtime/host-upkeep.js';
 import { successfulResults } from '../../../util/concurrent.js';
 import { formatMegabytes } from '../../../util/format.js';
 import { uploadDirCopy } from '../backups.js';
@@ -42,8 +42,6 @@ import { failOnAlarm } from '../defragment.js';
 import { backUpOnHost, goodBackup, type HostBackupContext, newestBackupTime } from './backup.js';
 import { announceCaExpiry, checkExpiry, checkFreeSpace } from './checks.js';
 import { certificatePaths, type HostInstallation, readHostAuthority, readHostCa } from './installation.js';
-
-const exporterFolder = '/var/lib/prometheus/node-exporter';
 
 export interface HostUpkeepJob extends Pick<Session, 'signal' | 'now'> {
   readonly installation: HostInstallation;
