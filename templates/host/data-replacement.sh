@@ -1,15 +1,5 @@
 # Replaces, copies and repairs the member's data: for a restore, a recovery, and a member that is replaced.
 
-# Moves the data aside. It stays in the same folder, which may be a disk of its own.
-archive_data() {
-  [ -n "$(used_data)" ] || [ -e "$data/default" ] || return 0
-  old=$data/retired-$(date -u +%Y%m%dT%H%M%SZ)
-  mkdir -p "$old"
-  for entry in "$data"/*; do
-    case ${entry##*/} in retired-* | restored | lost+found) ;; *) mv "$entry" "$old/" ;; esac
-  done
-}
-
 retire_data() { stop; archive_data; }
 
 # The host may be new. After a reboot, a member without data must not found a cluster.

@@ -29,4 +29,14 @@ link_data() {
   fi
 }
 
+# Moves the data aside. It stays in the same folder, which may be a disk of its own.
+archive_data() {
+  [ -n "$(used_data)" ] || [ -e "$data/default" ] || return 0
+  old=$data/retired-$(date -u +%Y%m%dT%H%M%SZ)
+  mkdir -p "$old"
+  for entry in "$data"/*; do
+    case ${entry##*/} in retired-* | restored | lost+found) ;; *) mv "$entry" "$old/" ;; esac
+  done
+}
+
 free_kilobytes() { df -Pk "$(nearest_folder "$data")" | awk 'NR == 2 {print $4}'; }

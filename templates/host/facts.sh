@@ -53,6 +53,14 @@ address_facts() {
     END {if (NR > 0 && !found) print "address none"}'
 }
 
+# Prints the mount point of the folder $1 if programs can't run from it. Of several mounts at one point, the last counts.
+noexec_fact() {
+  point=$(df -P "$(nearest_folder "$1")" | awk 'NR == 2 {print $6}')
+  awk -v point="$point" '
+    $2 == point {options = "," $4 ","}
+    END {if (options ~ /,noexec,/) print "noexec", point}' /proc/mounts
+}
+
 # What preflight checks. Only shell built-ins are used until the tools are known to be there.
 probe_without_writing() {
   # shellcheck disable=SC2046
@@ -67,6 +75,7 @@ probe_without_writing() {
   address_facts
   other_ports | sed 's/^/other-port /'
   [ "$run" = systemd ] || return 0
+  noexec_fact "/opt/$unit" 2>/dev/null || true
   other_store | sed 's/^/other-store /'
   systemctl list-units --type=service --state=running --plain --no-legend 2>/dev/null | awk '{print "running-unit", $1}'
 }

@@ -14,12 +14,15 @@ await_member() {
   done
 }
 
-# After an upgrade: fails unless the member listens for 5 s in a row within $1 seconds.
+# $1 is true if the member was healthy before. Otherwise it may lack a quorum, and then listen only for its peers.
+is_up() { if "$1"; then owns_port "$port"; else is_listening; fi; }
+
+# After an upgrade: fails unless the member is up for 5 s in a row within $1 seconds. $2 is for is_up.
 await_upgrade() {
   is_upgrading || return 0
   stable=0
   for _ in $(seq "$1"); do
-    if owns_port "$port"; then stable=$((stable + 1)); else stable=0; fi
+    if is_up "$2"; then stable=$((stable + 1)); else stable=0; fi
     [ $stable -lt 5 ] || return 0
     if keeps_exiting; then break; fi
     sleep 1
@@ -34,6 +37,7 @@ run_action() {
     inspect_without_lock) inspect ;;
     probe_without_writing | has_exited | can_ask | is_listening | is_portal_active) "$action" ;;
     ask_member | await_member | await_upgrade) "$action" "$@" ;;
+    stop_and_disable | discard_release) lock; "$action" "$@" ;;
     *) run_shared_action "$@" ;;
   esac
 }

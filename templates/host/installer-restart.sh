@@ -49,11 +49,23 @@ plain_log() {
     -e "s/.*\"level\":\"([a-z]+)\".*\"msg\":$text.*/\\1: \\2/"
 }
 
+# Whether a first start failed because the cluster knows this member already, as after a reinstallation of its host.
+has_lost_its_data() {
+  [ "$(value joins)" != true ] && ! has "started before" && host log 100 | grep -q 'has already been bootstrapped'
+}
+
 give_up() {
   # A stack trace pushes the cause out of the last lines.
   host log 300 | awk '/^(panic|fatal error): /{cause = $0; at = NR} END {if (at && at <= NR - 10) print cause}' >&2
   host log 10 | plain_log | grep . >&2 || echo "the log of $member is empty. If a pod does not start, the kubelet's log says why: journalctl -u kubelet" >&2
-  if has "upgrade unconfirmed"; then
+  if has_lost_its_data; then
+    host stop_and_disable
+    # What this start has written belongs to the old member ID, and would keep its replacement from starting.
+    has "data .*" || host archive_data
+    echo "error: $member has run in this cluster before, but this host does not have its data, so it was stopped" >&2
+    echo "hint: if the host was reinstalled, run this on the machine with the cluster's folder:" \
+      "quorate member replace $member $(value "host $member")" >&2
+  elif has "upgrade unconfirmed"; then
     host roll_back
     echo "error: the member failed with the new release, and was restarted with its previous one" >&2
     [ -e "$files/release" ] || [ -z "$release" ] || echo "hint: check that the kubelet can pull the image $release" >&2
@@ -80,5 +92,10 @@ await_recovery() {
 restart_member() {
   if has "state activ.*"; then echo "restarting $member"; fi
   seconds=$(value start-seconds)
-  { host restart && host await_member "$seconds" && host await_upgrade "$seconds" && await_recovery "$seconds"; } || give_up
+  {
+    host restart &&
+      host await_member "$seconds" &&
+      host await_upgrade "$seconds" "$was_healthy" &&
+      await_recovery "$seconds"
+  } || give_up
 }

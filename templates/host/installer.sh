@@ -141,12 +141,19 @@ drops_portal() { [ "$(value portal)" != true ] && has "file .*-portal.service"; 
 
 drops_upkeep() { [ "$(value upkeep)" != true ] && has "file .*-upkeep.timer"; }
 
+# $1 is the exit status of the release's command. A shell returns 126 if it may not execute a file.
+refuse_release() {
+  has "stored $release" || host discard_release "$release"
+  hint="install what it lacks. For another processor, write the script with --arch"
+  [ "$1" != 126 ] || hint="allow its programs to run: a noexec mount or a policy such as that of fapolicyd forbids it"
+  refuse "the new release does not run on this host" "$hint"
+}
+
 install_release() {
   if [ -e "$files/release" ]; then
     echo "installing the release $release"
     send upload_release release "$release"
-    host test_release "$release" || refuse "the new release does not run on this host" \
-      "install what it lacks. For another processor, write the script with --arch"
+    host test_release "$release" || refuse_release $?
   fi
   if has "data .*" && has "program ..*"; then host switch_release "$release" upgrade; else host switch_release "$release" first; fi
   restart=true
@@ -213,7 +220,9 @@ report() {
 # MAIN: the checks, and then the changes.
 inspect
 if ! has "owner-state .*"; then
-  if has "data .*" && [ "$option" = --uninstall ]; then refuse "$data has data of another installation" "move it away first"; fi
+  if has "data .*" && [ "$option" = --uninstall ]; then
+    refuse "$data has files that are not from $member: $(fact data | tr '\n' ' ' | sed 's/ $//')" "move them away first"
+  fi
 elif [ "$option" = --uninstall ] || ! has "owner-state archived"; then
   check_owner
 fi

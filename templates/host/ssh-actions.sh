@@ -15,7 +15,7 @@ run_action() {
     take_over | receive_data | store_copy) "$action" "$@" ;;
     inspect) lock; inspect; [ "$run $command" != "systemd etcd" ] || foreign_facts ;;
     stop | start_alone | remove_tools | set_new_cluster | set_initial_cluster) lock; "$action" "$@" ;;
-    retire_member | archive_data | use_data | send_data | patch_log) lock; "$action" "$@" ;;
+    retire_member | use_data | send_data | patch_log) lock; "$action" "$@" ;;
     *) run_shared_action "$@" ;;
   esac
 }

@@ -29,7 +29,7 @@ onServers.test(`unfit hosts are named before any is changed, and a script needs 
   t.regex(unreachable.stderr, / {2}m3: connect to host 10\.78\.0\.13 port 22: /);
   const unfit = await quorate('deploy', 'm1', '--yes', ...program);
   t.is(unfit.code, 1);
-  t.regex(unfit.stderr, / {2}m1: \/var\/lib\/\w+ has data of another installation\n {2}m1: port 2379 is in use/);
+  t.regex(unfit.stderr, / {2}m1: \/var\/lib\/\w+ has other files.*: something\n {2}m1: port 2379 is in use/);
 
   const scripts = await quorate('deploy', '--script', join(dir, 'scripts'), ...program);
   t.is(scripts.code, 0, scripts.stderr);

@@ -27,6 +27,7 @@ const refusals: readonly Refusal[] = [
   ['an old systemd', oldSystemd, /its systemd 239 is older than 247/, 'rm /usr/local/bin/systemctl'],
   ['a small disk', 'mount -t tmpfs -o size=100m disk /var/lib', /only 0\.1 GB of disk space/, 'umount /var/lib'],
   ['a read-only /opt', 'mount -t tmpfs -o ro disk /opt', /\/opt\/etcd is on a read-only/, 'umount /opt'],
+  ['/opt mounted noexec', 'mount -t tmpfs -o noexec disk /opt', /\/opt is mounted noexec/, 'umount /opt'],
   ['a link as its data folder', 'ln -s /srv /var/lib/etcd', /symbolic link to \/srv/, 'rm /var/lib/etcd'],
   ['data of unknown origin', 'mkdir -p /var/lib/etcd/member', /data of another installation/, 'rm -r /var/lib/etcd'],
   [

@@ -158,6 +158,9 @@ function describeEffects(member: Member, paths: readonly string[], options: Inst
  */
 const isReviewable = (path: string): boolean => /\.(service|path|timer)$|\/(member\.env|start-checks\.sh)$/.test(path);
 
+/** An installer's hints are read on its host, which does not have the manual at this machine's path. */
+const locatePage = (page: string): string => `the page docs/${page}.md of Quorate's manual`;
+
 /**
  * Writes FOLDER/install-NAME.sh.
  * @returns Its path.
@@ -183,7 +186,7 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
   });
   const contents = {
     record: await renderHostRecord(member, options),
-    requirements: renderRequirements(hostRequirements({ plan, layout, member, release, tools })),
+    requirements: renderRequirements(hostRequirements({ plan, layout, member, release, tools, locatePage })),
     'keep-release': renderRequirements(reasonsToKeep('release', release, requested)),
     'keep-tools': renderRequirements(reasonsToKeep('tools', tools, requested)),
     'owner-requirements': await renderOwnerRequirements(member, options),

@@ -6,9 +6,9 @@ import { below, type HostRequirement, has, not, refuseIf } from './conditions.js
 
 export const minSystemdVersion = 247;
 
-export function runRequirements({ script }: HostLayout): HostRequirement[] {
+export function runRequirements({ script }: HostLayout, locatePage = manualPath): HostRequirement[] {
   if (script === 'static-pod') {
-    const hint = `${manualPath('how-to/kubernetes')} shows how to run a standalone kubelet, without an API server`;
+    const hint = `${locatePage('how-to/kubernetes')} shows how to run a standalone kubelet, without an API server`;
     return [
       refuseIf([not(has('kubelet'))], 'no kubelet runs there', hint),
       refuseIf(

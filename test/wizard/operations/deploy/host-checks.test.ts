@@ -150,7 +150,14 @@ test(refuses, 'a read-only /opt', 'read-only-release /opt\n', /\/opt is on a rea
 test(refuses, 'a link as the data folder', 'data-link /mnt/a\n', /symbolic link to \/mnt\/a; set dataDir/);
 test(refuses, 'an address behind NAT', 'address 172.16.0.5\n', /10\.0\.0\.1 is not an address .* set listen of m1/);
 test(passes, 'an address behind NAT with listen', 'address 172.16.0.5\n', { member: { listen: '172.16.0.5' } });
-test(refuses, 'data of unknown origin', 'data store\n', /has data of another installation/);
+test(refuses, 'data of unknown origin', 'data store\n', /has data of another installation: store/);
+test(
+  refuses,
+  'a data folder with other files',
+  'data .bashrc\ndata log\n',
+  /^\/var\/lib\/quorate has other files.*: \.bashrc, log; .*--set members\.m1\.dataDir=\/var\/lib\/quorate\/quorate;[^\n]*$/,
+);
+test(refuses, 'a noexec mount', 'noexec /opt\n', /^\/opt is mounted noexec.*mount -o remount,exec \/opt;/);
 test(
   refuses,
   'data of another cluster',
