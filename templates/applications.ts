@@ -1,7 +1,7 @@
 // The settings with which applications connect to a cluster.
 
 import { Document, isScalar, visit } from 'yaml';
-import { markdownCode, quoteShellIfNeeded } from './quoting.js';
+import { markdownCode, quoteShell, quoteShellIfNeeded } from './quoting.js';
 
 export interface ApplicationConnection {
   /** `https://HOST:PORT` */
@@ -101,12 +101,15 @@ export interface ApplicationGuide {
 /** The first section of its kit's README. */
 export function applicationGuide({ title, file, target, files, folder, account, note }: ApplicationGuide): string {
   const [destination, ...sources] = [folder, ...files].map(quoteShellIfNeeded);
+  // The `install` of uutils applies the umask to the folders that it creates, which may lock the application out.
+  const createFolder = quoteShell(`umask 022 && mkdir -p ${destination}`);
   return `## Connect ${title}
 
-Copy this folder to each machine that runs ${title}. In the copy, run this command to install the certificates and the key.
+Copy this folder to each machine that runs ${title}. In the copy, run these commands to install the certificates and the key.
 If ${title} does not run as ${markdownCode(account)}, change the account after ${markdownCode('-o')}:
 
-    sudo install -D -m 600 -o ${account} -t ${destination} ${sources.join(' ')}
+    sudo sh -c ${createFolder}
+    sudo install -m 600 -o ${account} -t ${destination} ${sources.join(' ')}
 
 Then add the settings in ${markdownCode(file)} to ${target}. If you install the files elsewhere, change the paths in those settings.
 After a renewal, install the new files and restart ${title}.

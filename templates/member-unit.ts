@@ -1,4 +1,5 @@
-import { escapeUnitValue, quoteExecArgument } from './quoting.js';
+import { posix } from 'node:path';
+import { escapeUnitValue, quoteExecArgument, quoteShellIfNeeded } from './quoting.js';
 import { type ReadinessPorts, scriptChecks } from './unit-checks.js';
 import { directiveValues, type UnitDirectives, withDirectives } from './unit-directives.js';
 import { inlineChecks } from './unit-inline-checks.js';
@@ -45,6 +46,17 @@ function accountLines({ user, account = { user } }: MemberUnit): string {
   return [`User=${escapeUnitValue(account.user)}`, ...group].join('\n');
 }
 
+/** Folders that every host has. */
+const standardFolders = ['/', '/mnt', '/opt', '/srv', '/var', '/var/lib'];
+
+/** The `install` of uutils would create missing parent folders with the unit's UMask, and so lock the member out. */
+function parentFolderLines(dataFolder: string): readonly string[] {
+  const parent = posix.dirname(dataFolder);
+  if (standardFolders.includes(parent)) return [];
+  const create = ['sh', '-c', `umask 022 && mkdir -p ${quoteShellIfNeeded(parent)}`];
+  return [`ExecStartPre=+${create.map(quoteExecArgument).join(' ')}`];
+}
+
 function folderLines({ user, account = { user, group: user }, dataFolder, writesLogs }: MemberUnit): string {
   const logs = writesLogs === true ? [`LogsDirectory=${escapeUnitValue(user)}`, 'LogsDirectoryMode=0750'] : [];
   if (dataFolder === undefined) {
@@ -58,6 +70,7 @@ function folderLines({ user, account = { user, group: user }, dataFolder, writes
   const folder = escapeUnitValue(dataFolder);
   return [
     '# Creates the data folder as root. With "-", the folder does not have to exist before that.',
+    ...parentFolderLines(dataFolder),
     `ExecStartPre=+${create}`,
     `ReadWritePaths=-${folder}`,
     `WorkingDirectory=-${folder}`,
@@ -116,7 +129,7 @@ ${folderLines(unit)}
 # The sandbox: the member can write only to its own folders, and can't gain privileges.
 CapabilityBoundingSet=${capabilities}
 AmbientCapabilities=${capabilities}
-${systemdSandboxDirectives}`;
+${systemdSandboxDirectives(unit.account)}`;
   const purpose =
     "Runs one member of the cluster. Its settings are in the EnvironmentFile; the plan's cluster.systemd adds lines here.";
   return `${header(purpose)}${withDirectives(unitSection, unit.directives?.Unit)}

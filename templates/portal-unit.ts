@@ -33,7 +33,7 @@ StateDirectoryMode=0700
 
 CapabilityBoundingSet=${capabilities}
 AmbientCapabilities=${capabilities}
-${systemdSandboxDirectives}
+${systemdSandboxDirectives()}
 
 [Install]
 WantedBy=multi-user.target

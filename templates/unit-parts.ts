@@ -17,8 +17,12 @@ export const header = (...purpose: readonly string[]): string =>
 export const accountOrdering = (account: ServiceAccount | undefined): string =>
   account === undefined ? '' : 'After=nss-user-lookup.target\n';
 
-// The sandbox for members and the portal. It omits MemoryDenyWriteExecute=yes, which would break V8's JIT compiler.
-export const systemdSandboxDirectives = `NoNewPrivileges=yes
+/**
+ * The sandbox for members and the portal. It omits MemoryDenyWriteExecute=yes, which would break V8's JIT compiler.
+ * @param account - An existing account that runs the unit. Other programs may use it too, so the unit gets no
+ * RemoveIPC=yes, which would delete their shared memory when it stops.
+ */
+export const systemdSandboxDirectives = (account?: ServiceAccount): string => `NoNewPrivileges=yes
 ProtectSystem=strict
 ProtectHome=yes
 PrivateTmp=yes
@@ -35,8 +39,7 @@ RestrictNamespaces=yes
 RestrictRealtime=yes
 RestrictSUIDSGID=yes
 LockPersonality=yes
-RemoveIPC=yes
-SystemCallArchitectures=native
+${account === undefined ? 'RemoveIPC=yes\n' : ''}SystemCallArchitectures=native
 SystemCallFilter=@system-service
 SystemCallFilter=~@privileged
 SystemCallErrorNumber=EPERM

@@ -16,8 +16,9 @@ export function installKit(t: ExecutionContext, dir: string, user: string): Inst
   const [copy, layers] = [temporaryFolder(t), temporaryFolder(t)];
   cpSync(join(dir, 'users', user), copy, { recursive: true });
   const read = (file: string): string => readFileSync(join(copy, file), 'utf8');
-  const [, install, account] = /^ {4}sudo (install .* -o (\S+) .*)$/m.exec(read('README.md')) ?? [];
-  assert(install, 'the README says how to install the files');
+  const install = [...read('README.md').matchAll(/^ {4}sudo (.*)$/gm)].map(([, command]) => command).join(' && ');
+  const [, account] = / -o (\S+)/.exec(install) ?? [];
+  assert(account, 'the README says how to install the files');
   const script = `
     mount -t tmpfs none ${dir}
     mount -t tmpfs none ${layers}
