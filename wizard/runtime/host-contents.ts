@@ -149,11 +149,7 @@ function healthCommand({ members }: Plan, { etc }: HostLayout): string {
 export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: number): InstallSteps {
   const { service, commandFolder, upkeepTimer, portalUnit } = layout;
   const portalMember = plan.portal?.member;
-  const enabled = [
-    `${service}.service`,
-    ...(hasHostUpkeep(plan) ? [basename(upkeepTimer)] : []),
-    ...(portalMember === undefined ? [] : [basename(portalUnit)]),
-  ];
+  const enabled = [`${service}.service`, ...(hasHostUpkeep(plan) ? [basename(upkeepTimer)] : [])];
   return {
     ...releaseSteps(plan),
     requirements: `Each host needs Linux with systemd ${minSystemdVersion} or later.`,
@@ -177,6 +173,8 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
       ...renamingLines(layout),
       'To install the files with configuration management instead, keep their modes, make root their owner, install the',
       `programs that the units run, and enable ${enabled.map(markdownCode).join(', ')}.`,
+      // The first invitation adds the portal to a host's files, but does not write this README again.
+      `If a host's files include ${markdownCode(basename(portalUnit))}, as after the first invitation, enable that too.`,
       ...(customAccount(plan) === undefined ? [] : ["The member's account has to exist: only installers create it."]),
       ...dataLinkLines(plan, layout),
     ].join('\n'),

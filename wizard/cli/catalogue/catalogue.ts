@@ -142,7 +142,8 @@ const catalogue = {
       '--certificates': 'upload certificates and revocation lists, and change nothing else',
       ...releaseOptions,
       '--allow-downgrade': 'with --yes: also switch to an older version',
-      '--script <folder>': 'for hosts without ssh: write one script for each, to run there as root',
+      '--script <folder>':
+        'for hosts without ssh: write an installer for each, to run there as root; users that the plan no longer has are removed at once',
       '--arch <cpu>': "with --script: the hosts' processor, x64 or arm64; by default that of this machine",
       '--restart': 'also restart the members that are unchanged, one at a time',
       '--restore': 'replace the data of all members with the output of quorate snapshot restore',

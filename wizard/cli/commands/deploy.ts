@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
@@ -96,6 +97,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   if (given.dryRun !== true) terminal.holdMessages();
   if (given.script === undefined) return deployOverSsh(context, workspace, options);
   const architecture = given.arch === undefined ? undefined : parseArchitecture(given.arch);
+  if (given.dryRun === true) await previewRemovals(context, workspace);
   return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, architecture);
 }
 
@@ -160,6 +162,13 @@ async function remove(
       `the hosts' backups of the whole store are still in ${hostUpkeepSettings(plan).backups.folder}, and are not encrypted`,
     );
   printResult(terminal, { headline: `removed ${names} from ${pluralize(members.length, 'host')}`, notes });
+}
+
+/** Lists the only change that `deploy --script` makes to a running cluster. */
+async function previewRemovals({ terminal }: Context, { plan, dir, now }: Workspace): Promise<void> {
+  const names = await usersMissingFromPlan(plan, dir, now());
+  if (names.length > 0)
+    terminal.say(`would remove ${formatNames(names)} from the cluster at once, and revoke their certificates`);
 }
 
 /** Writes an installer for each host, for `deploy --script`. */

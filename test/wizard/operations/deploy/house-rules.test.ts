@@ -1,9 +1,10 @@
 import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { hostScript } from '#templates';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
+import { manualPath } from '../../../../wizard/version.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { samplePlan } from '../../../support/plans.js';
 import { execute } from '../../../support/programs.js';
@@ -42,6 +43,7 @@ test.serial('init takes a service account, a wildcard name and an organization',
   const fields = ['User=svc-etcd', 'pki.organization=Acme, Inc.', 'pki.authority=intermediate'];
   const { read, run } = await init(t, '--san', '*.etcd.example.org', ...fields.flatMap((field) => ['--set', field]));
   t.deepEqual(read(unitPath).match(/^(User|Group|StateDirectory)=.*/gm), ['User=svc-etcd', 'StateDirectory=etcd']);
+  t.notRegex(read(unitPath), /RemoveIPC/);
   for (const name of ['ca', 'server', 'peer']) {
     const certificate = new X509Certificate(read(`quorate/${name}.crt`));
     for (const text of [certificate.subject, certificate.issuer]) t.regex(text, /^O=Acme\\, Inc\.$/m);
@@ -67,6 +69,7 @@ test.serial('an installer has its shell code and units as text, and its keys onl
     t.true(text.includes(part.trimEnd()));
   t.notRegex(text, /PRIVATE KEY|\0/);
   t.notRegex(archive, /#!\/bin\/sh/);
+  t.false(archive.includes(manualPath('guide/servers')));
   t.notRegex(read(unitPath), /sh -c/);
   t.regex((await execute('sh', [path, '--help'])).stdout, /--dry-run.*\/etc\/systemd\/system\/etcd\.service/s);
   for (const options of [['--dryrun'], ['--data'], ['--uninstall', '--recover']])
@@ -83,6 +86,23 @@ test.serial('the installers of different members and clusters begin with the sam
   const code = await codeOf();
   t.regex(code, /^# MAIN.*^# FILE host\.sh$/ms);
   t.is(await codeOf('--name', 'other', '--data-dir', '/srv/other', '--set', 'cluster.instance=other'), code);
+});
+
+test.serial('the dry run of deploy --script names the users that it would remove', async (t) => {
+  const { dir, run } = await init(t);
+  const planFile = join(dir, 'quorate.yaml');
+  const plan = readFileSync(planFile, 'utf8');
+  t.like(await run('user', 'add', 'leaver', '--read', '/app/'), { code: 0 });
+  const dryRun = () => run('deploy', '--script', join(dir, 'members'), '--dry-run');
+  t.notRegex((await dryRun()).stderr, /would remove/);
+  writeFileSync(planFile, plan);
+  t.regex((await dryRun()).stderr, /would remove leaver from the cluster/);
+});
+
+test.serial("with filesOnly, cert renew says how to install a member's certificates", async (t) => {
+  const { run } = await init(t);
+  t.regex((await run('cert', 'renew', 'm1')).stderr, /install them: quorate deploy --script/);
+  t.notRegex((await run('cert', 'renew', 'root')).stderr, /--script/);
 });
 
 test("a rollout waits as long as the plan's TimeoutStartSec, within limits", (t) => {

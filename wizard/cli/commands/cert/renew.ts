@@ -20,6 +20,7 @@ import {
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { certificateDaysRule } from '../../../plan/rules.js';
 import { verificationsJson } from '../../../probes/verification.js';
+import { installerHint } from '../../../runtime/installer-hints.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
@@ -64,6 +65,7 @@ export async function renewAndReport(
   else for (const row of expiryRows(renewal)) terminal.resultForScripts(row.join('  '));
   for (const line of formatWarnings(planned.remaining)) terminal.warn(line);
   if (!dryRun && planned.newKey) suggestRevocation(context, await findCertificatesOfOldKeys(workspace, planned));
+  if (!dryRun) suggestInstallers(context, workspace, planned.files);
   const code = printResult(terminal, {
     headline: summary(planned, workspace.plan, dryRun),
     isDone: !dryRun && expiryRows(renewal).length > 0,
@@ -103,6 +105,16 @@ function suggestNextSteps({ terminal }: Context, renewed: readonly ManagedCertif
     .filter((name) => name !== rootUserAndRole);
   const names = copied.length > maxNamesShown ? pluralize(copied.length, 'certificate') : copied.join(', ');
   if (copied.length > 0) terminal.next(`copies are not renewed: give clients the new files of ${names}`);
+}
+
+/** With `filesOnly`, no command uploads the members' certificates. */
+function suggestInstallers(
+  { terminal }: Context,
+  { plan, dir }: Workspace,
+  renewed: readonly ManagedCertificate[],
+): void {
+  if (plan.cluster.filesOnly === true && renewed.some(({ artifact }) => artifact.path.startsWith(membersFolder)))
+    terminal.next(`install them: ${installerHint(dir)}`);
 }
 
 function suggestRevocation({ terminal }: Context, entries: readonly LedgerEntry[]): void {
