@@ -34,5 +34,10 @@ export async function installAsPredicted(t: ExecutionContext, host: Server): Pro
   t.deepEqual(predicted.sort(), changed.sort());
   t.is(/^would (re)?start m1/m.test(prediction), (await readProcess(host)) !== invocation);
   t.is(/^would install the release \S+$/m.test(prediction), output.includes('installing the release'));
+  const isChanged = changed.length > 0 || /^would (re)?start/m.test(prediction);
+  t.deepEqual(
+    [prediction, output].map((text) => text.trimEnd().split('\n').at(-1)),
+    isChanged ? ['result: would change', 'result: changed'] : ['result: unchanged', 'result: unchanged'],
+  );
   return prediction;
 }

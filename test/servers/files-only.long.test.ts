@@ -164,7 +164,7 @@ onServers.serial(`${engine}: the generated README alone installs, changes and re
   await follow(laptop, 'Change');
   for (const host of hosts) {
     t.regex(await quorate('plan --live'), /needs its new files, and a restart.*exit 2\n$/s);
-    t.regex(await install(host), /restarting m\d\n.*m\d is healthy\n$/s);
+    t.regex(await install(host), /restarting m\d\n.*m\d is healthy\nresult: changed\n$/s);
   }
   t.is(commands, 7);
   await t.throwsAsync(h1.run('sh old.sh'), { message: /this script is outdated/ });

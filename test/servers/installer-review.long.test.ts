@@ -47,10 +47,9 @@ for (const engine of engineNames) {
     t.notRegex(await installAsPredicted(t, host), /^would/m);
 
     const state = await stateOf(host);
-    t.regex(
-      await host.run('sh install.sh --uninstall --data --dry-run'),
-      /would remove \S+peer\.key.*would delete the data/s,
-    );
+    const removal = await host.run(`mkdir -p /opt/${unit}/by-hand/bin; sh install.sh --uninstall --data --dry-run`);
+    t.regex(removal, /would remove \S+peer\.key.*would remove \/opt.*would delete the data.*result: would change/s);
+    t.notRegex(removal, /by-hand/);
     t.is(await stateOf(host), state);
 
     // This machine can't tell that a stopped member is installed.
