@@ -141,10 +141,14 @@ class Container implements Server {
   }
 }
 
-/** Boots `count` servers and waits until they are up. Call it in tests of `onServers`. */
+/**
+ * Boots `count` servers and waits until they are up. Call it in tests of `onServers`.
+ * @param system - The root folder of their operating system.
+ */
 export async function bootServers<Count extends number>(
   t: Pick<ExecutionContext, 'teardown'>,
   count: Count,
+  system = '/',
 ): Promise<Servers<Count>> {
   const folder = temporaryFolder(t);
   await execute('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(folder, 'key')]);
@@ -155,7 +159,7 @@ export async function bootServers<Count extends number>(
   t.teardown(() => Promise.all(servers.map((server) => server.stop())));
   await Promise.all(
     servers.map(async (server, index) => {
-      await execute(...admin('sh', script, 'disk', folder, server.name, `${number(index)}`));
+      await execute(...admin('sh', script, 'disk', folder, server.name, `${number(index)}`, system));
       await server.boot();
     }),
   );

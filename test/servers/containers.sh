@@ -1,7 +1,9 @@
 #!/bin/sh
 # The containers of servers.ts, which says what they are for. Needs root.
 #   containers.sh network FOLDER          until stdin ends: a network namespace with a bridge, and FOLDER/disks in memory. Prints its process id.
-#   containers.sh disk FOLDER NAME NUMBER  makes the disk of a server with the addresses 10.78.0.NUMBER and fd78::NUMBER
+#   containers.sh disk FOLDER NAME NUMBER SYSTEM
+#                                         makes the disk of a server with the addresses 10.78.0.NUMBER and fd78::NUMBER.
+#                                         SYSTEM is the root folder of its operating system.
 #   containers.sh boot FOLDER NAME        runs the server until it is powered off
 #   containers.sh probe FOLDER            runs `true` in a container, to see whether this machine allows all that servers need
 # `disk` and `boot` run in the namespaces of `network`. When they end, mounts and network devices are gone with them.
@@ -74,19 +76,20 @@ probe() {
   return $status
 }
 
-# Below is this machine's own system, above it are the changes. A character device 0:0 hides what is below (kernel: overlayfs).
+# Below is the operating system, above it are the changes. A character device 0:0 hides what is below (kernel: overlayfs).
 disk() {
-  name=$1 number=$2 disk=$folder/disks/$1
+  name=$1 number=$2 system=$3 disk=$folder/disks/$1
   mkdir -p "$disk/changes/etc/systemd" "$disk/changes/usr/bin" "$disk/changes/usr/lib/systemd/system" "$disk/work" "$disk/root"
   cd "$disk/changes"
-  find / -mindepth 1 -maxdepth 1 -printf '%f\n' | while read -r entry; do
+  find "$system" -mindepth 1 -maxdepth 1 -printf '%f\n' | while read -r entry; do
     case $entry in bin | sbin | lib* | usr | etc) ;; *) mknod "$entry" c 0 0 ;; esac
   done
   for path in usr/local usr/lib/node_modules etc/systemd/system etc/init.d etc/rc3.d etc/quorate etc/default \
     usr/bin/node usr/bin/nodejs usr/bin/npm usr/bin/npx usr/bin/etcd usr/bin/etcdctl usr/bin/etcdutl usr/lib/systemd/system/etcd.service; do
-    [ ! -e "/$path" ] || mknod "$path" c 0 0
+    [ ! -e "$system/$path" ] || mknod "$path" c 0 0
   done
-  mount -t overlay overlay -o "lowerdir=/,upperdir=$disk/changes,workdir=$disk/work" "$disk/root"
+  mount -t overlay overlay -o "lowerdir=$system,upperdir=$disk/changes,workdir=$disk/work" "$disk/root"
+  echo "$system" >"$disk/system"
 
   cd "$disk/root"
   mkdir boot dev etc/default etc/init.d etc/systemd/system home media mnt opt proc run srv sys var usr/local usr/local/bin usr/local/sbin
@@ -121,6 +124,8 @@ UNIT
 
 boot() {
   isolate "$1"
+  # systemd 258 and later need cgroup v2, also on a machine that mounts both versions.
+  [ "$(cat "$folder/disks/$1/system")" = / ] || export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
   # It ends with 133 when the server reboots.
   while
     status=0

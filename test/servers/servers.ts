@@ -1,4 +1,4 @@
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -57,3 +57,12 @@ export function onServersWith(...names: readonly string[]): Requirement {
   const more = requires(...names);
   return more.present ? onServers : more;
 }
+
+/** The command that `.ci/install --long` creates for `newerSystem`. Tests that use that system require it. */
+export const newerSystemCommand = 'newer-system-root';
+
+/**
+ * The root folder of a second operating system for `bootServers`: Debian testing with uutils, sudo-rs and umask 077.
+ * Ubuntu 26.04 has the same tools.
+ */
+export const newerSystem = (): string => execFileSync(newerSystemCommand, { encoding: 'utf8' }).trim();
