@@ -1,6 +1,9 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import type { ExecutionContext } from 'ava';
 import { execute } from './programs.js';
 import { shell } from './shell.js';
+import { within } from './wait.js';
 
 let links = 0;
 
@@ -18,6 +21,11 @@ export async function createLink(t: ExecutionContext) {
     ip link set ${device}-far up
     ip route add default via ${near}
     ip link set lo up
-    exec "$@"`;
-  return { near, far, wrapper: ['unshare', '--net', 'sh', '-ec', script, 'sh'] };
+    echo ready
+    exec cat`;
+  // This process keeps the namespace, so that a program can be restarted in it.
+  const holder = spawn('unshare', ['--net', 'sh', '-ec', script], { stdio: ['pipe', 'pipe', 'inherit'] });
+  t.teardown(() => void holder.stdin.end());
+  await within('the link is up', once(holder.stdout, 'data'));
+  return { near, far, wrapper: ['nsenter', `--net=/proc/${holder.pid}/ns/net`] };
 }
