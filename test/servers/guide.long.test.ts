@@ -1,7 +1,8 @@
+import type { ExecutionContext } from 'ava';
 import { guidePages, shellCommandsOf } from '../support/guide.js';
 import { answer, choose } from '../support/tmux.js';
 import { until } from '../support/wait.js';
-import { bootServers, onServersWith } from './servers.js';
+import { bootServers, newerSystem, newerSystemCommand, onServersWith, type Servers } from './servers.js';
 import { giveKey, installQuorate, openShell, type Shell, slowMs } from './workstation.js';
 
 async function answerWizard(shell: Shell): Promise<void> {
@@ -21,11 +22,10 @@ async function confirmAll(shell: Shell): Promise<void> {
   }
 }
 
-onServersWith('tmux').test("the guide's seven pages run one after another, in one shell and one folder", async (t) => {
-  const booted = await bootServers(t, 4);
+async function followGuide(t: ExecutionContext, booted: Servers<4>): Promise<void> {
   const [h1, h2, h3, laptop] = booted.servers;
   await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [h1, h2, h3], '')]);
-  await laptop.run("echo 'StrictHostKeyChecking accept-new' >/home/admin/.ssh/config");
+  await laptop.run("umask 022; echo 'StrictHostKeyChecking accept-new' >/home/admin/.ssh/config");
   const shell = openShell(t, booted, laptop);
   for (const line of guidePages.flatMap(shellCommandsOf)) {
     await shell.start(line.replaceAll('@10.0.0.', '@10.78.0.1'));
@@ -36,4 +36,13 @@ onServersWith('tmux').test("the guide's seven pages run one after another, in on
   t.regex(await shell.run('quorate user list'), /billing.*patroni/s);
   t.regex(await shell.run('etcdctl get /app/example'), /^1$/m);
   await h1.run('systemctl is-active quorate');
-});
+}
+
+onServersWith('tmux').serial("the guide's seven pages run one after another, in one shell and one folder", async (t) =>
+  followGuide(t, await bootServers(t, 4)),
+);
+
+onServersWith('tmux', newerSystemCommand).serial(
+  "the guide's pages run with uutils, sudo-rs and umask 077",
+  async (t) => followGuide(t, await bootServers(t, 4, newerSystem())),
+);
