@@ -42,8 +42,8 @@ async function bootSite(t: ExecutionContext, manual: string) {
     admin,
     writeInstallers: (writer = admin) => writer.done('deploy', '--script', join(dir, 'scripts'), ...programOf(engine)),
     async play(options = '') {
-      // Without SSH arguments, Ansible would leave master connections behind.
-      const settings = `PATH=${dir}:$PATH LC_ALL=C.UTF-8 ANSIBLE_HOME=${dir}/ansible ANSIBLE_SSH_ARGS=-T`;
+      // Ansible's default SSH arguments would leave master connections behind.
+      const settings = `PATH=${dir}:$PATH LC_ALL=C.UTF-8 ANSIBLE_HOME=${dir}/ansible ANSIBLE_SSH_ARGS=-oControlMaster=no`;
       const playbook = `ansible-playbook -i hosts store.yaml ${options}`;
       const line = `cd ${dir} && ${settings} ${playbook} </dev/null >log 2>&1; echo "exit $?" >>log; cat log`;
       return parsePlay((await execute(...network.admin('sh', '-c', line))).stdout);
