@@ -14,8 +14,10 @@ async function checkKeptAccess(t: ExecutionContext, admin: Admin, asRoot: Etcdct
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('name: app,', 'name: shop,'));
   const before = await asRoot('user', 'list');
   t.regex(before, /^app$/m);
-  const output = await admin.done('deploy', '--keep-access', '--yes');
-  t.is(await asRoot('user', 'list'), before, output);
+  for (const route of [['--script', join(admin.dir, 'members')], []]) {
+    const output = await admin.done('deploy', ...route, '--keep-access', '--yes');
+    t.is(await asRoot('user', 'list'), before, output);
+  }
 }
 
 onServers.test('installers continue from an older or a new folder only on request', async (t) => {

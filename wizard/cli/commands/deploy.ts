@@ -97,7 +97,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   if (given.dryRun !== true) terminal.holdMessages();
   if (given.script === undefined) return deployOverSsh(context, workspace, options);
   const architecture = given.arch === undefined ? undefined : parseArchitecture(given.arch);
-  if (given.dryRun === true) await previewRemovals(context, workspace);
+  if (given.dryRun === true) await previewRemovals(context, workspace, options);
   return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, architecture);
 }
 
@@ -165,10 +165,18 @@ async function remove(
 }
 
 /** Lists the only change that `deploy --script` makes to a running cluster. */
-async function previewRemovals({ terminal }: Context, { plan, dir, now }: Workspace): Promise<void> {
+async function previewRemovals(
+  { terminal }: Context,
+  { plan, dir, now }: Workspace,
+  options: DeployPlanOptions,
+): Promise<void> {
   const names = await usersMissingFromPlan(plan, dir, now());
-  if (names.length > 0)
-    terminal.say(`would remove ${formatNames(names)} from the cluster at once, and revoke their certificates`);
+  if (names.length === 0 || options.onlyCertificates === true || options.restore === true) return;
+  terminal.say(
+    options.keepAccess
+      ? `would revoke the certificates of ${formatNames(names)}`
+      : `would remove ${formatNames(names)} from the cluster at once, and revoke their certificates`,
+  );
 }
 
 /** Writes an installer for each host, for `deploy --script`. */
