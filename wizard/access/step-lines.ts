@@ -75,7 +75,7 @@ export function describeRestoredAccess({
       undeclared.filter((name) => target.users.has(name)),
     ),
     ...line(
-      'users of the plan that are missing from the snapshot',
+      'users of the plan that are added again, because they are missing from the snapshot',
       [...(plan?.users.keys() ?? [])].filter((name) => !live.users.has(name)),
     ),
   ];

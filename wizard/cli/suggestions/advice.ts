@@ -1,6 +1,8 @@
 // What to do instead of a command or option that Quorate does not have. Add a row only if the user's next guess could
 // do damage, or if --help can't give the answer. Suggest a destructive command only if the typed one was destructive.
 
+import { join } from 'node:path';
+import { kitFolder, membersFolder } from '../../dir/layout.js';
 import { manualPath } from '../../version.js';
 import { passwordVariable } from '../given-secrets.js';
 import { addMember, destroy, movePorts, resize, start, stop, upgrade } from './member-advice.js';
@@ -44,6 +46,16 @@ const moveData: Advice = () => [
 const replaceKey: Advice = ({ operands: [name = 'NAME'] }) => [
   step('first revoke the present certificates, permanently', 'cert revoke', name),
   step('for a new key and certificate', 'cert renew --new-key', name),
+];
+
+const findUnits: Advice = ({ cluster: { mode }, dir }) => {
+  if (mode === 'none') return [step('to write certificates and systemd units for hosts', 'init HOST --files-only')];
+  if (mode === 'systemd' || mode === 'deployed') return [{ text: `the units are in ${join(dir, membersFolder)}` }];
+  return [{ text: `this cluster does not run on systemd; ${manualPath('guide/files')} creates a new one that does` }];
+};
+
+const loadKit: Advice = ({ dir, operands: [name = 'NAME'] }) => [
+  { text: `to set the variables for etcdctl, load ${join(dir, kitFolder(name), `${name}.env`)} in your shell` },
 ];
 
 /**
@@ -92,14 +104,19 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['user extend', run('to move an end date', 'user grant USER ROLE --until DATE')],
   ['config set', run('to change a setting', 'apply --set NAME=VALUE')],
   ['cert add-san', run("to add a name to the members' certificates", 'apply --san NAME')],
-  ['generate', run('to write certificates and systemd units for hosts', 'init HOST --files-only')],
+  ['generate, systemd', findUnits],
+  ['env', loadKit],
+  ['role add --prefix, role add --permission', run('for all keys with a prefix', 'role add ROLE --readwrite PREFIX')],
 
   ['reboot', run('to restart the members, but not their hosts', 'restart')],
 
   // etcdctl does these differently.
   ['auth enable', run("to enable auth with the plan's users and roles", 'bootstrap')],
   ['auth disable', run('Quorate keeps auth enabled; for why a request is denied', 'access explain USER KEY')],
-  ['role grant-permission', run('to add access to all keys with a prefix', 'role grant ROLE --read PREFIX')],
+  [
+    'role grant-permission, role grant --prefix, role grant …',
+    run('to add access to all keys with a prefix', 'role grant ROLE --read PREFIX'),
+  ],
   ['kv list', run('to list keys', 'kv get --as root --keys-only --prefix PREFIX')],
   ['txn, lease, lock, elect, move-leader, kv --lease, kv --ttl', say("use etcdctl, after loading a kit's NAME.env")],
   ['kv --password', say(`the password of --user is read from ${passwordVariable}`)],
