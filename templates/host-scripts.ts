@@ -5,13 +5,7 @@ export type HostRunMode = 'systemd' | 'static-pod';
 
 /** The entry scripts in host/. The other files there are included by these. */
 export type HostScript =
-  | HostRunMode
-  | `${HostRunMode}-installer`
-  | 'installer'
-  | 'kubeadm'
-  | 'files'
-  | 'survey'
-  | 'start-checks';
+  HostRunMode | `${HostRunMode}-installer` | 'installer' | 'kubeadm' | 'files' | 'survey' | 'start-checks';
 
 const assemble = (name: string): string =>
   templateFile(`host/${name}.sh`).replace(/^\. \.\/([\w-]+)\.sh$/gm, (_, part: string) => assemble(part));

@@ -1,14 +1,6 @@
 /** Described in docs/reference/guarantees.md. */
 export type Invariant =
-  | 'data'
-  | 'restart'
-  | 'revocation'
-  | 'access'
-  | 'scope'
-  | 'ownership'
-  | 'honesty'
-  | 'hints'
-  | 'convergence';
+  'data' | 'restart' | 'revocation' | 'access' | 'scope' | 'ownership' | 'honesty' | 'hints' | 'convergence';
 
 export class Violation extends Error {
   readonly invariant: Invariant;

@@ -24,8 +24,7 @@ export type LiveAccess =
 
 /** How users and roles of the running cluster differ from the plan, or why that is unknown. */
 export type AccessDrift =
-  | { readonly changes: readonly AccessChange[]; readonly authIsOn: boolean }
-  | { readonly unknown: string };
+  { readonly changes: readonly AccessChange[]; readonly authIsOn: boolean } | { readonly unknown: string };
 
 /** Compares the running cluster's users and roles with the plan. Returns undefined if root has no certificate yet. */
 export async function detectAccessDrift(

@@ -9,8 +9,7 @@ import { withRootClient } from './client.js';
 
 /** A member that the cluster lists, and the plan lacks. */
 export type UnplannedMember =
-  | { readonly name: string; readonly member: Member }
-  | { readonly name: string; readonly unreachable: string };
+  { readonly name: string; readonly member: Member } | { readonly name: string; readonly unreachable: string };
 
 export interface MemberQuery extends Pick<Session, 'dir' | 'signal'> {
   readonly plan: Plan;

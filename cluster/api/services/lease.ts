@@ -90,8 +90,7 @@ export function keepAliveHandler(
 }
 
 type Event<Request> =
-  | { readonly asked: IteratorResult<Request> }
-  | { readonly asked?: undefined; readonly answered: true };
+  { readonly asked: IteratorResult<Request> } | { readonly asked?: undefined; readonly answered: true };
 
 /**
  * Answers requests in order, up to `maxOpen` at a time: a slow one delays the following responses, but not their

@@ -41,13 +41,7 @@ export interface LaunchContext {
 }
 
 export type LaunchedProgram =
-  | 'etcd'
-  | 'quorate serve'
-  | 'etcd grpc-proxy'
-  | 'etcd gateway'
-  | 'etcdctl'
-  | 'kube-apiserver'
-  | 'kubeadm';
+  'etcd' | 'quorate serve' | 'etcd grpc-proxy' | 'etcd gateway' | 'etcdctl' | 'kube-apiserver' | 'kubeadm';
 
 /** A process that a file starts. */
 export interface ProcessLaunch extends LaunchContext {
