@@ -18,6 +18,9 @@ interface Certificate {
   readonly key: string;
 }
 
+/** etcd 3.6 reads no other encoding of a revocation list. */
+const asDer = { form: 'DER' } as const;
+
 /** A member with a revocation list, and an https port for probes. */
 async function start(t: ExecutionContext, program: string, args: readonly string[], more: readonly string[]) {
   const folder = temporaryFolder(t);
@@ -30,7 +33,7 @@ async function start(t: ExecutionContext, program: string, args: readonly string
   };
   const revocations = new Revocations(pki, authority);
   const crl = join(pki, 'ca.crl');
-  revocations.write(crl);
+  revocations.write(crl, asDer);
   const [port, probes, peerPort] = [await freePort(), await freePort(), await freePort()];
   const [client, peer] = [`https://127.0.0.1:${port}`, `http://127.0.0.1:${peerPort}`];
   const server = certificate('server');
@@ -70,7 +73,7 @@ for (const [name, program, args] of engines) {
       t.regex(await health(probes, bob), /"health":"true"/);
 
       revocations.revoke(bob.cert);
-      revocations.write(crl);
+      revocations.write(crl, asDer);
       t.is(await etcdctlFor(atPort(port, ann))('get', 'a'), 'a\nb\n');
       t.regex(await health(probes, ann), /"health":"true"/);
       t.like(await runEtcdctl(atPort(port, bob), 'get', 'a'), { outcome: 'rejected' });
@@ -78,7 +81,7 @@ for (const [name, program, args] of engines) {
       await t.throwsAsync(health(port, bob), undefined, 'HTTP on the client port');
 
       // Unlike OpenSSL itself.
-      revocations.write(crl, { lastUpdate: '20200101000000Z', nextUpdate: '20200102000000Z' });
+      revocations.write(crl, { ...asDer, lastUpdate: '20200101000000Z', nextUpdate: '20200102000000Z' });
       t.is(await etcdctlFor(atPort(port, ann))('get', 'a'), 'a\nb\n', 'a list past its date');
       t.like(await runEtcdctl(atPort(port, bob), 'get', 'a'), { outcome: 'rejected' });
     },
@@ -119,7 +122,7 @@ requires('etcd', 'etcdctl').test(
       return seen.includes('PUT');
     });
     revocations.revoke(bob.cert);
-    revocations.write(crl);
+    revocations.write(crl, asDer);
     // Refused from then on, which is after what was open was closed.
     t.like(await runEtcdctl(atPort(port, bob), 'get', 'a'), { outcome: 'rejected' });
     await etcdctlFor(atPort(port, ann))('put', 'a', 'secret');
