@@ -30,6 +30,7 @@ onServers.test('installers continue from an older or a new folder only on reques
   const revocation = await admin.quorate('cert', 'revoke', 'eve', '--yes');
   t.is(revocation.code, 1);
   t.regex(revocation.stderr, /the revoked certificate of eve still works at m1/);
+  t.regex(revocation.stderr, /restart each member only once it has the revocation list/);
   t.regex(await admin.done('status'), /the revoked certificate of eve still works at m1/);
   await copyInstaller(admin, host, 'install.sh');
   await host.run('sh install.sh');

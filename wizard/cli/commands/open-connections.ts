@@ -42,10 +42,15 @@ export async function offerToCloseConnections(
   const open = await observeOpenConnections(workspace, users);
   if (open === undefined && users !== undefined) terminal.warnOnce(unobservedConnectionsWarning());
   if (open === undefined || open.length === 0) return false;
+  const isManaged = (await workspace.runtime.driver.manager(dir)) !== 'user';
+  const awaitsCopy = !isManaged && workspace.runtime.layout.hasMemberFiles;
   const warn = (): void => {
     for (const warning of openConnectionWarnings(open)) terminal.warnOnce(warning);
+    // A member that restarts without the list accepts the certificate again, and `status` can't tell that later.
+    if (awaitsCopy && open.some(({ kind }) => kind === 'connections'))
+      terminal.warnOnce('restart each member only once it has the revocation list, also a member that is down now');
   };
-  if (terminal.interactive && yes !== true && (await workspace.runtime.driver.manager(dir)) !== 'user') {
+  if (terminal.interactive && yes !== true && isManaged) {
     // Upload the revocation list first. Until the hosts have it, they also accept new connections.
     if (open.some(({ kind }) => kind === 'connections'))
       await uploadCertificates(workspace).catch((error: unknown) => {
