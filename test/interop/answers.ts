@@ -15,6 +15,7 @@ const rules: readonly Rule[] = [
   // the client's own warnings
   [/"ts":"[^"]*"/g, '"ts":"#"'],
   [/"target":"[^"]*"/g, '"target":"#"'],
+  [/"peer":"[^"]*"/g, '"peer":"#"'],
   [/took(" ?:"| = )[\d.]+[µm]?s/g, 'took$1#'],
   [/\| +[\d.]+[µm]?s \|/g, '| # |'],
   // ids in hexadecimal, at line starts and in tables

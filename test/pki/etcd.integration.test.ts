@@ -36,7 +36,7 @@ async function start(t: ExecutionContext, setting: Bench, member: Member, cluste
     ['listen-peer-urls', peer, 'initial-advertise-peer-urls', peer],
     ['cert-file', server.certificate, 'key-file', server.key, 'trusted-ca-file', setting.ca],
     ['peer-cert-file', peers.certificate, 'peer-key-file', peers.key, 'peer-trusted-ca-file', setting.ca],
-    ['client-crl-file', setting.path('pki/ca.crl'), 'peer-crl-file', setting.path('pki/ca.crl')],
+    ['client-crl-file', setting.path('pki/ca.crl.der'), 'peer-crl-file', setting.path('pki/ca.crl.der')],
   ].flatMap((group) => group.map((word, index) => (index % 2 === 0 ? `--${word}` : word)));
   const child: ChildProcess = spawn('etcd', [...flags, '--client-cert-auth', '--peer-client-cert-auth'], {
     stdio: 'ignore',

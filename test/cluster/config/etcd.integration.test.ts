@@ -53,7 +53,8 @@ const contradictions: readonly (readonly string[])[] = [
 
 for (const args of contradictions) {
   etcd.test(`etcd and this member refuse ${args.join(' ')} with the same message`, async (t) => {
-    const theirs = await refusalOf(t, args);
+    // etcd 3.6 puts a stray argument in double quotes.
+    const theirs = (await refusalOf(t, args)).replace(/^"(\w+)"(?= is not a valid flag)/m, "'$1'");
     const ours = firstComplaint(args).replace(/^--auto-compaction-mode: /, '');
     t.true(theirs.split('\n').includes(ours), `${theirs}\n---\n${ours}`);
   });
