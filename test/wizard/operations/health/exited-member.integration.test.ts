@@ -8,5 +8,6 @@ test('status quotes the log of an etcd that exited without a fatal message', asy
   await cluster.run(['up', '--detach']);
   t.like(await cluster.run(['apply', '--set', 'log-outputs=/nonexistent/x.log', '--yes']), { code: 1 });
   const { stdout, stderr } = await cluster.run(['status']);
-  t.regex(stdout + stderr, /not running.*\/nonexistent\/x\.log: no such file or directory/);
+  // etcd 3.4 refuses any file here, and later versions fail to open this one.
+  t.regex(stdout + stderr, /not running.*its log .*\/nonexistent\/x\.log/);
 });
