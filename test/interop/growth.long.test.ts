@@ -4,7 +4,7 @@ import { EtcdClient } from '#cluster';
 import { requires } from '../support/required-tools.js';
 import { GrowingCluster } from './growing-cluster.js';
 
-const judged = requires('etcdctl');
+const withTools = requires('etcdctl');
 
 /** One client that puts key after key; what was acknowledged is noted. */
 class Writer {
@@ -39,7 +39,7 @@ class Writer {
   }
 }
 
-judged.serial(
+withTools.serial(
   'a cluster grows from one to five members under load and shrinks again, without its leaders',
   async (t) => {
     const cluster = new GrowingCluster(t);

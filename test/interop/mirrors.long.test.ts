@@ -11,11 +11,11 @@ import { LocalCluster } from './local-cluster.js';
 // Whole programs of etcdctl's, which put many things together, between a real etcd and ours and on each.
 // conformance: etcdctl make-mirror, etcdctl check datascale, etcdctl check perf
 
-const judged = requires('etcd', 'etcdctl');
+const withTools = requires('etcd', 'etcdctl');
 let theirs: LocalCluster;
 let ours: LocalCluster;
 
-if (judged.present) {
+if (withTools.present) {
   test.before('three members of ours and one of etcd come up', async () => {
     [theirs, ours] = await Promise.all([LocalCluster.start('etcd', 1), LocalCluster.start('included', 3)]);
   });
@@ -42,7 +42,7 @@ for (const [title, direction] of [
   ['from etcd to ours', () => [theirs, ours] as const],
   ['from ours to etcd', () => [ours, theirs] as const],
 ] as const) {
-  judged.serial(`etcdctl make-mirror copies a prefix ${title}, and what changes while it runs`, async (t) => {
+  withTools.serial(`etcdctl make-mirror copies a prefix ${title}, and what changes while it runs`, async (t) => {
     const [from, to] = direction();
     const prefix = `/app/${title.replaceAll(' ', '-')}/`;
     const alike = async () => (await content(from, prefix)) === (await content(to, prefix));
@@ -77,7 +77,7 @@ async function checked(command: string): Promise<readonly string[]> {
   return said;
 }
 
-judged.serial('etcdctl check datascale is content with ours', async (t) => {
+withTools.serial('etcdctl check datascale is content with ours', async (t) => {
   const [byTheirs = '', byOurs = ''] = await checked(
     'SSL_CERT_FILE="$ETCDCTL_CACERT" etcdctl check datascale --load=s',
   );
@@ -85,7 +85,7 @@ judged.serial('etcdctl check datascale is content with ours', async (t) => {
   t.regex(byOurs, /^PASS/m);
 });
 
-judged.serial('etcdctl check perf ends without failed requests', async (t) => {
+withTools.serial('etcdctl check perf ends without failed requests', async (t) => {
   const { stdout } = await ours.shell('root', 'etcdctl check perf --load=s');
   // Its verdict on the speed depends on the machine.
   t.regex(stdout, /(PASS|FAIL): Throughput/);

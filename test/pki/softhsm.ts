@@ -9,7 +9,7 @@ import { requires } from '../support/required-tools.js';
 const modules = ['/usr/lib/softhsm/libsofthsm2.so', '/usr/lib/x86_64-linux-gnu/softhsm/libsofthsm2.so'];
 export const modulePath = modules.find((path) => existsSync(path)) ?? '/usr/lib/softhsm/libsofthsm2.so';
 
-/** The package that speaks to tokens is native and optional: where it could not be built nothing of this is judged. */
+/** pkcs11js is native and optional. Where it could not be built, the tests of tokens are skipped. */
 const name = 'pkcs11js';
 const built = await import(name).then(
   () => true,

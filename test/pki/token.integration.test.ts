@@ -26,13 +26,13 @@ const theToken = (): Token => {
   made ??= makeToken();
   return made;
 };
-function judged(title: string, work: ImplementationFn<[]>): void {
+function testWithToken(title: string, work: ImplementationFn<[]>): void {
   if (canSpeak) softhsm.serial(title, work);
   else unavailable('the package pkcs11js is not built').test(title, work);
 }
 
 for (const keyType of ['ecdsa-p256', 'ecdsa-p384', 'rsa-3072'] as const) {
-  judged(`openssl verifies the certificates of a CA whose ${keyType} key was created on a token`, async (t) => {
+  testWithToken(`openssl verifies the certificates of a CA whose ${keyType} key was created on a token`, async (t) => {
     const token = theToken();
     const folder = await freshFolder(t);
     const [pki, uri] = [`${folder}/pki`, token.uri(keyType)];
@@ -64,7 +64,7 @@ for (const keyType of ['ecdsa-p256', 'ecdsa-p384', 'rsa-3072'] as const) {
 
 const publicKeyOf = (certificate: string) => ask('openssl', 'x509', '-in', certificate, '-noout', '-pubkey');
 
-judged('a CA whose key is on a token is imported, and refused with another key', async (t) => {
+testWithToken('a CA whose key is on a token is imported, and refused with another key', async (t) => {
   const token = theToken();
   const { make, path } = await workshop(t);
   const old = make('old', { extensions: authority });
@@ -87,7 +87,7 @@ judged('a CA whose key is on a token is imported, and refused with another key',
   });
 });
 
-judged('a key that wants the PIN for each signature signs', async (t) => {
+testWithToken('a key that wants the PIN for each signature signs', async (t) => {
   const token = theToken();
   const folder = await freshFolder(t);
   const cryptoki = await loadModule(modulePath);
@@ -125,7 +125,7 @@ judged('a key that wants the PIN for each signature signs', async (t) => {
   t.regex(await ask('openssl', 'verify', '-CAfile', `${folder}/pki/ca.crt`, `${folder}/pki/ca.crt`), /: OK/);
 });
 
-judged('a request for an offline root is signed on the token', async (t) => {
+testWithToken('a request for an offline root is signed on the token', async (t) => {
   const token = theToken();
   const folder = `${await freshFolder(t)}/pki`;
   const access = { uri: token.uri('below'), pin: token.pin };
@@ -133,7 +133,7 @@ judged('a request for an offline root is signed on the token', async (t) => {
   t.regex(await ask('openssl', 'req', '-in', csr, '-noout', '-verify'), /verify OK/);
 });
 
-judged('a wrong PIN, token, key or library causes an error with the reason', async (t) => {
+testWithToken('a wrong PIN, token, key or library causes an error with the reason', async (t) => {
   const token = theToken();
   const folder = await freshFolder(t);
   for (const [uri, pin, code, message] of [

@@ -27,7 +27,7 @@ const browserOf = shared(async (t) => {
 });
 
 /**
- * A private window of Debian's Chromium, as wide as a phone, closed after the test. Use it with `judge('chromium')`.
+ * A private window of Debian's Chromium, as wide as a phone, closed after the test. Use it with `requires('chromium')`.
  */
 export async function browserWindow(t: ExecutionContext, options: BrowserContextOptions = {}): Promise<BrowserContext> {
   const browser = await browserOf(t);

@@ -11,7 +11,7 @@ import { openPane } from '../../../support/tmux.js';
 
 const terminal = requires('tmux', 'softhsm2-util');
 
-function judged(title: string, work: ImplementationFn<[]>, withTools = softhsm): void {
+function testWithToken(title: string, work: ImplementationFn<[]>, withTools = softhsm): void {
   if (canSpeak) withTools.test(title, work);
   else unavailable('the package pkcs11js is not built').test(title, work);
 }
@@ -22,7 +22,7 @@ members: [{ name: m1, host: ${run === 'local' ? '127.0.0.1' : '10.0.0.1'} }]
 pki: { key: "${uri}" }
 `;
 
-judged('apply makes the key on the token, signs with it, and writes its PIN nowhere', async (t) => {
+testWithToken('apply makes the key on the token, signs with it, and writes its PIN nowhere', async (t) => {
   const token = makeToken();
   const dir = join(temporaryFolder(t), 'quorate');
   const run = (args: readonly string[], pin = '') =>
@@ -55,7 +55,7 @@ judged('apply makes the key on the token, signs with it, and writes its PIN nowh
   );
 });
 
-judged(
+testWithToken(
   "the token's PIN is prompted for without echo, and not again once it is correct",
   async (t) => {
     const token = makeToken();
@@ -81,7 +81,7 @@ judged(
   terminal,
 );
 
-judged('a rotation creates the next key on the token under a new label', async (t) => {
+testWithToken('a rotation creates the next key on the token under a new label', async (t) => {
   const token = makeToken();
   const dir = join(temporaryFolder(t), 'quorate');
   const run = (args: readonly string[], input = '') =>

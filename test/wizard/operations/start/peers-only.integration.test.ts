@@ -21,25 +21,28 @@ const own = `pki:
 `;
 
 for (const engine of ['included', 'etcd'] as const) {
-  const judged = engine === 'etcd' ? requires('etcd').test : test;
-  judged(`the peer port of ${engine} accepts only certificates of the peer profile`, async (t: ExecutionContext) => {
-    const cluster = await appliedCluster(t, { engine });
-    const run = async (...words: string[]): Promise<void> => {
-      const { code, stderr } = await cluster.run(words);
-      t.is(code, 0, `${words.join(' ')}: ${stderr}`);
-    };
-    cluster.writePlan((plan) => plan + own);
-    await run('up', '-d');
-    const here = ['--san', '127.0.0.1', 'localhost'];
-    await run('cert', 'issue', 'client', 'patroni', ...here);
-    await run('cert', 'issue', 'server', 'lb', ...here);
-    await run('cert', 'issue', 'server', 'm1');
-    await run('cert', 'issue', 'node', 'n1', ...here);
-    await run('cert', 'issue', 'proxy-client', 'proxy', ...here);
-    await run('cert', 'issue', 'peer', 'm1');
-    const others = ['client/patroni', 'server/lb', 'server/m1', 'node/n1', 'proxy-client/proxy'];
-    for (const path of others) t.is(await askedWith(cluster, `issued/${path}`), 'refused', path);
-    t.is(await askedWith(cluster, 'issued/peer/m1'), 200);
-    t.is(await askedWith(cluster, 'members/m1/etc/quorate/peer'), 200);
-  });
+  const testOfEngine = engine === 'etcd' ? requires('etcd').test : test;
+  testOfEngine(
+    `the peer port of ${engine} accepts only certificates of the peer profile`,
+    async (t: ExecutionContext) => {
+      const cluster = await appliedCluster(t, { engine });
+      const run = async (...words: string[]): Promise<void> => {
+        const { code, stderr } = await cluster.run(words);
+        t.is(code, 0, `${words.join(' ')}: ${stderr}`);
+      };
+      cluster.writePlan((plan) => plan + own);
+      await run('up', '-d');
+      const here = ['--san', '127.0.0.1', 'localhost'];
+      await run('cert', 'issue', 'client', 'patroni', ...here);
+      await run('cert', 'issue', 'server', 'lb', ...here);
+      await run('cert', 'issue', 'server', 'm1');
+      await run('cert', 'issue', 'node', 'n1', ...here);
+      await run('cert', 'issue', 'proxy-client', 'proxy', ...here);
+      await run('cert', 'issue', 'peer', 'm1');
+      const others = ['client/patroni', 'server/lb', 'server/m1', 'node/n1', 'proxy-client/proxy'];
+      for (const path of others) t.is(await askedWith(cluster, `issued/${path}`), 'refused', path);
+      t.is(await askedWith(cluster, 'issued/peer/m1'), 200);
+      t.is(await askedWith(cluster, 'members/m1/etc/quorate/peer'), 200);
+    },
+  );
 }
