@@ -44,6 +44,8 @@ const optionsFor = (endpoint: Endpoint): ChannelOptions => ({
   'grpc.enable_channelz': 0,
   // grpc-js reads different proxy variables than etcdctl, and would use a proxy even for members on this machine.
   'grpc.enable_http_proxy': 0,
+  // Otherwise grpc-js asks DNS for a TXT record, which could set timeouts and make it repeat writes.
+  'grpc.service_config_disable_resolution': 1,
   'grpc.default_authority': target(endpoint),
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,

@@ -1,3 +1,5 @@
+import { createSocket } from 'node:dgram';
+import dns from 'node:dns';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { Server, ServerCredentials, status } from '@grpc/grpc-js';
@@ -66,6 +68,21 @@ test('a refused connection is reported with the endpoint and the reason', async 
 test('a host name that does not resolve is reported', async (t) => {
   const error = await refused(t, 'connection-failed', client(t, ['nowhere.invalid:1']).get('k'));
   t.regex(error.message, /does not resolve/);
+});
+
+test('the client does not ask DNS for a gRPC service config', async (t) => {
+  const queries: string[] = [];
+  const nameServer = createSocket('udp4', (query) => queries.push(query.toString())).bind(0, '127.0.0.1');
+  await once(nameServer, 'listening');
+  const servers = dns.getServers();
+  dns.setServers([`127.0.0.1:${nameServer.address().port}`]);
+  t.teardown(() => {
+    dns.setServers(servers);
+    nameServer.close();
+  });
+  const { endpoint } = await server(t, 'serve');
+  await client(t, [endpoint.replace('127.0.0.1', 'localhost')]).get('k');
+  t.deepEqual(queries, []);
 });
 
 test('a server that does not answer the TLS handshake causes a connection error, not a request timeout', async (t) => {
