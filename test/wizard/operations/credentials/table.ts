@@ -142,8 +142,8 @@ export async function checkCell(
   await eventually(`${cell}: ${open} open`, async () => (await tryOpen(holder, expected)) === open || undefined);
 
   if (open !== 'nothing') {
-    t.regex(said, /restart m1: quorate down .* && quorate up -d/);
-    for (const words of [['apply'], ['down'], ['up', '-d']]) await done(t, cluster, ...words);
+    t.regex(said, /to close them, restart m1: quorate restart/);
+    await done(t, cluster, 'restart');
     t.is(await tryOpen(holder, expected), 'nothing', `${cell}: after the restart`);
     t.is(openAccordingTo((await cluster.run(['status'])).stderr, name), 'nothing', `${cell}: status after the restart`);
   }
