@@ -4,6 +4,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Etcd3 } from 'etcd3';
+import { quoteShell } from '#templates';
+import { offlineOptions } from '../support/chromium.js';
 import { atPort, etcdctlFor, kitIn } from '../support/etcdctl.js';
 import { keyTypesIn } from '../support/keys.js';
 import { copyOut } from '../support/kit-copies.js';
@@ -143,7 +145,7 @@ const clients: Readonly<Record<string, readonly [string, (site: Site, t: Executi
       const database = '-d sql:.pki/nssdb';
       await run(site, `certutil -N --empty-password ${database} && certutil -A -n ca -t C,, -i ca.crt ${database}`);
       await run(site, `pk12util -i pkcs12 -W $P12 ${database}`);
-      const options = '--headless --no-sandbox --disable-gpu --disable-background-networking --user-data-dir=profile';
+      const options = `--headless --no-sandbox --user-data-dir=profile ${offlineOptions.map(quoteShell).join(' ')}`;
       return run(site, `HOME=$PWD timeout 90 chromium ${options} --dump-dom ${url}/health`);
     },
   ],

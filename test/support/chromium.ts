@@ -17,11 +17,14 @@ const quiet = [
 /** The pages of the OIDC provider load a font from another site. */
 const onlyLocalHosts = '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1';
 
+/** The options with which Chromium contacts no other machine. */
+export const offlineOptions: readonly string[] = [...quiet, onlyLocalHosts];
+
 const browserOf = shared(async (t) => {
   const folders = (process.env.PATH ?? '').split(delimiter);
   const executablePath =
     folders.map((folder) => join(folder, 'chromium')).find((path) => existsSync(path)) ?? 'chromium';
-  const browser = await chromium.launch({ executablePath, args: [...quiet, onlyLocalHosts] });
+  const browser = await chromium.launch({ executablePath, args: [...offlineOptions] });
   t.teardown(() => browser.close());
   return browser;
 });

@@ -2,6 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
+import { withoutGuard } from './network-guard.js';
 
 /** Runs a program to its end. Rejects unless it exits with 0. */
 export const execute = promisify(execFile);
@@ -13,7 +14,7 @@ export async function executeOnline(
   environment: NodeJS.ProcessEnv = {},
 ): Promise<void> {
   const { QUORATE_REGISTRY_NETWORK: network, QUORATE_REGISTRY_CA_CERTS: certificates } = process.env;
-  const env = { ...process.env, ...environment };
+  const env = withoutGuard({ ...process.env, ...environment });
   if (network === undefined) await execute(program, args, { cwd, env });
   else
     await execute('nsenter', [`--net=${network}`, program, ...args], {

@@ -3,6 +3,7 @@
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import test, { registerCompletionHandler } from 'ava';
+import { guardNetwork } from './network-guard.js';
 
 /** How long the sockets and child processes of a test file may stay open after its last test. */
 const graceMs = 20_000;
@@ -41,7 +42,7 @@ const copiesNode =
   /\/test\/(interop|differential|servers|package|wizard\/(portal|packaging))\/|\/test\/(edits\/local|lifecycle\/(by-hand|regressions|search|written))/;
 
 // biome-ignore lint/style/noDefaultExport: AVA calls it
-export default function setUpWorker(): void {
+export default async function setUpWorker(): Promise<void> {
   // The arguments are the files of a batch.
   const files = [test.meta.file, ...process.argv.slice(2)];
   const node = process.env.QUORATE_INTEROP_NODE;
@@ -51,4 +52,6 @@ export default function setUpWorker(): void {
   const group = process.env.QUORATE_TEST_CGROUP;
   if (group) takeEqualCpuShare(group);
   failOnLeftovers();
+  // Under .ci/isolated no program has a route to other machines, so they run unmodified.
+  if (process.env.QUORATE_REGISTRY_NETWORK === undefined) await guardNetwork();
 }

@@ -5,6 +5,7 @@ import { buildAccessMatrix } from '../../../wizard/access/matrix.js';
 import { fromPlanPermission } from '../../../wizard/client/permissions.js';
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { statusPage } from '../../../wizard/pages/status-page.js';
+import { offlineOptions } from '../../support/chromium.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { execute } from '../../support/programs.js';
 import { requires } from '../../support/required-tools.js';
@@ -86,7 +87,7 @@ requires('chromium').test("in a browser, the page fits a phone's width, and runs
   const file = join(temporaryFolder(t), 'status.html');
   const measure = '<script>document.body.dataset.widths = [document.documentElement.scrollWidth, innerWidth]</script>';
   writeFileSync(file, text.replace('</body>', `${measure}</body>`));
-  const options = ['--headless', '--no-sandbox', '--disable-gpu', '--window-size=500,1000', '--dump-dom'];
+  const options = ['--headless', '--no-sandbox', ...offlineOptions, '--window-size=500,1000', '--dump-dom'];
   const { stdout } = await execute('chromium', [...options, `file://${file}`], { maxBuffer: 1 << 24 });
   const [, content, visible] = /data-widths="(\d+),(\d+)"/.exec(stdout) ?? [];
   t.true(Number(content) <= Number(visible), `${content} of ${visible}`);

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findInPath } from '../../../wizard/util/find-in-path.js';
+import { executeOnline } from '../../support/programs.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
@@ -16,10 +17,14 @@ requires('wine', 'node.exe', 'etcdctl').test('join and renewal run on Node.js fo
   t.teardown(() => shell('wineserver --kill', environment));
   const installed = await shell(
     `mkdir -p ${home}/quorate/dist && cp -r dist/bundle ${home}/quorate/dist && cp package.json package-lock.json ${home}/quorate &&
-    cd ${home}/quorate && npm ci --omit=dev --ignore-scripts --os=win32 --cpu=x64 && winecfg -v win10`,
+    winecfg -v win10`,
     environment,
   );
   t.false(installed.failed, installed.stderr);
+  await executeOnline(
+    ['npm', 'ci', '--omit=dev', '--ignore-scripts', '--os=win32', '--cpu=x64'],
+    join(home, 'quorate'),
+  );
   const node = await findInPath('node.exe');
   // Node.js can't write to a pipe of Linux there.
   const quorate = async (words: string, more = {}): Promise<string> => {

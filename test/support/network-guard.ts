@@ -1,0 +1,22 @@
+// Installs own-hosts.ts in a test process and in the Node.js programs that it starts.
+
+import { readFileSync } from 'node:fs';
+
+const source = `${readFileSync(new URL('own-hosts.js', import.meta.url), 'utf8')}\n//# sourceURL=own-hosts.js`;
+
+/** A data URL, because some tests run programs as a user who can't read this folder. */
+const guardUrl = `data:text/javascript;base64,${Buffer.from(source).toString('base64')}`;
+
+/** The option of Node.js that installs the guard. */
+export const guardOption = `--import=${guardUrl}`;
+
+export async function guardNetwork(): Promise<void> {
+  await import(guardUrl);
+  process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${guardOption}`.trim();
+}
+
+/** The environment for a program that has to reach the registry. */
+export const withoutGuard = (environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({
+  ...environment,
+  NODE_OPTIONS: environment.NODE_OPTIONS?.replace(guardOption, ''),
+});
