@@ -11,6 +11,7 @@ test("the portal holds a leaver's name until the adopted etcd reads the revocati
   const { cluster, dir, run, handOut } = await adopted(t, { auth: 'certificate' });
   const settings = { host: 'localhost', port: await freePort(), requests: { roles: ['app'] } };
   await appendFile(join(dir, 'quorate.yaml'), `\nportal: ${JSON.stringify(settings)}\n`);
+  await run(0, 'apply');
   await run(0, 'user', 'add', 'sam', '--role', 'app');
   const leaverWrites = await handOut('sam', '/app/a');
   await run(0, 'user', 'remove', 'sam', '--yes');

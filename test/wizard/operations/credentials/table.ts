@@ -85,14 +85,14 @@ export const rows = {
 } satisfies Record<string, Row>;
 
 const wording: Readonly<Record<Exclude<Credential['kind'], Open>, RegExp>> = {
-  certificate: /^ {2}certificate /gm,
+  certificate: /^ +certificate /gm,
   'revoked-certificate': /^error: the revoked certificate /gm,
-  device: /^ {2}device /gm,
-  password: /^ {2}password$/gm,
-  invitation: /^ {2}invitation/gm,
-  request: /^ {2}waiting request/gm,
-  'sign-in': /^ {2}single sign-on|can sign in again/gm,
-  'job-token': /^ {2}tokens of a CI job/gm,
+  device: /^ +device /gm,
+  password: /^ +password$/gm,
+  invitation: /^ +invitation/gm,
+  request: /^ +waiting request/gm,
+  'sign-in': /^ +single sign-on|can sign in again/gm,
+  'job-token': /^ +tokens of a CI job/gm,
 };
 
 const kindsNamedIn = (output: string): string[] =>

@@ -1,6 +1,6 @@
 // test/servers/peer-network.long.test.ts has separate networks and a firewall.
 
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { parsePlan, parsePlanText } from '../../../../wizard/plan/parse.js';
@@ -65,6 +65,15 @@ test('new certificates wait for the move only if they lack an address that is in
   t.deepEqual(uncertifiedAddresses({ ...member, host: '10.2.0.1', addresses: ['10.0.0.1'] }, member), []);
 });
 
+test('a new member needs an address in the peer network of the others', async (t) => {
+  const dir = temporaryFolder(t);
+  const plan = { version: 1, cluster: { name: 'demo' }, members: [{ ...member, peerHost: '10.1.0.1' }] };
+  writeFileSync(join(dir, 'quorate.yaml'), JSON.stringify(plan));
+  t.is((await runHere(['apply', '--dir', dir])).code, 0);
+  const { stderr } = await runHere(['member', 'add', 'm2', '10.0.0.2', '--dir', dir]);
+  t.regex(stderr, /hint: .*10\.0\.0\.2,PEERHOST/);
+});
+
 requires('etcd', 'etcdctl', 'openssl', 'ss').test(
   'members with peerHost run, are adopted, and leave that network',
   async (t) => {
@@ -84,7 +93,6 @@ requires('etcd', 'etcdctl', 'openssl', 'ss').test(
     t.regex(await namesIn('peer.crt'), /127\.0\.1\.1/);
     t.notRegex(await namesIn('server.crt'), /127\.0\.1\.1/);
     t.notRegex((await cluster.run(['doctor'])).stdout, /peer port|peer certificate/);
-    t.regex((await cluster.run(['member', 'add', 'm4', '127.0.0.1:1'])).stderr, /hint: .*127\.0\.0\.1:1,PEERHOST/);
 
     const dir = join(temporaryFolder(t), 'adopted');
     const kit = ['--cacert', 'ca.crt', '--cert', 'root.crt', '--key', 'root.key'].map((word) =>
