@@ -88,6 +88,17 @@ export function requireRemovableName(name: string): void {
     );
 }
 
+/** Falls back to DIR's state on any error, so that certificates are revoked whatever is wrong with the store. */
+const readStateForRemoval = (workspace: Workspace, name: string): Promise<AccessState> =>
+  readStateOfUsers(workspace, [name]).catch((error: Error) =>
+    workspace.signal.aborted ? Promise.reject(error) : readOfflineState(workspace, error.message),
+  );
+
+/** Throws like {@link removeUser} if the name is unknown, so that a caller can check it before asking to confirm. */
+export async function checkUserToRemove(workspace: Workspace, name: string): Promise<void> {
+  await requireKnownUser(workspace, await readStateForRemoval(workspace, name), name, workspace.now());
+}
+
 /**
  * Checks that the plan, the history, the ledger or the store knows the user. Any valid name passes if the store does
  * not respond, because the store may have that user. It throws `usage` if the name is invalid, or `no-such-user` if it
@@ -142,12 +153,9 @@ async function endAccess(workspace: Workspace, name: string) {
 }
 
 async function remove(workspace: Workspace, name: string, now: Date): Promise<UserRemoval> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dir } = workspace;
   requireRemovableName(name);
-  // Fall back to DIR's state on any error, so that certificates are revoked whatever is wrong with the store.
-  const state = await readStateOfUsers(workspace, [name]).catch((error: Error) =>
-    signal.aborted ? Promise.reject(error) : readOfflineState(workspace, error.message),
-  );
+  const state = await readStateForRemoval(workspace, name);
   await requireKnownUser(workspace, state, name, now);
   const change = await checkAccessChange(workspace, decideUserRemoval(state, name), { endsAccess: true });
   const { ended, store, watchesEnded, leases, unseen, leasesError } = await endAccess(workspace, name);

@@ -42,7 +42,8 @@ const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =>
   t.is(removed.code, 0, removed.stderr);
   t.false(existsSync(cluster.at('users/ann')));
   t.is((await cluster.run(['user', 'remove', 'ann', '--yes'])).code, 0, 'what is done already is no mistake');
-  const mistyped = await cluster.run(['user', 'remove', 'anne', '--yes']);
+  // Without --yes: the name is checked before the confirmation.
+  const mistyped = await cluster.run(['user', 'remove', 'anne']);
   t.is(mistyped.code, 1);
   t.regex(mistyped.stderr, /there is no user anne/);
   const [kit = ''] = readdirSync(cluster.at('retired/users'));

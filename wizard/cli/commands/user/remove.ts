@@ -13,7 +13,12 @@ import { type Credential, isOpenConnection } from '../../../operations/credentia
 import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
 import { reportCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
-import { removeUser, requireRemovableName, type UserRemoval } from '../../../operations/users/remove.js';
+import {
+  checkUserToRemove,
+  removeUser,
+  requireRemovableName,
+  type UserRemoval,
+} from '../../../operations/users/remove.js';
 import type { Plan } from '../../../plan/plan.js';
 import { kitUsersOf, usersOf } from '../../../plan/plan.js';
 import { enforcementSteps } from '../../../probes/revocations.js';
@@ -81,8 +86,7 @@ async function review(
   const { name } = given;
   const certificates = await countRevocableCertificates(workspace, name);
   const isKnown = [...usersOf(plan), ...(store?.people ?? [])].some((user) => user.name === name);
-  if (!isKnown && certificates === 0)
-    report.say(`${name} is not in the plan and has no valid certificate; checking the store`);
+  if (!isKnown && certificates === 0) await checkUserToRemove(workspace, name);
   const canRestart = (await runtime.driver.manager(context.dir)) === 'local';
   if (!engine.closesRevokedConnections && canRestart)
     report.say(`to close the open watches of ${name}, this restarts the members one at a time`);
