@@ -45,6 +45,11 @@ function toHtml(screen: string): string {
   return plain + spans.join('');
 }
 
+const reset = '\u001b[0m';
+const shellLines = /^.*(?:#1$|\[exit 0\]).*\n/gm;
+/** These appear only if this machine has an outdated Node.js. */
+const nodeWarnings = /^.*(?:gets no security|continuing without Node\.js[\s\S]*?NODEJS_ORG_MIRROR).*\n/gm;
+
 async function captureWizard(browser: Browser): Promise<void> {
   const booted = await bootServers(owner, 4);
   const [h1, h2, h3, laptop] = booted.servers;
@@ -60,8 +65,7 @@ async function captureWizard(browser: Browser): Promise<void> {
   await shell.reply(/Cluster name \(main\)/, '');
   await choose(shell, 'Install it now', 'Install');
   await shell.ends();
-  // Without the shell's own lines, and the warning that depends on the Node.js of this machine.
-  const screen = shell.colored().replace(/^.*(?:#1$|\[exit 0\]|Node\.js \d+ gets no security).*\n/gm, '\u001b[0m');
+  const screen = shell.colored().replace(shellLines, reset).replace(nodeWarnings, reset);
   const page = await browser.newPage({ deviceScaleFactor: 1.5 });
   const style = 'display:inline-block;margin:0;padding:20px;background:#0d1117;color:#e6edf3;font:14px/1.4 monospace';
   await page.setContent(`<pre style="${style}">${toHtml(`$ quorate\n${screen.trimEnd()}`)}</pre>`);
