@@ -53,6 +53,7 @@ export async function readNewMember(context: Context, plan: Plan, name: string, 
     ? await memberOnServer(context, plan, name, address)
     : parseMemberLine(`${name} ${address}`);
   const existing = plan.members.find((each) => each.name === name && each.host === member.host);
+  if (given === undefined && existing === undefined) refuseOtherNetwork(plan, member, ({ host }) => host);
   const peerHost = given ?? existing?.peerHost ?? loopbackPeerHost(plan, member);
   if (peerHost === undefined && existing === undefined && plan.members.every(hasPeerNetwork))
     throw usageError(
@@ -60,7 +61,7 @@ export async function readNewMember(context: Context, plan: Plan, name: string, 
       `give both addresses: ${address},PEERHOST`,
     );
   const added = { ...member, ...(peerHost && { peerHost }) };
-  refuseOtherNetwork(plan, added);
+  refuseOtherNetwork(plan, added, peerHostOf);
   return added;
 }
 
@@ -82,19 +83,22 @@ export async function chooseAddress({ cluster, members }: Plan, name: string): P
 }
 
 /**
- * Rejects a local member if only some peer addresses would be loopback. Validating the plan would also catch this, but
- * would report it as a mistake in the file.
+ * Rejects a local member whose address is loopback while that of the others is not, or the reverse. For peer addresses,
+ * validating the plan would also catch this, but would report it as a mistake in the file.
  */
-function refuseOtherNetwork({ cluster, members }: Plan, member: NewMember): void {
+function refuseOtherNetwork(
+  { cluster, members }: Plan,
+  member: NewMember,
+  addressOf: (member: Pick<Member, 'host' | 'peerHost'>) => string,
+): void {
   const other = members.find(({ name }) => name !== member.name);
-  if (cluster.run !== 'local' || other === undefined || isUnspecified(peerHostOf(member))) return;
-  if (isLoopback(peerHostOf(other)) === isLoopback(peerHostOf(member))) return;
+  if (cluster.run !== 'local' || other === undefined) return;
+  const [wanted, usual] = [addressOf(member), addressOf(other)];
+  if (isUnspecified(wanted) || isLoopback(wanted) === isLoopback(usual)) return;
   throw new WizardError(
     'plan-refused',
-    `${member.name} can't be at ${peerHostOf(member)} while ${other.name} is at ${peerHostOf(other)}: either all members use loopback, or none`,
-    {
-      hint: `use the address ${urlHost(peerHostOf(other))}:${member.clientPort}`,
-    },
+    `${member.name} can't be at ${wanted} while ${other.name} is at ${usual}: either all members use loopback, or none`,
+    { hint: `use the address ${urlHost(usual)}:${member.clientPort}` },
   );
 }
 
