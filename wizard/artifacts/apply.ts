@@ -143,7 +143,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   const artifacts = await artifactsOf(plan, dir, options);
   const swept = await sweep(dir, artifacts);
   const steps = [...(await stepsFor(artifacts, dir, now()))];
-  if (interruptedPid !== undefined || swept > 0) say(resumption(interruptedPid, steps.length));
+  if (interruptedPid !== undefined || swept > 0) say(describeInterruption(interruptedPid, steps.length, options));
   const run = new ArtifactRunContext(options);
   let done = 0;
   const take = async (step: ApplyStep): Promise<void> => {
@@ -233,8 +233,10 @@ async function prepare(options: CheckOptions, run: ArtifactRunContext, steps: re
   await made.find(({ prepare }) => prepare !== undefined)?.prepare?.(run);
 }
 
-function resumption(pid: number | undefined, left: number): string {
+function describeInterruption(pid: number | undefined, left: number, { scope }: ApplyOptions): string {
   const run = pid === undefined ? 'an earlier run' : `an earlier run (process ${pid})`;
+  // A command with a scope writes only its own files.
+  if (scope !== undefined) return `${run} was interrupted; if that was another command, run it again`;
   const rest = left === 0 ? 'it had nothing left to do' : `continuing with ${pluralize(left, 'change')}`;
   return `${run} was interrupted; ${rest}`;
 }

@@ -107,14 +107,16 @@ function leaveLock(dir: string): void {
   writeFileSync(join(dir, 'run/apply.lock'), JSON.stringify({ pid: process.pid, host, started: 'another boot:1' }));
 }
 
-test('a command for one user also completes what an interrupted one left undone for another', async (t) => {
+test('an interrupted command for one user is completed by repeating it, not by a command for another', async (t) => {
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['user', 'add', 'ann', '--role', 'writer'])).code, 0);
   rmSync(cluster.at('users/ann/ann.crt'));
   leaveLock(cluster.dir);
   const { code, stderr } = await cluster.run(['user', 'add', 'bob', '--role', 'writer']);
   t.is(code, 0, stderr);
-  t.regex(stderr, /was interrupted/);
+  t.regex(stderr, /was interrupted; if that was another command, run it again/);
+  t.false(existsSync(cluster.at('users/ann/ann.crt')));
+  t.is((await cluster.run(['user', 'add', 'ann', '--role', 'writer'])).code, 0);
   t.true(existsSync(cluster.at('users/ann/ann.crt')));
 });
 
