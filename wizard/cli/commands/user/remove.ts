@@ -86,7 +86,10 @@ async function review(
   const { name } = given;
   const certificates = await countRevocableCertificates(workspace, name);
   const isKnown = [...usersOf(plan), ...(store?.people ?? [])].some((user) => user.name === name);
-  if (!isKnown && certificates === 0) await checkUserToRemove(workspace, name);
+  if (!isKnown && certificates === 0) {
+    await checkUserToRemove(workspace, name);
+    report.say(`${name} is not in the plan and has no valid certificate`);
+  }
   const canRestart = (await runtime.driver.manager(context.dir)) === 'local';
   if (!engine.closesRevokedConnections && canRestart)
     report.say(`to close the open watches of ${name}, this restarts the members one at a time`);
