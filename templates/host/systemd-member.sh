@@ -182,17 +182,17 @@ start() {
     private_folder "$data"
     own_data
   fi
-  launch "$1"
+  launch
 }
 
-# Returns once the member has a process. Its unit may be "activating" until there is a quorum, which needs the next hosts.
+# Returns once the member has a new process. Its unit may be "activating" until there is a quorum, which needs the next hosts.
+# It always restarts the unit: a member that was found stopped may have started since, with its earlier files.
 launch() {
   systemctl enable --quiet "$unit"
   # Also resets the count of restarts, so that exits with earlier settings are not blamed on this start.
   systemctl reset-failed "$unit" 2>/dev/null || true
-  if [ "$1" = start ] && [ "$(main_pid)" != 0 ]; then return 0; fi
   earlier_start=$(property ExecMainStartTimestampMonotonic "$unit")
-  systemctl --no-block "$1" "$unit"
+  systemctl --no-block restart "$unit"
   await_process || fail "$unit.service did not start; journalctl -u $unit shows why"
 }
 

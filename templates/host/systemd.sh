@@ -14,7 +14,7 @@ start_alone() {
   trap 'rm -f "$forced"; systemctl daemon-reload' EXIT
   printf '[Service]\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\n' >"$forced"
   systemctl daemon-reload
-  start restart
+  start
 }
 
 run_action "$@"

@@ -78,6 +78,6 @@ take_over() {
   printf '[Service]\nUnsetEnvironment=ETCD_PEER_CERT_ALLOWED_HOSTNAME\n' >"$lenient"
   systemctl daemon-reload
   require_restart settings
-  launch restart
+  launch
   rm "$taking_over"
 }

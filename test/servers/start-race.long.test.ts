@@ -1,0 +1,37 @@
+// A command may find a member stopped that systemd is about to start, as after a reboot.
+
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { serviceName } from '../../wizard/plan/plan.js';
+import { testEngine } from '../support/engines.js';
+import { programOf, withCommandHost } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+import { clientOf, folderWithPlan } from './site.js';
+
+const engine = testEngine();
+const unit = serviceName({ engine });
+
+/** Replaces tar for one call. A host unpacks new files with it, so the member starts just before they are installed. */
+const tarThatStartsMember = `#!/bin/sh
+rm /usr/local/bin/tar
+systemctl start ${unit}
+exec /bin/tar "$@"
+`;
+
+onServers.serial(`a member that starts during a deployment gets the new settings: ${engine}`, async (t) => {
+  const network = withCommandHost(t, await bootServers(t, 1));
+  const [host] = network.servers;
+  const admin = await folderWithPlan(t, network, { engine });
+  await admin.done('deploy', '--yes', ...programOf(engine));
+  await host.run(`sed -i '$ a ETCD_MAX_TXN_OPS=7' /etc/quorate/member.env; systemctl stop ${unit}`);
+  await writeFile(join(host.disk, 'usr/local/bin/tar'), tarThatStartsMember, { mode: 0o755 });
+
+  await admin.done('deploy', '--yes');
+
+  t.is(await host.run('command -v tar'), '/usr/bin/tar\n');
+  const environment = await host.run(`tr '\\0' '\\n' </proc/$(systemctl show -P MainPID ${unit})/environ`);
+  t.regex(environment, /^ETCD_NAME=m1$/m);
+  t.notRegex(environment, /ETCD_MAX_TXN_OPS/);
+  const app = await clientOf(t, network, admin, 'app');
+  t.is(await app('put', '/app/a', 'b'), 'OK');
+});
