@@ -189,6 +189,13 @@ test('user remove fails while the cluster is stopped, and completes when repeate
   t.deepEqual(await client.auth.userList(), ['root']);
 });
 
+test('with the cluster stopped, user remove says that a name is unknown before it asks', async (t) => {
+  const cluster = await appliedCluster(t);
+  const { code, stderr } = await cluster.run(['user', 'remove', 'apq']);
+  t.is(code, 2);
+  t.regex(stderr, /^apq is not in the plan and has no valid certificate$/m);
+});
+
 test('user add and remove reject reserved, duplicate and invalid names, and unknown roles', async (t) => {
   const cluster = await appliedCluster(t);
   for (const [words, said] of [
