@@ -12,9 +12,15 @@ const { serial: test } = requires('etcd', 'openssl');
 const parts = 7;
 
 const compare = comparisonOn(testEngine(), 'one member', 'brief');
+
+/** Combining the rows takes seconds, and all parts have the same plan and cluster. */
+let combined: readonly Case[] | undefined;
+
 for (let part = 0; part < parts; part += 1) {
-  const casesOf = (plan: object, cluster: Cluster): Case[] =>
-    combinedCases(rowsFor['one member'], plan, cluster).filter((_, at) => at % parts === part);
+  const casesOf = (plan: object, cluster: Cluster): Case[] => {
+    combined ??= combinedCases(rowsFor['one member'], plan, cluster);
+    return combined.filter((_, at) => at % parts === part);
+  };
   for (const state of clusterStates)
     test(`on a ${state} cluster, pending edits change no command's effect: ${part + 1} of ${parts}`, (t) =>
       compare(t, casesOf, [state]));
