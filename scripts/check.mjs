@@ -1,10 +1,16 @@
-// `npm run check`: types, formatting, lint rules and import directions.
-import { binOf, node } from './tools.mjs';
+// `npm run check`: types, formatting, lint rules and import directions. The tools run at once, and all report.
+import { binOf, outputOf } from './tools.mjs';
 import { buildWire } from './wire.mjs';
 
 const tsc = binOf('typescript', 'tsc');
+const checks = [
+  [tsc, '--noEmit'],
+  [tsc, '--project', 'wizard/portal/browser'],
+  [binOf('@biomejs/biome', 'biome'), 'check', '.'],
+  ['scripts/imports.mjs'],
+];
+
 buildWire();
-node([tsc, '--noEmit']);
-node([tsc, '--project', 'wizard/portal/browser']);
-node([binOf('@biomejs/biome', 'biome'), 'check', '.']);
-node(['scripts/imports.mjs']);
+const results = await Promise.all(checks.map((args) => outputOf(args, {})));
+for (const { output } of results) process.stdout.write(output);
+process.exitCode = results.every(({ code }) => code === 0) ? 0 : 1;
