@@ -6,10 +6,11 @@ import { int64ToNumber, keyRangeFields, permissionMessage, permissionOf } from '
 import { authMethods } from '../wire/services.js';
 import type { CallOptions } from './channel.js';
 import type { FailoverCaller } from './cluster-calls.js';
+import { mayHaveEtcd34 } from './cluster-version.js';
 
 export interface AuthState {
   readonly enabled: boolean;
-  /** Only sent by etcd from 3.5 on, and only to root. */
+  /** Only known if all members run etcd 3.5 or later, and only to root. */
   readonly revision?: AuthRevision;
 }
 
@@ -33,10 +34,14 @@ export class AuthClient {
 
   /**
    * Whether auth is enabled. Works for any user: since etcd 3.5 only root gets a response, but being refused also means
-   * that it is enabled. etcd 3.4 lacks the call; there the response to a wrong password shows it.
+   * that it is enabled.
+   *
+   * etcd 3.4 lacks the call, and panics at the log entry that a member of 3.5 makes of it. So in a cluster with members
+   * of 3.4, the response to a wrong password is used instead.
    */
   async status(options?: CallOptions): Promise<AuthState> {
     try {
+      if (await mayHaveEtcd34(this.#calls, options)) return { enabled: await this.#enabledByRefusal(options) };
       const response = await this.#calls.anywhere(authMethods.authStatus, {}, 'repeatable', options);
       return { enabled: response.enabled, revision: authRevision(int64ToNumber(response.authRevision)) };
     } catch (error) {

@@ -30,6 +30,7 @@ export async function etcdCluster(t: ExecutionContext, count: number) {
   const etcdctl = (at: number) => etcdctlWith([`--endpoints=${urls[count + at]}`]);
   return {
     members,
+    endpoints: urls.slice(count),
     dataDir,
     etcdctl,
     async restore(file: string, positions: readonly number[], bump = 0): Promise<void> {
@@ -42,8 +43,12 @@ export async function etcdCluster(t: ExecutionContext, count: number) {
     },
     restoreWith: (tool: string, file: string, at: number, data = dataDir(at)) =>
       execute(tool, ['snapshot', 'restore', file, ...flags(at, data)], { timeout: 60_000 }),
-    /** @returns a function that stops the members */
-    async start(etcd: string): Promise<() => Promise<void>> {
+    /**
+     * @param etcd - the program of the first member
+     * @param ofOthers - that of the other members
+     * @returns a function that stops the members
+     */
+    async start(etcd: string, ofOthers = etcd): Promise<() => Promise<void>> {
       const children = members.map((_, at) => {
         const client = urls[count + at];
         const listen = [
@@ -51,7 +56,8 @@ export async function etcdCluster(t: ExecutionContext, count: number) {
           `--listen-client-urls=${client}`,
           `--advertise-client-urls=${client}`,
         ];
-        return spawn(etcd, [...flags(at, dataDir(at)), ...listen, '--snapshot-count=2'], { stdio: 'ignore' });
+        const program = at === 0 ? etcd : ofOthers;
+        return spawn(program, [...flags(at, dataDir(at)), ...listen, '--snapshot-count=2'], { stdio: 'ignore' });
       });
       const exited = Promise.all(children.map((child) => once(child, 'exit')));
       const stop = async (): Promise<void> => {

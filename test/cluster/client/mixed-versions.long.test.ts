@@ -1,0 +1,34 @@
+import { connect } from '../../../cluster/client/client.js';
+import { requires } from '../../support/required-tools.js';
+import { until } from '../../support/wait.js';
+import { etcdCluster } from '../../wizard/operations/restore/etcd-data.js';
+
+// The etcd in PATH is 3.4.
+const withTools = requires('etcd', 'etcd-3.5', 'etcdctl');
+
+withTools.test('asking for the auth status during an upgrade from 3.4 to 3.5 stops no member', async (t) => {
+  const cluster = await etcdCluster(t, 3);
+  const stopOld = await cluster.start('etcd');
+  await stopOld();
+  const stopMixed = await cluster.start('etcd-3.5', 'etcd');
+  const clients = cluster.endpoints.map((endpoint) => connect({ endpoints: [endpoint] }));
+  t.teardown(() => Promise.all(clients.map((client) => client.close())));
+
+  for (const client of clients) t.false((await client.auth.status()).enabled);
+  for (const at of clients.keys()) t.is(await cluster.etcdctl(at)('put', 'a', '1'), 'OK\n');
+  await cluster.etcdctl(1)('user', 'add', 'root:secret');
+  await cluster.etcdctl(1)('auth', 'enable');
+  for (const [at, client] of clients.entries()) {
+    t.is(await cluster.etcdctl(at)('--user=root:secret', 'put', 'a', '2'), 'OK\n');
+    client.useToken(await client.auth.authenticate('root', 'secret'));
+    t.true((await client.auth.status()).enabled);
+  }
+  await cluster.etcdctl(1)('--user=root:secret', 'auth', 'disable');
+
+  await stopMixed();
+  await cluster.start('etcd-3.5');
+  const upgraded = connect({ endpoints: cluster.endpoints });
+  t.teardown(() => upgraded.close());
+  await until('the status has a revision', async () => (await upgraded.auth.status()).revision !== undefined);
+  t.like(await upgraded.auth.status(), { enabled: false });
+});
