@@ -145,9 +145,10 @@ onServers.serial(`0.2.0 with a portal, timers and two administrators upgrades un
   });
 
   t.notRegex(await portalProgram(), /\/0\.2\.0/);
-  // The included store's hosts lack the newcomer in their file of initial users.
+  // The included store's hosts lack the newcomer in their file of initial users. The upload is recorded on the host.
+  const uploaded = `-name ${memberFiles.access} -o -name deployment`;
   const otherFiles = () =>
-    h1.run(`find /etc/quorate* /etc/systemd/system/ -type f ! -name ${memberFiles.access} -exec sha256sum {} + | sort`);
+    h1.run(`find /etc/quorate* /etc/systemd/system/ ${uploaded} -o -type f -exec sha256sum {} + | sort`);
   const filesBefore = await otherFiles();
   t.notRegex(await bob('deploy --yes'), /restart/);
   t.is(await otherFiles(), filesBefore);
