@@ -18,11 +18,9 @@ onServers.test('deploy brings a cluster to three servers, and later changes, and
   const { dir, quorate, done } = await adminOf(t, servers, 'included');
   const [h1] = servers.servers;
   const first = await done('deploy', '--yes', '--verbose');
-  t.regex(
-    first,
-    /m3 \(10\.78\.0\.13\): needs changes\n +1\. m1, m2, m3: upload and test release .*\n +2\. .*, start, /,
-  );
-  t.regex(first, /demo is healthy: m1, m2, m3\n[\s\S]*verified: requests without a certificate are rejected/);
+  t.regex(first, /m3 \(10\.78\.0\.13\): needs changes\n1\. m1, m2, m3: upload and test release .*\n2\. .*, start, /);
+  t.regex(first, /^verified: requests without a certificate are rejected/m);
+  t.regex(first, /^demo is healthy: m1, m2, m3$/m);
   t.regex(first, /verified: a key was written, read and deleted\n/);
   t.like(await quorate('kv', 'get', '--prefix', '', '--as', 'root'), { code: 0, stdout: '' });
   t.regex(await done('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
@@ -44,7 +42,10 @@ onServers.test('deploy brings a cluster to three servers, and later changes, and
   const snapshot = join(dir, 'backup.db');
   await done('snapshot', 'save', snapshot);
   await done('kv', 'put', '/app/hello', 'later');
-  t.regex(await done('snapshot', 'restore', snapshot, '--yes'), /move the data aside, and use the restored data/);
+  t.regex(
+    await done('snapshot', 'restore', snapshot, '--yes'),
+    /^restored 1 key; demo is healthy.*Previous data +moved aside/ms,
+  );
   t.regex((await quorate('kv', 'get', '/app/hello')).stdout, /world\n$/);
 
   await done('deploy', '--remove', '--data', '--yes');

@@ -102,6 +102,6 @@ if [ "$*" = 'is-active quorate' ]; then rm "$0"; /usr/bin/systemctl stop quorate
 exec /usr/bin/systemctl "$@"
 `;
   await writeFile(join(h1.disk, 'usr/local/sbin/systemctl'), wrapper, { mode: 0o755 });
-  t.regex(await done('deploy', '--yes'), /m1: .*start/);
+  t.regex(await done('deploy', '--yes', '--verbose'), /^\d\. m1: .*start/m);
   await done('status');
 });

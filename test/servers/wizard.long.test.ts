@@ -93,7 +93,7 @@ atTerminal.test(
     await after(/can't download\s+http:/, 'Use a file or another version of etcd');
     await shell.reply(/\(automatic\)/, '/srv/etcd');
     t.regex(await choose(shell, 'Install it now', 'Install', slowMs), /Validity +until/);
-    await shell.shows(/created \/home/);
+    await shell.shows(/created the folder quorate/);
     shell.press('C-c');
     t.regex(await shell.ends(130), /your answers are saved/);
 
