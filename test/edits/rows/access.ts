@@ -132,12 +132,12 @@ const users: Round = {
       },
     },
     {
-      edits: [set('access.users[dns].prefix', '/b/')],
+      edits: [set('access.users[dns].prefix', '/d/')],
       outcome: 'in effect',
-      says: /changes from \/a\/ to \/b\//,
+      says: /changes from \/a\/ to \/d\//,
       async check(cluster) {
         const settings = join(dirname(newKit(cluster, 'dns').key), 'coredns-etcd.conf');
-        assert.match(await readFile(settings, 'utf8'), /path \/b\//);
+        assert.match(await readFile(settings, 'utf8'), /path \/d\//);
       },
     },
     {
@@ -177,7 +177,7 @@ export const accessTopic: Topic = {
     add('access.users', { name: 'ann', roles: ['mixed'] }),
     add('access.users', { name: 'bob', roles: ['a', 'b', 'c', 'd'] }),
     ...['cy', 'dee', 'eve'].map((name) => add('access.users', { name, roles: ['a'] })),
-    add('access.users', { name: 'dns', roles: ['a', 'b'], application: 'coredns', prefix: '/a/' }),
+    add('access.users', { name: 'dns', roles: ['a', 'd'], application: 'coredns', prefix: '/a/' }),
     ...['fay', 'hal'].map((name) => add('access.users', { name, roles: ['a'], password: true })),
   ],
   rounds: [roles, users],

@@ -54,7 +54,7 @@ requires('etcdctl').test('a leaked password is replaced once, also if the cluste
   await done(t, cluster, 'user', 'add', 'pat', '--role', 'writer', '--password');
   const leaked = presentPassword();
   await done(t, cluster, 'down');
-  t.regex(await revoke(), /the store still has the old password of pat.*still works for pat:\n +password/s);
+  t.regex(await revoke(), /still works for pat:\n +password.*the store still has the old password of pat/s);
   await done(t, cluster, 'up', '-d');
   t.false(await leaked());
   t.regex(await revoke(), /replaced the password of pat/);
