@@ -34,6 +34,8 @@ async function serving(t: ExecutionContext, calls: Readonly<Record<string, Answe
 
 const status = '/etcdserverpb.Maintenance/Status';
 const members = '/etcdserverpb.Cluster/MemberList';
+/** A response to this shows that all members run etcd 3.5, so that the auth status may be requested. */
+const downgrade = '/etcdserverpb.Maintenance/Downgrade';
 
 const says = (more: etcdserverpb.IStatusResponse): Answerer => {
   const bytes = etcdserverpb.StatusResponse.encode({ version: '3.5.9', leader: 1, raftTerm: 2, ...more }).finish();
@@ -90,6 +92,7 @@ test('a cluster whose users take long to read is not reported as unreachable', a
   const endpoint = await serving(t, {
     [status]: says({}),
     [members]: empty,
+    [downgrade]: empty,
     '/etcdserverpb.KV/Range': empty,
     '/etcdserverpb.Auth/AuthStatus': async () => etcdserverpb.AuthStatusResponse.encode({ enabled: true }).finish(),
     '/etcdserverpb.Auth/RoleList': empty,
@@ -133,6 +136,7 @@ const none: Answerer = async () => new Uint8Array();
 test("for a Kubernetes store, the hint adds the API server's user before enabling auth", async (t) => {
   const endpoint = await serving(t, {
     [status]: says({}),
+    [downgrade]: none,
     '/etcdserverpb.KV/Range': registry,
     '/etcdserverpb.Auth/AuthStatus': none,
     '/etcdserverpb.Auth/RoleList': none,
