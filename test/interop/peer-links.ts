@@ -2,6 +2,9 @@ import { readMemberPid } from '../../wizard/dir/pid-files.js';
 import { execute } from '../support/programs.js';
 import type { LocalCluster } from './local-cluster.js';
 
+/** `npm test` puts node_modules/.bin first in PATH, where a dependency of AVA has another program of this name. */
+const nft = '/usr/sbin/nft';
+
 /** The connections that a process has opened to one of these ports, each as its own port and the remote one. */
 async function outgoingConnections(pid: number, ports: readonly number[]): Promise<[number, number][]> {
   const { stdout } = await execute('ss', ['--tcp', '--numeric', '--processes', '--no-header']);
@@ -40,10 +43,10 @@ export async function whileCutOff(cluster: LocalCluster, member: string, work: (
     `add chain ${table} input { type filter hook input priority 0; }`,
     ...packets.map((match) => `add rule ${table} input iifname lo ${match} drop`),
   ];
-  await execute('nft', [commands.join('; ')]);
+  await execute(nft, [commands.join('; ')]);
   try {
     await work();
   } finally {
-    await execute('nft', [`delete table ${table}`]);
+    await execute(nft, [`delete table ${table}`]);
   }
 }
