@@ -24,8 +24,9 @@ import { readAtMost } from '../util/input.js';
 import { openWorkspace } from '../workspace.js';
 import { nothingWritten, planDiffers, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
 import { applyEditOptions, hasEditOptions } from './given-answers.js';
-import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';
+import { installOnServers, startOnThisMachine } from './install.js';
 import { summarizePlan } from './questions/summary.js';
+import { printInstallInstructions } from './written-files.js';
 
 const stdin = '-';
 

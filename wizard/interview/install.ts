@@ -1,11 +1,9 @@
 // The wizard's last steps: starts the cluster, schedules renewal if it needs any, and says how to go on.
 
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
-import { releaseWords } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { suggestUpkeep } from '../cli/commands/next-lines.js';
-import type { Fact } from '../cli/layout.js';
 import { confirm } from '../cli/prompts/ask.js';
 import { printResult } from '../cli/result.js';
 import { withRootClient } from '../client/client.js';
@@ -16,41 +14,12 @@ import { isBackgroundPortalAlive } from '../operations/portal/background.js';
 import { startPortal } from '../operations/portal/start.js';
 import { firstExpiryDay, scheduleRenewal } from '../operations/timer/renewal.js';
 import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../operations/timer/timer.js';
-import type { ReleaseOptions } from '../packaging/release.js';
 import { hasHostUpkeep, type Plan, type PortalSettings, serviceName } from '../plan/plan.js';
 import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { formatNames } from '../util/format.js';
 import { openWorkspace } from '../workspace.js';
-import { pointToApplicationKits, printConnectionSettings } from './connection-settings.js';
+import { printConnectionSettings } from './connection-settings.js';
 import { attempt } from './run-task.js';
-
-const labelsByExtension: Readonly<Record<string, string>> = {
-  '.service': 'Unit',
-  '.env': 'Settings',
-  '.yaml': 'Manifest',
-};
-
-/** Lists the first member's unit, environment file or manifest as examples. The other members have the same files. */
-function mainFilesOf({ terminal, dir }: Context, plan: Plan): readonly Fact[] {
-  const files = plan.members.slice(0, 1).flatMap((member) => runtimeFor(plan).layout.files(member, dir));
-  return Object.entries(labelsByExtension).flatMap(([extension, label]): Fact[] => {
-    const file = files.find(({ path }) => path.endsWith(extension));
-    return file === undefined ? [] : [[label, terminal.path(join(dir, file.path))]];
-  });
-}
-
-export function printInstallInstructions(context: Context, plan: Plan, release: ReleaseOptions = {}): void {
-  const { terminal, dir } = context;
-  pointToApplicationKits(context, plan);
-  printResult(terminal, {
-    headline: `wrote the files of ${formatNames(plan.members.map(({ name }) => name))}`,
-    facts: mainFilesOf(context, plan),
-  });
-  const { intro, lines } = runtimeFor(plan).texts.firstStart(terminal.resultPath(dir), releaseWords(release));
-  terminal.say(`\n${intro}`);
-  terminal.snippet(lines.map((line) => terminal.typed(line)));
-}
 
 function suggestInvitation({ terminal }: Context): void {
   terminal.next('invite a colleague', command('invite NAME'));

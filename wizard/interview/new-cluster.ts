@@ -12,9 +12,10 @@ import { missingLocalEtcd } from './checks.js';
 import { interviewForSetup, type Setup } from './conversation.js';
 import { nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
 import { requireSamePlan } from './existing-plan.js';
-import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';
+import { installOnServers, startOnThisMachine } from './install.js';
 import { checkPortalPort } from './local-checks.js';
 import { importChosenCa } from './own-ca.js';
+import { printInstallInstructions } from './written-files.js';
 
 /** Asks for everything, including the passphrase of the CA key, before anything is written. */
 async function decide(context: Context, given: Options<'init'>, asks: boolean): Promise<Setup | ExitCode> {
