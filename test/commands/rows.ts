@@ -37,6 +37,7 @@ export const accessRows: readonly Row[] = [
   { line: 'user add eve --role writer --password-stdin', bad: '--until yesterday' },
   { line: 'user add pg --for patroni', bad: '--role typo' },
   { line: 'user add eve --read /e/ --pack FILES/eve.kit', bad: '--pack FILES/people.csv/eve.kit', second: 'refused' },
+  { line: 'user add ann bob --pack FILES/kits', bad: '--until 2098-01-31', second: 'refused' },
   { line: 'user approve FILES/joe.csr --role writer', bad: 'typo' },
   { line: 'user approve FILES/joe.csr --read /joe/', bad: '/joe/*' },
   { line: 'user grant bob writer', bad: 'typo' },

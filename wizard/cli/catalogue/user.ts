@@ -29,6 +29,7 @@ export const userCommands = {
       'quorate user add ann --role app-writer': 'adds ann to the plan and the store, writes DIR/users/ann',
       'quorate user add shop --readwrite /shop/': 'also creates the role shop-writer',
       'quorate user add patroni --for patroni': 'the kit has all that Patroni needs',
+      'quorate user add ann --pack ann.kit': 'packs the kit of an existing user',
       'quorate user add ann bob eve --role app-writer --pack kits':
         'writes kits/ann.kit, kits/bob.kit and kits/eve.kit',
     },

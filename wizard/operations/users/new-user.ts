@@ -13,7 +13,7 @@ import { endDatesOf } from '../../plan/until.js';
 import { quoteValue } from '../../util/format.js';
 import { AccessDecision } from './decision.js';
 import { resolveRoles } from './own-role.js';
-import { invalidAnswerError } from './refusals.js';
+import { invalidAnswerError, requireUser } from './refusals.js';
 import type { AccessState } from './state.js';
 import { rolesInEffect } from './state.js';
 
@@ -21,6 +21,8 @@ export interface UserRequest {
   readonly name: string;
   readonly roles: readonly string[];
   readonly permissions: readonly PlanPermission[];
+  /** The users exist, and each keeps their own roles instead of getting `roles`. */
+  readonly keepsRoles?: boolean;
   readonly application?: ApplicationName | undefined;
   readonly until?: string | undefined;
   /** Deletes the end dates of an existing user. */
@@ -152,11 +154,12 @@ export function decideNewUsers(
 ): AccessDecision {
   const { application, until, isPermanent, password, longLived } = request;
   const decision = new AccessDecision(state);
-  const roles = resolveRoles(decision, withUsualAccess(state.plan, request));
+  const requested = resolveRoles(decision, withUsualAccess(state.plan, request));
   for (const name of names) {
     requireValidName(name);
     if (name === rootUserAndRole) throw invalidAnswerError('the user root always exists', 'choose another name');
     refuseInvitedUser(state.plan, name);
+    const roles = request.keepsRoles ? requireUser(state.plan, name).roles : requested;
     const user: User = {
       name,
       roles,

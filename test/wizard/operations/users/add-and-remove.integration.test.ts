@@ -201,6 +201,7 @@ test('user add and remove reject reserved, duplicate and invalid names, and unkn
   for (const [words, said] of [
     [['add', 'root', '--role', 'writer'], /the user root always exists/],
     [['add', 'ann'], /the user needs a role/],
+    [['add', 'app', 'ann', '--pack', cluster.at('kits')], /the user needs a role/],
     [['add', 'ann', '--role', 'nothing'], /unknown role "nothing"/],
     [['add', '../x', '--role', 'writer'], /is not a valid user name/],
     [['add', 'APP', '--role', 'writer'], /is already the name of/],
@@ -233,6 +234,15 @@ test('several users are added at once, each with a packed kit', async (t) => {
     const file = join(kits, `${name}.kit`);
     t.is((await unpackKit(readFileSync(file), passphrase, file)).name, name);
   }
+  t.is((await cluster.run(['user', 'add', 'joe', '--read', '/joe/', '--password'])).code, 0);
+  const plan = readFileSync(cluster.at('quorate.yaml'), 'utf8');
+  const packed = await cluster.run(['user', 'add', 'joe', 'ann', '--pack', join(kits, 'again')]);
+  t.regex(packed.stderr, /^packed the kits of joe(,| and) ann$/m);
+  const [, secret = ''] = /^passphrase of joe\.kit: (\S+)$/m.exec(packed.stderr) ?? [];
+  const { files } = await unpackKit(readFileSync(join(kits, 'again/joe.kit')), secret, 'joe.kit');
+  for (const name of ['joe.key', 'joe.password'])
+    t.is(files[name], readFileSync(cluster.at(`users/joe/${name}`), 'utf8'));
+  t.is(readFileSync(cluster.at('quorate.yaml'), 'utf8'), plan, 'existing users keep their own roles');
   const refused = await cluster.run(['user', 'add', 'kim', 'ca', '--role', 'writer']);
   t.is(refused.code, 1);
   t.false(readFileSync(cluster.at('quorate.yaml'), 'utf8').includes('kim'), 'none is added when one is refused');

@@ -90,6 +90,7 @@ export async function printAdded(
   context: Context,
   result: AddedUsers,
   verifications: readonly Verification[],
+  headline = headlineOf(result),
 ): Promise<ExitCode> {
   const { terminal } = context;
   const { added, steps } = result;
@@ -98,5 +99,5 @@ export async function printAdded(
   for (const { user } of added) warnOfKeptRoles(context, accessOf(result, user.name));
   warnOfNewEndDates(terminal, changes);
   const notes = [...describeDifference(changes), ...new Set(added.flatMap((each) => notesOn(result, each)))];
-  return printResult(terminal, { ...headlineOf(result), facts: await factsOf(context, result), notes, verifications });
+  return printResult(terminal, { ...headline, facts: await factsOf(context, result), notes, verifications });
 }
