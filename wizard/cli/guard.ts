@@ -40,13 +40,17 @@ export function runGuarded(
 ): Promise<ExitCode> {
   const mayChange = command.changesDir || command.changesCluster || command.changesLedger;
   const effects = effectsOf(command, given);
+  const isChanging = Boolean(effects.changesDir || effects.changesCluster || effects.changesLedger);
   const guarded = async (): Promise<ExitCode> => {
     if (given.dryRun !== true && !leavesRootKit.test(command.name)) await ensureRootKit(context);
     if (!mayChange) return run();
     // Import the guard lazily, because it loads every runtime, which read-only commands do not need.
-    return (await import('../operations/guard.js')).guardChange(context, effects, run);
+    const { guardChange } = await import('../operations/guard.js');
+    const change = (): Promise<ExitCode> => guardChange(context, effects, run);
+    if (!isChanging || effects.dryRun || skipsEndDates.test(command.name)) return change();
+    const options = { mayAsk: given.yes !== true && given.json !== true, coversPlan: command.name === 'apply' };
+    return (await import('./end-dates.js')).watchEndDates(context, options, change);
   };
-  const isChanging = Boolean(effects.changesDir || effects.changesCluster || effects.changesLedger);
   return withSshPool(poolOptions(context, given), () => trackWork(isChanging, guarded));
 }
 
@@ -57,10 +61,16 @@ export function runGuarded(
 const leavesRootKit =
   /^(plan|down|pull|logs|program|completion|version|join|user (renew|request)|cert (?!revoke|rotate-ca).*)$/;
 
+/**
+ * Matches the commands that skip `watchEndDates` here. `init` calls it itself, except for the menu, where each task
+ * reports its own dates. `upkeep` enforces them.
+ */
+const skipsEndDates = /^(init|upkeep)$/;
+
 type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts'>;
 
 /** The options that the guard honours, in any command that has them. */
-type GuardedOptions = GlobalOptions & Pick<Options<'deploy'>, 'dryRun' | 'replaceCa'>;
+type GuardedOptions = GlobalOptions & Pick<Options<'deploy'>, 'dryRun' | 'replaceCa'> & Pick<Options<'apply'>, 'json'>;
 
 const applies = (effect: ParsedCommand['changesDir'], given: GlobalOptions): boolean =>
   typeof effect === 'function' ? effect(given) : effect === true;

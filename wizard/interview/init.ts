@@ -1,6 +1,7 @@
 import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { findPlan } from '../cli/commands/plan-file.js';
+import { watchEndDates } from '../cli/end-dates.js';
 import type { ExitCode, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
@@ -32,10 +33,12 @@ export async function initCommand(context: Context, given: Options<'init'>): Pro
     throw unattended(context, existing, hasAnswers);
   if (existing === undefined) await warnOfOrphans(context);
   const isGuided = asks && file === undefined;
-  if (existing === undefined && (hasAnswers || isGuided))
-    return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);
-  if (existing !== undefined && hasAnswers)
-    return (await import('./new-cluster.js')).resumeSetup(context, given, existing, asks);
-  if (isGuided && !dryRun) return (await import('./menu.js')).runMenu(context);
-  return (await import('./from-plan.js')).initFromPlan(context, given, existing, asks);
+  if (existing !== undefined && isGuided && !hasAnswers && !dryRun) return (await import('./menu.js')).runMenu(context);
+  return watchEndDates(context, { mayAsk: asks, coversPlan: !dryRun }, async () => {
+    if (existing === undefined && (hasAnswers || isGuided))
+      return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);
+    if (existing !== undefined && hasAnswers)
+      return (await import('./new-cluster.js')).resumeSetup(context, given, existing, asks);
+    return (await import('./from-plan.js')).initFromPlan(context, given, existing, asks);
+  });
 }

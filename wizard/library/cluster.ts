@@ -36,7 +36,7 @@ import { noEndDate, resolveEndDate } from '../plan/until.js';
 import { accessTypes } from '../plan/values.js';
 import { requireNoRefutation } from '../probes/verification.js';
 import type { Workspace } from '../workspace.js';
-import { openWorkspace } from '../workspace.js';
+import { reopenWorkspace } from '../workspace.js';
 import { readWorkspace, withChange, withSession } from './session.js';
 import type {
   AccessReport,
@@ -108,7 +108,7 @@ async function changePrefixes(
     ? grantAccess(workspace, request, options.until === noEndDate)
     : revokeAccess(workspace, request));
   requireNoRefutation(report, verifications);
-  if (until !== undefined) await explainGrantExpiry(workspace);
+  if (until !== undefined) await explainGrantExpiry(await reopenWorkspace(workspace), user);
   if (verb === 'revoke' && !engine.closesRevokedConnections)
     report.warn(`open watches of ${user} continue until the members restart`);
   return reportOf(workspace, difference);
@@ -132,7 +132,7 @@ async function createUser(
   if (added.after.unreachable !== undefined)
     throw notRunning(`${name} is not in the store yet`, added.after.unreachable);
   requireNoRefutation(report, await verifyAddedUsers(added));
-  if (until !== undefined) await explainGrantExpiry(openWorkspace(workspace, plan));
+  if (until !== undefined) await explainGrantExpiry(added.workspace, name);
   const kit = kitFiles(name);
   const files = { ca: join(dir, kit.ca), cert: join(dir, kit.certificate), key: join(dir, kit.key) };
   const tls = { ca: await readText(files.ca), cert: await readText(files.cert), key: await readText(files.key) };

@@ -2,7 +2,6 @@ import type { Session } from '../../dir/session.js';
 import { describeAmbiguousDuration, formatEndDate, resolveEndDate } from '../../plan/until.js';
 import type { Options } from '../catalogue/options.js';
 
-export { explainGrantExpiry } from '../../operations/timer/grant-expiry.js';
 export { noEndDate } from '../../plan/until.js';
 
 /** Converts `--until`, a date or a duration, to the plan's format. */

@@ -36,7 +36,14 @@ function storeProblems({ plan, cluster, examination }: Health): DoctorFinding[] 
   return [...found, doctorInfoFinding('store-unreachable', 'the cluster', what, [{ command: ['doctor'] }])];
 }
 
+const endDateProblems = ({ unenforcedEndDates: gap }: Health): DoctorFinding[] =>
+  gap === undefined ? [] : [doctorAdvisoryFinding('end-date-unenforced', 'users', gap.what, gap.steps)];
+
 export function accessProblems(health: Health): DoctorFinding[] {
   const missing = ifReadable(health.missingUsers) ?? [];
-  return [...(missing.length > 0 ? [missingUsersProblem(missing)] : []), ...storeProblems(health)];
+  return [
+    ...(missing.length > 0 ? [missingUsersProblem(missing)] : []),
+    ...storeProblems(health),
+    ...endDateProblems(health),
+  ];
 }

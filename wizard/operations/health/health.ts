@@ -9,6 +9,7 @@ import type { Verification } from '../../probes/verification.js';
 import type { Manager, PendingChange } from '../../runtime/runtime.js';
 import type { PlannedApply } from '../apply/changes.js';
 import type { OpenConnections } from '../credentials/connections.js';
+import type { EnforcementGap } from '../timer/grant-expiry.js';
 import type { FileDrift } from './files.js';
 import type { StatusReport } from './report.js';
 import type { WaitingRequest } from './requests.js';
@@ -63,6 +64,8 @@ export interface Health {
   /** Users who have been deleted from the plan, but not revoked. */
   readonly missingUsers: readonly string[] | Unreadable;
   readonly rotation: { readonly stage: RotationStage; readonly replacesKeys: boolean };
+  /** Set if nothing will revoke a role at its end date. */
+  readonly unenforcedEndDates?: EnforcementGap | undefined;
   readonly overdueTasks: readonly string[];
   /** When the last backup was saved, in ISO 8601. */
   readonly lastBackup: string | undefined;

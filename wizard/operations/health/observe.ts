@@ -31,12 +31,13 @@ import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { hasRun } from '../member-state/has-run.js';
 import { type ObservedMembers, observeLiveMembers, reachablePlan } from '../member-state/live.js';
 import { findUnfinishedRecovery } from '../recovery/unfinished.js';
+import { type EnforcementGap, findEnforcementGap, listEndDates, observeEnforcers } from '../timer/grant-expiry.js';
 import { collectClusterStatus } from './collect.js';
 import { observeFiles } from './files.js';
 import { type ClusterHealth, type Health, type HealthDepth, ifReadable, type Unreadable } from './health.js';
 import { isServing, type StatusReport } from './report.js';
 import { observeWaitingRequests } from './requests.js';
-import { observeServices } from './services.js';
+import { observeServices, type ServiceStatus } from './services.js';
 
 /** Reads DIR and queries the members. It changes nothing, and neither prints nor prompts. */
 export const observeHealth = (workspace: Workspace, depth: HealthDepth): Promise<Health> =>
@@ -89,6 +90,7 @@ async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
     outdatedControlPlane: await outdatedControlPlaneHosts(plan, dir),
     missingUsers: await usersMissingFromPlan(plan, dir, now()).catch(asUnreadable),
     rotation: { stage: await readRotationStage(dir), replacesKeys: await rotationReplacesKeys(dir) },
+    unenforcedEndDates: await findUnenforcedEndDates(workspace, services),
     overdueTasks: await overdueTasks(plan, dir, now()),
     lastBackup: await findLastBackup(workspace, ifReadable(cluster)?.report),
     lastLocalBackup: (await savedBackups(plan, dir, now()))[0]?.savedAt,
@@ -177,6 +179,17 @@ async function hasKubernetesData({ plan, dir, signal }: Workspace): Promise<bool
     withTimeout(responseTimeoutMs, signal, (late) => servesKubernetes(client, late)),
   );
   return (await successfulResults([request], signal)).includes(true);
+}
+
+async function findUnenforcedEndDates(
+  workspace: Workspace,
+  { portal }: ServiceStatus,
+): Promise<EnforcementGap | undefined> {
+  const { plan } = workspace;
+  // A damaged history is reported with the users and roles.
+  const dates = ifReadable(await listEndDates(plan, workspace).catch(asUnreadable)) ?? [];
+  if (dates.length === 0) return undefined;
+  return findEnforcementGap(dates, await observeEnforcers(plan, workspace, portal?.running === true));
 }
 
 async function findNewerCopy(workspace: Workspace): Promise<Finding | undefined> {

@@ -1,30 +1,156 @@
-import { isPortalRunning } from '../../access/records/synchronize.js';
-import { engineFor } from '../../engine/engines.js';
-import { command } from '../../errors/hints.js';
-import { hasHostUpkeep } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
-import { hasTimer } from './timer.js';
+// Finds out what will revoke a role at its end date. Neither engine has grants that expire, so the portal or upkeep has
+// to do it.
 
-/**
- * Tells the user what will revoke a role at its end date, or warns if nothing will. Neither engine has grants that
- * expire, so the portal or upkeep has to do it.
- */
-export async function explainGrantExpiry(workspace: Workspace): Promise<void> {
-  const { plan, report, dir } = workspace;
+import { openHistoryFile } from '../../access/history/file.js';
+import { activeGrants } from '../../access/history/grants.js';
+import { isPortalRunning } from '../../access/records/synchronize.js';
+import type { DeclaredAccess } from '../../access/users-and-roles.js';
+import type { Session } from '../../dir/session.js';
+import { readUpkeepResults } from '../../dir/upkeep-record.js';
+import { engineFor } from '../../engine/engines.js';
+import { type NextStep, renderHint } from '../../errors/hints.js';
+import { backupSettings, hasHostUpkeep, type Plan } from '../../plan/plan.js';
+import { formatEndDate, grantExpiry, parseExpiry } from '../../plan/until.js';
+import { formatNames, pluralize } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+import { hasTimer, isTimerActive } from './timer.js';
+
+export interface EndDate {
+  readonly user: string;
+  readonly role: string;
+  /** The first moment without the role, in Unix milliseconds. */
+  readonly endsAt: number;
+  /**
+   * When the date was applied to the cluster, in Unix milliseconds. Undefined if it is only in the plan, which neither
+   * the portal nor the hosts read.
+   */
+  readonly appliedAt?: number;
+}
+
+export const endDateKey = ({ user, role, endsAt }: EndDate): string => JSON.stringify([user, role, endsAt]);
+
+export const plannedEndDates = ({ users }: Pick<DeclaredAccess, 'users'>): readonly EndDate[] =>
+  users.flatMap((user) =>
+    user.roles.flatMap((role) => {
+      const until = grantExpiry(user, role);
+      return until === undefined ? [] : { user: user.name, role, endsAt: parseExpiry(until) };
+    }),
+  );
+
+const upcoming = (dates: readonly EndDate[], now: Date): EndDate[] =>
+  dates.filter(({ endsAt }) => endsAt > now.getTime()).sort((a, b) => a.endsAt - b.endsAt);
+
+/** Lists the future end dates in the plan and in DIR's access history, starting with the earliest. */
+export async function listEndDates(plan: Plan, { dir, now }: Pick<Session, 'dir' | 'now'>): Promise<EndDate[]> {
+  const applied = activeGrants(await openHistoryFile(dir).read()).flatMap(({ user, role, until, from }) =>
+    until === undefined ? [] : { user, role, endsAt: Date.parse(until), appliedAt: Date.parse(from) },
+  );
+  const unique = new Map([...plannedEndDates(plan.access), ...applied].map((date) => [endDateKey(date), date]));
+  return upcoming([...unique.values()], now());
+}
+
+/** What revokes roles at their end dates. */
+export interface Enforcers {
+  readonly portal: 'running' | 'stopped' | 'none';
+  readonly hasHostUpkeep: boolean;
+  /** The hours between the scheduled runs of `quorate upkeep`. Undefined if it is not scheduled. */
+  readonly upkeepHours: number | undefined;
+}
+
+async function isUpkeepScheduled(plan: Plan, { dir, now }: Pick<Session, 'dir' | 'now'>): Promise<boolean> {
+  if (await hasTimer(plan, dir)) return isTimerActive(plan);
+  // A recent run without a terminal is the only evidence of cron, or of another administrator's timer.
+  const { grants } = await readUpkeepResults(dir);
+  if (grants === undefined || grants.manualOnly === true) return false;
+  return now().getTime() - Date.parse(grants.ranAt) < 2 * backupSettings(plan).everyHours * 3_600_000;
+}
+
+export async function observeEnforcers(
+  plan: Plan,
+  session: Pick<Session, 'dir' | 'now'>,
+  hasRunningPortal: boolean,
+): Promise<Enforcers> {
+  const idlePortal = plan.portal === undefined ? 'none' : 'stopped';
+  return {
+    portal: hasRunningPortal ? 'running' : idlePortal,
+    hasHostUpkeep: hasHostUpkeep(plan),
+    upkeepHours: (await isUpkeepScheduled(plan, session)) ? backupSettings(plan).everyHours : undefined,
+  };
+}
+
+export const scheduleUpkeep = ['upkeep', '--install'] as const;
+
+/** End dates that nothing will enforce. */
+export interface EnforcementGap {
+  readonly what: string;
+  readonly steps: readonly NextStep[];
+  /** Whether one of the dates was applied to the cluster, and so lacks only a scheduler. */
+  readonly needsScheduler: boolean;
+}
+
+function describeUnenforced(first: EndDate, dates: readonly EndDate[]): string {
+  const users = formatNames([...new Set(dates.map(({ user }) => user))]);
+  const day = formatEndDate(new Date(first.endsAt).toISOString());
+  return dates.every(({ endsAt }) => endsAt === first.endsAt)
+    ? `nothing enforces the end date of ${users} (${day})`
+    : `nothing enforces the end dates of ${users} (the first is ${day})`;
+}
+
+/** @param dates - Sorted, starting with the earliest. */
+export function findEnforcementGap(dates: readonly EndDate[], enforcers: Enforcers): EnforcementGap | undefined {
+  if (enforcers.upkeepHours !== undefined) return undefined;
+  const enforcesApplied = enforcers.portal === 'running' || enforcers.hasHostUpkeep;
+  const unenforced = dates.filter(({ appliedAt }) => appliedAt === undefined || !enforcesApplied);
+  const [first] = unenforced;
+  if (first === undefined) return undefined;
+  const what = describeUnenforced(first, unenforced);
+  if (enforcesApplied) {
+    const step = { text: 'apply the plan to the running cluster', command: ['access', 'apply'] };
+    return { what, steps: [step], needsScheduler: false };
+  }
+  const needsScheduler = unenforced.some(({ appliedAt }) => appliedAt !== undefined);
+  const schedule = needsScheduler ? 'schedule upkeep' : 'once the cluster runs, schedule upkeep';
+  const text = needsScheduler && enforcers.portal === 'stopped' ? `start the portal, or ${schedule}` : schedule;
+  return { what, steps: [{ text, command: scheduleUpkeep }], needsScheduler };
+}
+
+function describeEnforcer({ portal, hasHostUpkeep, upkeepHours = 0 }: Enforcers, isApplied: boolean): string {
+  if (isApplied && portal === 'running') return 'the portal revokes the role at the end date, if it is running then';
+  if (isApplied && hasHostUpkeep) return "the hosts' upkeep revokes the role within an hour after the end date";
+  return `upkeep revokes the role on its first run after the end date; it runs every ${pluralize(upkeepHours, 'hour')}`;
+}
+
+export interface Enforcement {
+  readonly gap: EnforcementGap | undefined;
+  /** What revokes the roles if there is no gap, and what the revocation does not end. */
+  readonly notes: readonly string[];
+}
+
+export async function observeEnforcement(workspace: Workspace, dates: readonly EndDate[]): Promise<Enforcement> {
+  const { plan } = workspace;
+  const enforcers = await observeEnforcers(plan, workspace, await isPortalRunning(plan, workspace));
+  const gap = findEnforcementGap(dates, enforcers);
+  const areApplied = dates.every(({ appliedAt }) => appliedAt !== undefined);
+  const notes = gap === undefined ? [describeEnforcer(enforcers, areApplied)] : [];
   if (!engineFor(plan).closesRevokedConnections)
-    report.say('watches that are open at the end date continue until their connection closes, or the members restart');
-  const fallback = hasHostUpkeep(plan) ? "the hosts' upkeep does within an hour" : 'the next quorate upkeep does';
-  if (plan.portal !== undefined && (await isPortalRunning(plan, workspace)))
-    report.say(`at the end date the portal revokes the role; if it is not running, ${fallback}`);
-  else if (hasHostUpkeep(plan)) report.say("the hosts' upkeep revokes the role within an hour after the end date");
-  else if (await hasTimer(plan, dir))
-    report.say('the upkeep timer revokes the role on its first run after the end date');
-  else if (plan.portal !== undefined)
-    report.warn(
-      `the portal does not respond, and nothing else revokes the role at its end date: start it, or run ${command('upkeep --install')}`,
-    );
-  else
-    report.warn(
-      `only quorate upkeep or the portal revokes a role at its end date, and neither is set up: ${command('upkeep --install')}`,
-    );
+    notes.push('watches that are open at the end date continue until their connection closes, or the members restart');
+  return { gap, notes };
+}
+
+export const enforcementWarning = ({ what, steps }: EnforcementGap): string => `${what}; ${renderHint(steps)}`;
+
+/** Warns of end dates that are applied to a cluster without DIR, which has neither upkeep nor a portal. */
+export function warnOfEndDatesWithoutDir({ report, now }: Session, declared: DeclaredAccess): void {
+  const dates = upcoming(plannedEndDates(declared), now());
+  const [first] = dates;
+  if (first !== undefined) report.warn(`${describeUnenforced(first, dates)}; repeat this command after that date`);
+}
+
+/** Reports what will revoke this user's roles at their end dates, or warns if nothing will. */
+export async function explainGrantExpiry(workspace: Workspace, user: string): Promise<void> {
+  const dates = (await listEndDates(workspace.plan, workspace)).filter((date) => date.user === user);
+  if (dates.length === 0) return;
+  const { gap, notes } = await observeEnforcement(workspace, dates);
+  for (const note of notes) workspace.report.say(note);
+  if (gap !== undefined) workspace.report.warn(enforcementWarning(gap));
 }

@@ -10,6 +10,7 @@ import { readUpkeepResults } from '../../dir/upkeep-record.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { notRunFinding, observeTimerRun, runTimerNow } from './last-run.js';
 import { checkUnattendedLogin } from './login.js';
 import { checkRootJobDir } from './root-job.js';
@@ -65,7 +66,7 @@ async function checkScheduler(plan: Plan, dir: string): Promise<readonly Finding
  * `quorate upkeep --install`.
  */
 const findRenewalObstacles = async (plan: Plan, place: Place): Promise<readonly Finding[]> => [
-  ...(await checkUnattendedLogin(plan, place)),
+  ...((await runtimeFor(plan).driver.manager(place.dir)) === 'ssh' ? await checkUnattendedLogin(plan, place) : []),
   ...((await isCaEncrypted(place.dir)) ? [encryptedCaObstacle] : []),
   ...(await checkScheduler(plan, place.dir)),
 ];

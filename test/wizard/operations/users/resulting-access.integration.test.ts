@@ -65,7 +65,7 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
       `${withUser(text, { name: 'ivy', roles: ['writer'], key: 'portal' })}portal: { host: localhost, port: ${port} }\n`,
   );
   t.regex(await fails(t, cluster, 'user', 'add', 'ivy', '--role', 'writer'), /ivy was invited/);
-  t.regex(await run('user grant app --read /x/ --until 1d'), /warning: the portal does not respond, and nothing else/);
+  t.regex(await run('user grant app --read /x/ --until 1d'), /warning: nothing enforces the end date of app .*; start the portal, or /);
 });
 
 requires('etcd', 'etcdctl').test('the history tells who could access a key when, and who allowed it', async (t) => {

@@ -94,7 +94,7 @@ test(`${engine}: a grant ends at its date and stays ended, and the history survi
   await done(t, cluster, 'user', 'add', 'ann', '--role', 'writer');
   t.regex(
     await done(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '1h'),
-    /neither is set up: quorate upkeep --install/,
+    /nothing enforces the end date of ann .*: quorate upkeep --install/,
   );
   const restore = await snapshotOf(t, cluster);
   const { until } = await jsonOf<{ until: string }>(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '8s');

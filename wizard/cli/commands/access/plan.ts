@@ -17,6 +17,7 @@ import { usageError } from '../../../errors/usage.js';
 import { warnOfOpenConnections } from '../../../operations/credentials/connections.js';
 import { reconcileUsersAndReport, revokePrunedUsers } from '../../../operations/credentials/reconcile-report.js';
 import { verifyEndedCredentials } from '../../../operations/credentials/verify.js';
+import { warnOfEndDatesWithoutDir } from '../../../operations/timer/grant-expiry.js';
 import type { Plan } from '../../../plan/plan.js';
 import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
 import { openWorkspace } from '../../../workspace.js';
@@ -77,7 +78,8 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
     if (given.json === true)
       terminal.json({ changes, steps, difference, verifications: verificationsJson(verifications) });
     terminal.done(`${formatChangeCounts(changes, true)}; verified`);
-    if (workspace !== undefined) await warnOfOpenConnections(workspace);
+    if (workspace === undefined) warnOfEndDatesWithoutDir(context, declared);
+    else await warnOfOpenConnections(workspace);
     if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
     return reportVerifications(terminal, verifications);
   });

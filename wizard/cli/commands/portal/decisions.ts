@@ -26,7 +26,7 @@ import { printResult } from '../../result.js';
 import { confirmKeyFingerprint, confirmRoleRequest } from '../confirm-request.js';
 import { readPlan } from '../plan-file.js';
 import { chooseEndDate } from '../resulting-access.js';
-import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
+import { formatGrantExpiry, parseUntilOption } from '../until.js';
 
 async function readPending({ dir, now }: Context, plan: Plan) {
   const view = await synchronizePortal(plan, dir, now());
@@ -155,7 +155,6 @@ export async function approvePendingRequest(
       difference,
       verifications: verificationsJson(verifications),
     });
-  if (waiting.request !== undefined && until !== undefined) await explainGrantExpiry(workspace);
   warnOfNewEndDates(terminal, difference);
   return printResult(terminal, {
     headline: describeApproval(approval),

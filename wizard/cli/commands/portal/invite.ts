@@ -26,7 +26,6 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { printResult } from '../../result.js';
 import { changesOfExistingUsers, warnOfKeptRoles } from '../resulting-access.js';
-import { explainGrantExpiry } from '../until.js';
 import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
 import { chooseInvitees } from './invitees.js';
@@ -114,7 +113,6 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
       given.from === undefined ? { ...links[0], difference } : { invitations: links, skipped, difference },
     );
   sayWhichWereReplaced(context, invitations);
-  if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(workspace);
   printLinks(context, given, links, access, contact);
   explainBrowserWarning(context, given, contact);
   await explainReach(terminal, contact, isRunning);

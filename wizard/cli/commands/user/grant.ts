@@ -16,7 +16,6 @@ import { offerToCloseConnections } from '../open-connections.js';
 import { readWorkspace } from '../plan-file.js';
 import { accessFact, chooseEndDate, hasChanged, resultWithoutChange } from '../resulting-access.js';
 import { parsePrefixOptions } from '../role/permissions.js';
-import { explainGrantExpiry } from '../until.js';
 
 /** Parses the roles and prefixes to grant or revoke. Fails if there are none. */
 function parseRequest(context: Context, given: Options<'user grant' | 'user revoke'>, verb: string): GrantRequest {
@@ -71,7 +70,6 @@ export async function userGrantCommand(context: Context, given: Options<'user gr
   const request = { ...access, until: await chooseEndDate(context, given, present) };
   context.terminal.holdMessages();
   const result = await grantAccess(workspace, request, asks || given.until === noEndDate);
-  if (request.until !== undefined) await explainGrantExpiry(result.workspace);
   return printChange(context, request, result, given.json);
 }
 
