@@ -18,7 +18,8 @@ import {
 } from '../plan/until.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
-import { mayBeFutureDate, normalizeDate } from './spreadsheet-dates.js';
+import { createDateReader } from './date-column.js';
+import { mayBeFutureDate } from './spreadsheet-dates.js';
 
 const maxBytes = 1024 * 1024;
 const maxInvitees = 1_000;
@@ -81,6 +82,8 @@ function parseRows(text: string, delimiter: string, firstLine: number): readonly
 
 type Columns = Record<keyof typeof headings, number>;
 
+const toHeading = (cell: string): string => cell.toLowerCase().replace(/\(.*\)|[\s_:*-]/g, '');
+
 const hasMostlyUserNames = (rows: readonly Row[], column: number): boolean =>
   rows.filter(({ record }) => userNameRule(record[column] ?? '') === undefined).length > rows.length / 2;
 
@@ -90,7 +93,7 @@ const hasMostlyUserNames = (rows: readonly Row[], column: number): boolean =>
  * not
  */
 function columnsOf({ record }: Row, below: readonly Row[] = []): Columns | undefined {
-  const cells = record.map((cell) => cell.toLowerCase().replace(/\(.*\)|[\s_:*-]/g, ''));
+  const cells = record.map(toHeading);
   const find = (names: readonly string[]): number[] => names.map((name) => cells.indexOf(name)).filter((at) => at >= 0);
   const [preferred, ...others] = find(headings.name);
   if (preferred === undefined) return undefined;
@@ -204,11 +207,24 @@ function spellingMistake(name: string, spellings: ReadonlyMap<string, string>): 
   return other === name ? undefined : `${name} differs from the user ${other} only in case or similar letters`;
 }
 
-/** Takes what `--until` takes, and the unambiguous dates of spreadsheets. */
-function endDateIn(cell: string | undefined, now: Date): string | undefined {
+/**
+ * Takes what `--until` takes, and the unambiguous dates of spreadsheets.
+ * @param days - The days that the cell may mean.
+ */
+function endDateIn(cell: string | undefined, days: readonly string[], now: Date): string | undefined {
   if (cell === undefined || cell.toLowerCase() === noEndDate) return undefined;
   if (parseDuration(cell) > 0) return resolveEndDate('until', cell, now);
-  return normalizeDate(cell);
+  return days[0] ?? cell;
+}
+
+const ambiguityMistake = (cell: string, days: readonly string[]): string | undefined =>
+  days.length > 1 ? `${quoteValue(cell)} may mean ${days.join(' or ')}; format the column as YYYY-MM-DD` : undefined;
+
+/** Whether the first row has headings, but none for the user names. */
+function lacksNameColumn({ heading, rows: [first] }: Table, knownRoles: readonly string[]): boolean {
+  const otherHeadings: readonly string[] = [...headings.roles, ...headings.until];
+  const isHeading = (cell: string): boolean => !knownRoles.includes(cell) && otherHeadings.includes(toHeading(cell));
+  return heading === undefined && first?.record.some(isHeading) === true;
 }
 
 /** @param users - the present and former users. A row of theirs that has ended is skipped later, and is no mistake. */
@@ -222,7 +238,6 @@ function mistakeOf(
   const finding = userNameRule(name);
   if (finding !== undefined) return [finding.what, finding.hint ?? []].flat().join('; ');
   if (until === undefined) return undefined;
-  // 01/02/2030 is ambiguous, so other formats are not guessed.
   if (expiryRule(until) !== undefined) return `${expiryRule(until)?.what}; format the column as YYYY-MM-DD`;
   return parseExpiry(until) <= now.getTime() && !users.has(name) ? `${until} is in the past` : undefined;
 }
@@ -249,6 +264,9 @@ export async function readInvitees(
   const { columns, rows, ignored } = table;
   if (rows.length === 0) throw refused('lists no users');
   if (rows.length > maxInvitees) throw refused(`lists more than ${maxInvitees} users`, 'split it');
+  if (lacksNameColumn(table, knownRoles))
+    throw refused('has no column with the heading "name" or "user"', renameHint(table));
+  const readDays = createDateReader(rows.map(({ record }) => record[columns.until] ?? ''));
   const names = new Set<string>();
   const users = new Set([...knownUsers, ...formerUsers]);
   const mistakes = [] as string[];
@@ -258,15 +276,17 @@ export async function readInvitees(
       .split(/[,;\n]/)
       .map((role) => role.trim())
       .filter(Boolean);
-    const date = record[columns.until];
+    const date = record[columns.until] ?? '';
+    const days = readDays(date);
     const isDuration = date ? parseDuration(date) > 0 : defaults.isDuration;
     const invitee = {
       name: record[columns.name] ?? '',
       roles: roles.length > 0 ? roles : defaults.roles,
-      until: endDateIn(date || defaults.until, now),
+      until: endDateIn(date || defaults.until, days, now),
       ...(isDuration && { isDuration }),
     };
     const mistake =
+      ambiguityMistake(date, days) ??
       mistakeOf(invitee, names, users, now) ??
       describeAmbiguousDuration(date) ??
       spellingMistake(invitee.name, spellings) ??

@@ -1,4 +1,4 @@
-// Recognises dates in the formats of spreadsheets. An ambiguous end date is never guessed.
+// Recognises anything that may be a date in a spreadsheet, so that an end date in another column is not overlooked.
 
 import { dayMs } from '#pki';
 
@@ -7,7 +7,10 @@ const months = 'january february march april may june july august september octo
 type Day = readonly [year: number, month: number, day: number];
 
 /** As in POSIX `strptime`. */
-const fullYear = (year: number): number => (year >= 100 ? year : year + (year < 69 ? 2000 : 1900));
+export const fullYear = (year: number): number => (year >= 100 ? year : year + (year < 69 ? 2000 : 1900));
+
+/** Converts an unformatted date, which counts the days since 1899-12-30, to Unix milliseconds. */
+export const spreadsheetDay = (serial: number): number => Date.UTC(1899, 11, 30 + serial);
 
 /** Every day that a text may mean. A part that is missing or in another language is as late as possible. */
 function possibleDays(text: string): readonly Day[] {
@@ -37,21 +40,9 @@ function possibleDays(text: string): readonly Day[] {
 /** @param heading - of the cell's column, which distinguishes an unformatted date from other numbers */
 export function mayBeFutureDate(cell: string, heading: string, now: Date): boolean {
   const isFuture = (midnight: number): boolean => midnight + dayMs > now.getTime();
-  // Spreadsheets count the days since 1899-12-30.
   if (/^\d{5}$/.test(cell))
-    return /date|\bend|until|expir|leav/i.test(heading) && isFuture(Date.UTC(1899, 11, 30 + Number(cell)));
+    return /date|\bend|until|expir|leav/i.test(heading) && isFuture(spreadsheetDay(Number(cell)));
   return possibleDays(cell).some(
     ([year, month, day]) => year < 2100 && month <= 12 && day <= 31 && isFuture(Date.UTC(year, month - 1, day)),
   );
-}
-
-/**
- * Rewrites a date that begins with the year, or has the English name of its month, as YYYY-MM-DD. Keeps any other text.
- */
-export function normalizeDate(cell: string): string {
-  const text = cell.toLowerCase().replace(/^([a-z]+) (\d\d?),? /, '$2 $1 ');
-  const [, day = '', name = '', year] = /^(\d\d?)[ -]([a-z]{3,})[ -](\d{4})$/.exec(text) ?? [];
-  const month = months.findIndex((each) => each.startsWith(name)) + 1;
-  if (year !== undefined && month > 0) return `${year}-${String(month).padStart(2, '0')}-${day.padStart(2, '0')}`;
-  return cell.replace(/^(\d{4})[-/](\d\d)[-/](\d\d)( 00:00(:00)?)?$/, '$1-$2-$3');
 }

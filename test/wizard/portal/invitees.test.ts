@@ -37,12 +37,6 @@ const files = {
       plain.replace('until', name),
     ]),
   ),
-  ...Object.fromEntries(
-    ['2030/01/31', '2030-01-31 00:00:00', '31 Jan 2030', '31-JAN-2030', '"January 31, 2030"'].map((date) => [
-      `the date ${date}`,
-      plain.replace('2030-01-31', date),
-    ]),
-  ),
   'other columns, in another order':
     'Name,Until,"Notes; more",Role,User\nJ. M.,2030-01-31,"two\nlines","a,b",jürgen\nAnn Lee,,,,ann\n',
 };
@@ -125,6 +119,46 @@ test('exported CSV escapes formulas, and quotes separators', (t) => {
 });
 
 test('a date that is ambiguous or does not exist is refused', async (t) => {
-  for (const date of ['03/06/2030', '3 Jun 30', '31 Jun 2030', '3 Ju 2030', 'Jun 2030'])
+  for (const date of [
+    '03/06/2030',
+    '31/01/30',
+    '31 Jun 2030',
+    '12.31.2030',
+    '13/13/2030',
+    '3 Ju 2030',
+    '3 jui 2030',
+    'Jun 2030',
+    'after 3 June 2030',
+    '31.01.2030 18:00',
+    '2030',
+  ])
     await t.throwsAsync(read(t, `ann,a,${date}\n`), { message: /format the column as YYYY-MM-DD/ }, date);
+});
+
+const readDates = async (t: ExecutionContext, ...cells: readonly string[]) =>
+  (await read(t, `name;until\n${cells.map((cell, at) => `u${at};${cell}\n`).join('')}`)).map(({ until }) => until);
+
+test('a date is read in every spelling that has one meaning', async (t) => {
+  const spellings = [
+    ['2030/03/31', '2030/3/31', '2030. 03. 31.', '20300331', '2030年3月31日', '47573'],
+    ['31.03.2030', '31. 3. 2030', '31.03.30', '31/03/2030', '31-3-2030', '3/31/2030', '3/31/30'],
+    ['2030-03-31 00:00:00', '2030-03-31T00:00:00', '31.03.2030 23:59', '3/31/2030 0:00', '3/31/2030 12:00:00 AM'],
+    ['31 Mar 2030', '31-MAR-30', 'March 31st, 2030', 'Mar 31 2030', 'Sunday, March 31, 2030', 'Sun 31 March 2030'],
+    ['31. März 2030', '31. Mrz 30', 'dimanche 31 mars 2030', '31 de marzo de 2030', '31 марта 2030'],
+  ];
+  for (const cell of spellings.flat()) t.deepEqual(await readDates(t, cell), ['2030-03-31'], cell);
+  t.deepEqual(await readDates(t, '01.02.2031', '05/05/2031'), ['2031-02-01', '2031-05-05']);
+});
+
+test('the whole column decides whether the day or the month comes first', async (t) => {
+  t.deepEqual(await readDates(t, '01/02/2031', '13/02/2031'), ['2031-02-01', '2031-02-13']);
+  t.deepEqual(await readDates(t, '01/02/2031', '02/13/2031'), ['2031-01-02', '2031-02-13']);
+  const message = /:\n {2}line 2: "01\/02\/2031" may mean 2031-01-02 or 2031-02-01; [^\n]*$/;
+  await t.throwsAsync(readDates(t, '01/02/2031', '03/03/2031'), { message });
+  await t.throwsAsync(readDates(t, '01/02/2031', '13/02/2031', '02/13/2031'), { message }, 'a mixed column');
+});
+
+test('a file without a column for names is refused with that reason', async (t) => {
+  for (const content of ['role;until\na;2030-01-31\n', 'Person,Role\nann,a\n', 'role\nwriter\n'])
+    await t.throwsAsync(read(t, content), { message: /has no column with the heading "name"/ }, content);
 });
