@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { portalHere } from './here.js';
-import { done, fails, joinWith, jsonOf, renews, writes } from './kits.js';
+import { done, fails, joinWith, jsonOf, renews, snapshotOf, writes } from './kits.js';
 
 requires('etcdctl', 'curl', 'openssl').test(
   'an end date from a spreadsheet outlasts further invitations',
@@ -11,7 +11,7 @@ requires('etcdctl', 'curl', 'openssl').test(
     const here = await portalHere(t);
     const { cluster, home } = here;
     const file = join(home, 'people.csv');
-    writeFileSync(file, 'Staff list;;\nLogin;Role;Valid until;Phone\ncon;writer;2099-01-31;123\n');
+    writeFileSync(file, 'Staff list;;\nLogin;Role;Valid until;Phone\ncon;writer;31.01.2099;123\n');
     t.regex(await fails(t, cluster, 'invite', file), /is a file.*\nhint: quorate invite --from /);
     const { stdout, stderr } = await cluster.run(['invite', '--from', file]);
     t.regex(stderr, /warning: ignored in .*: line 1, column "Phone";/);
@@ -19,7 +19,12 @@ requires('etcdctl', 'curl', 'openssl').test(
     const [, , link = '', code = '', , until, lastDay] = stdout.split('\r\n')[1]?.split(',') ?? [];
     t.is(until, '2099-02-01T00:00:00.000Z');
     t.is(lastDay, '2099-01-31');
+    const restore = await snapshotOf(t, cluster);
     const kit = { name: 'con', folder: await joinWith(t, here, link, code) };
+    // The snapshot has the invitation as unused.
+    await restore();
+    t.regex((await cluster.run(['user', 'list'])).stdout, /^con .* left$/m);
+    t.notRegex((await cluster.run(['user', 'show', 'con'])).stdout, /invitation/);
 
     t.regex(await fails(t, cluster, 'invite', 'con', '--until', '30d'), /another device changes no end date/);
     t.notRegex(await fails(t, cluster, 'invite', 'new'), /--read/, 'the hint also has to fit a file');

@@ -1,6 +1,7 @@
 // The state of invitations and access requests after the administrators' decisions.
 
 import type { AccessHistory, NewAccessEvent } from '../history/events.js';
+import { groupByUser } from '../history/grants.js';
 import { type InvitationWithId, invitationDigest, maxCodeTries, type PortalRecords } from './invitations.js';
 import type { Revocations } from './revocations.js';
 import type { EncryptedStore } from './sealed.js';
@@ -44,6 +45,23 @@ export function applyDecisions(
   });
 }
 
+/** Returns how the id of a `device-added` event ends. It identifies the invitation that the device used. */
+export const invitationSuffix = ({ at }: Pick<InvitationWithId, 'at'>): string => `-${at.replace(/\D/g, '')}`;
+
+/**
+ * Like `applyDecisions`, and also marks the invitations that a device has used. A restore reopens those in the store,
+ * but the portal still rejects them.
+ */
+export function currentInvitations(
+  invitations: readonly InvitationWithId[],
+  history: AccessHistory,
+): readonly InvitationWithId[] {
+  const additions = groupByUser(history.filter(({ kind }) => kind === 'device-added'));
+  const isUsed = (invitation: InvitationWithId): boolean =>
+    additions.get(invitation.name)?.some(({ id }) => id.endsWith(invitationSuffix(invitation))) === true;
+  return applyDecisions(invitations, history).map((each) => (isUsed(each) ? { ...each, state: 'joined' } : each));
+}
+
 export const isPending = ({ state, ends, tries }: InvitationWithId, now: Date): boolean =>
   state !== 'joined' && (state !== 'open' || tries < maxCodeTries) && Date.parse(ends) > now.getTime();
 
@@ -59,4 +77,4 @@ export const readWaitingRequests = async (
   history: AccessHistory,
   now: Date,
 ): Promise<readonly InvitationWithId[]> =>
-  applyDecisions(await records.invitations(), history).filter((each) => isAwaitingApproval(each, now));
+  currentInvitations(await records.invitations(), history).filter((each) => isAwaitingApproval(each, now));

@@ -9,7 +9,7 @@ import type { Session } from '../../dir/session.js';
 import { type Plan, type PortalSettings, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { type AccessHistory, eventsMissingFrom, type NewAccessEvent } from '../history/events.js';
 import { openHistoryFile } from '../history/file.js';
-import { applyDecisions } from './decisions.js';
+import { currentInvitations } from './decisions.js';
 import {
   certificateDeviceId,
   type Device,
@@ -194,7 +194,7 @@ export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersVie
   ]);
   const [invitations, latest = [], sealId = ''] = stored ?? [];
   const stranded = new Set(latest.filter((each) => !isOfPortalKey(each, sealId)).map(({ name }) => name));
-  return { history, invitations: invitations && applyDecisions(invitations, history), latest, stranded };
+  return { history, invitations: invitations && currentInvitations(invitations, history), latest, stranded };
 }
 
 /**
@@ -292,7 +292,7 @@ async function synchronize(
         ...stored.issued.filter(({ serial }) => revoked.has(serial)),
         ...obsoleteRecords(stored.issued, portal, now),
       ]);
-      return applyDecisions(
+      return currentInvitations(
         await withdrawObsolete(records, [...plan.access.users, ...recorded, ...people], revocations, now),
         history,
       );

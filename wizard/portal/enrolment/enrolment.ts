@@ -1,5 +1,6 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { keyMatchesCertificate, PkiError, parseCertificate, shortFingerprint } from '#pki';
+import { invitationSuffix } from '../../access/records/decisions.js';
 import { deviceIdOf } from '../../access/records/devices.js';
 import type { Invitation, IssuedCertificate } from '../../access/records/invitations.js';
 import { storeCallOptions } from '../../access/records/sealed.js';
@@ -207,7 +208,7 @@ export class Enrolment {
     if (minutes === undefined) {
       const id = deviceIdOf(key);
       const event = {
-        id: `${id}-${admission.at.replace(/\D/g, '')}`,
+        id: id + invitationSuffix(admission),
         kind: 'device-added',
         user: name,
         by,

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { grantColumns, toCsv } from '../../access/history/csv.js';
 import { grantsFromHistory } from '../../access/history/grants.js';
 import { readAccess } from '../../access/live.js';
-import { applyDecisions, type DecisionContext, isPending } from '../../access/records/decisions.js';
+import { currentInvitations, type DecisionContext, isPending } from '../../access/records/decisions.js';
 import { listDevices } from '../../access/records/devices.js';
 import type { InvitationWithId } from '../../access/records/invitations.js';
 import { readAccessFacts } from '../../access/sync.js';
@@ -59,7 +59,7 @@ async function administratorOf(request: PortalRequest): Promise<string> {
 
 async function pendingInvitations({ portal }: PortalRequest): Promise<readonly InvitationWithId[]> {
   const invitations = await (await portal.connection()).records.invitations();
-  return applyDecisions(invitations, await portal.history.synchronize()).filter(
+  return currentInvitations(invitations, await portal.history.synchronize()).filter(
     (each) => isPending(each, portal.now()) && (each.method === undefined || each.state === 'waiting'),
   );
 }
