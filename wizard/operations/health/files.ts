@@ -1,10 +1,17 @@
 // Compares the files in DIR with the plan.
 
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { type ApplyStep, computePendingSteps } from '../../artifacts/apply.js';
 import { filesBeforeDirMove } from '../../artifacts/own-paths.js';
 import { readMemberPid, usesOldDirPath } from '../../dir/pid-files.js';
-import { applyLive, type DoctorFinding, doctorAdvisoryFinding, doctorWarningFinding } from '../../doctor/finding.js';
+import {
+  applyLive,
+  type DoctorFinding,
+  doctorAdvisoryFinding,
+  doctorInfoFinding,
+  doctorWarningFinding,
+} from '../../doctor/finding.js';
+import { pluralize } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 
 export interface FileDrift {
@@ -45,11 +52,24 @@ function moveProblems({ move, startedBeforeMove }: FileDrift, dir: string): Doct
 const isAboutCertificate = ({ artifact: { kind }, action }: ApplyStep): boolean =>
   kind === 'key-pair' || kind === 'certificate' || (kind === 'authority' && action !== 'restrict');
 
+const rewritesReadme = ({ action, artifact }: ApplyStep): boolean =>
+  action === 'replace' && basename(artifact.path) === 'README.md';
+
+/** READMEs get a single note, because a new release rewords them, and nothing depends on them. */
+const readmeNote = (count: number): DoctorFinding => ({
+  ...doctorInfoFinding('file-differs', 'DIR', `${pluralize(count, 'README is', 'READMEs are')} outdated`, [
+    { command: ['apply'] },
+  ]),
+  fixedByApply: true,
+});
+
 /**
  * Returns a finding for each file that differs from the plan, and for a moved DIR.
  * @param verified - The paths for which the certificate checks have a more precise finding.
  */
 export function fileProblems(drift: FileDrift, dir: string, verified: ReadonlySet<string>): DoctorFinding[] {
+  if (drift.steps.length > 0 && drift.steps.every(rewritesReadme))
+    return [...moveProblems(drift, dir), readmeNote(drift.steps.length)];
   const differences = drift.steps.flatMap((step): DoctorFinding[] => {
     const { action, artifact, because } = step;
     const where = join(dir, artifact.path);
@@ -58,6 +78,7 @@ export function fileProblems(drift: FileDrift, dir: string, verified: ReadonlySe
       action === 'restrict'
         ? doctorWarningFinding('mode-differs', where, what, [{ command: ['apply'] }])
         : doctorWarningFinding('file-differs', where, what, applyLive);
+    if (artifact.kind === 'client-authority' && action !== 'restrict' && verified.has(where)) return [];
     if (!isAboutCertificate(step)) return [action === 'remove' ? found : { ...found, fixedByApply: true }];
     const isVerified =
       verified.has(where) || (artifact.kind === 'key-pair' && verified.has(join(dir, artifact.keyPath)));

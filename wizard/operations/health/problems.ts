@@ -43,7 +43,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
     ...nodeVersionProblems(health),
   ];
   const all = withExpiryFindings(withExamination(quick, examination), health.inventory, dir, now);
-  const causes = withClockProblem(all, health, now);
+  const causes = withClockProblem(withRenewalFirst(all, health), health, now);
   return dedupeAndSortFindings(withOutdatedDir(withEditHints(causes, health), health));
 }
 
@@ -69,6 +69,26 @@ function withExamination(quick: readonly DoctorFinding[], examination: readonly 
   const kept = examination.some(isUnreachable) ? quick.filter((each) => !isUnreachable(each)) : quick;
   const known = new Set(kept.map(findingKey));
   return [...kept, ...examination.filter((each) => !known.has(findingKey(each)))];
+}
+
+/**
+ * Reduces the hints for expired certificates to the one command that renews them all. Nothing is told to start while
+ * its certificate has expired, because that would be refused.
+ */
+function withRenewalFirst(found: readonly DoctorFinding[], { inventory }: Health): readonly DoctorFinding[] {
+  const expired = inventory.filter(({ standing }) => standing === 'expired');
+  const portalCa = expired.find(({ kind }) => kind === 'portal-ca');
+  const hasExpiredMember = expired.some(({ kind, member }) => kind === 'file' && member !== undefined);
+  return found.map((each) => {
+    const { hint, command, ...withoutHint } = each;
+    const words = command?.join(' ');
+    if (words === 'up --detach' && hasExpiredMember) return withoutHint;
+    if (portalCa === undefined) return each;
+    if (words === 'portal --detach') return withoutHint;
+    // `cert renew` does not renew the portal's CA, whereas `apply` renews everything.
+    const isRenewal = words === 'cert renew' || hint === portalCa.next;
+    return isRenewal ? { ...each, hint: portalCa.next, command: ['apply'] } : each;
+  });
 }
 
 const causedByClock: readonly DoctorCode[] = ['not-yet-valid', 'clock-differs', 'store-unreachable', 'unreachable'];

@@ -1,10 +1,11 @@
-import { rmSync } from 'node:fs';
+import { appendFileSync, rmSync } from 'node:fs';
 import test from 'ava';
 import { findDisagreement, type MemberView } from '../../../../wizard/operations/health/agreement.js';
 import type { StatusReport } from '../../../../wizard/operations/health/report.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { start } from '../../../support/quorate.js';
+import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
+import { freePort } from '../../../support/ports.js';
+import { runHere, start } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 import { checkProblemCases } from './problem-cases.js';
@@ -44,6 +45,27 @@ test('doctor --fix replaces a missing certificate', async (t) => {
   rmSync(cluster.at('members/m1/etc/quorate/peer.crt'));
   t.is((await cluster.run(['doctor'])).code, 1);
   t.is((await cluster.run(['doctor', '--fix'])).code, 0);
+});
+
+test('READMEs with the wording of another release get one note', async (t) => {
+  const cluster = await appliedCluster(t);
+  for (const user of ['app', 'root']) appendFileSync(cluster.at(`users/${user}/README.md`), 'Another sentence.\n');
+  const { stderr } = await cluster.run(['status']);
+  t.regex(stderr, /^note: DIR: 2 READMEs are outdated\nhint: quorate apply --dir/m);
+  t.notRegex(stderr, /warning/);
+});
+
+test('a stopped cluster and portal whose certificates have expired need one command', async (t) => {
+  const cluster = await plannedCluster(t);
+  const port = await freePort();
+  cluster.writePlan((plan) => `${plan}portal: { host: 127.0.0.1, port: ${port} }\n`);
+  const run = (command: string, daysAhead = 0) => runHere([command, '--dir', cluster.dir], daysAhead);
+  await run('apply', -400);
+  const { stderr } = await run('status');
+  t.deepEqual(stderr.match(/^hint: .*/gm), [`hint: quorate apply --dir ${cluster.dir}`]);
+  t.is(stderr.match(/^warning: \S+clients-ca\.crt/gm)?.length, 1);
+  await run('apply');
+  t.regex((await run('status')).stderr, /^(?!.*expire[ds]).*portal --detach.*up --detach/s);
 });
 
 test('members disagree about the member list or auth only if both have reported it', (t) => {
