@@ -24,6 +24,7 @@ async function enter(window: BrowserContext, { link, code }: Invitation, opened?
   const page = opened ?? (await window.newPage());
   await page.bringToFront();
   await page.goto(link);
+  await page.locator('h1 + p').getByText('You are invited to').waitFor();
   await page.locator('#code').focus();
   await page.keyboard.type(code.toLowerCase().replace('-', ' '));
   await page.keyboard.press('Enter');

@@ -42,7 +42,8 @@ function stored(storage: 'localStorage' | 'sessionStorage', value?: object | nul
 
 /** Shows one part of the page, and moves the focus there, so that screen readers read it. */
 function show(id: string): void {
-  for (const part of document.querySelectorAll<HTMLElement>('main > form, section')) part.hidden = part.id !== id;
+  for (const part of document.querySelectorAll<HTMLElement>('main > form, section, #invited'))
+    part.hidden = part.id !== id;
   // Once the key exists, it is too late to change devices.
   if (id === 'waiting' || id === 'done') requireElement('#phone').hidden = true;
   document.querySelector<HTMLElement>(`#${id} h2`)?.focus();

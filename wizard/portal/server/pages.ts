@@ -109,8 +109,11 @@ const commandSection = ({ contact }: PortalFiles, id: string): Markup => html`<s
 <pre>quorate join '${portalLink(contact, `/join/${id}`)}'</pre></details>
 </section>`;
 
-const downloadIntroduction = ({ settings }: PortalFiles): Markup => html`<h2>Or download the kit</h2>
-<p>You are invited to the etcd cluster <strong>${settings.cluster}</strong>. After the code, you see by whom and with which permissions, before anything is created.</p>`;
+const invitationNotice = ({ settings }: PortalFiles): Markup =>
+  html`<p id="invited">You are invited to the etcd cluster <strong>${settings.cluster}</strong>.</p>`;
+
+const downloadIntroduction = html`<h2>Or download the kit</h2>
+<p>After the code, you see who invited you and which permissions you get, before anything is created.</p>`;
 
 /** For a user who has signed in. */
 function roleRequestForm(files: PortalFiles): Markup | '' {
@@ -141,10 +144,11 @@ ${contactLine(files)}
 export const joinPage = (files: PortalFiles, entry: Pick<AdmissionCode, 'id'> & Partial<AdmissionCode>): string =>
   userPage(
     files,
-    html`${phoneNotice}
+    html`${entry.code === undefined ? invitationNotice(files) : ''}
+${phoneNotice}
 ${entry.code === undefined ? commandSection(files, entry.id) : ''}
 <form id="enter" class="card" method="post" data-id="${entry.code === undefined ? '' : entry.id}">
-${entry.code === undefined ? downloadIntroduction(files) : ''}
+${entry.code === undefined ? downloadIntroduction : ''}
 <label for="code">The code that you were given with this link</label>
 <input id="code" name="code" value="${entry.code ?? ''}" required maxlength="20" autocomplete="one-time-code" autocapitalize="characters" spellcheck="false">
 <p class="actions"><button>Continue</button></p>
