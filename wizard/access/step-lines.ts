@@ -67,7 +67,7 @@ export function describeRestoredAccess({
     names.length === 0 ? [] : [`${text}: ${names.map(quoteIfNeeded).join(', ')}`];
   return [
     ...line(
-      'users that came back with the snapshot, but were removed since',
+      'users that were in the snapshot, and were removed again',
       undeclared.filter((name) => !target.users.has(name)),
     ),
     ...line(

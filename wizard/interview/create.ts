@@ -86,6 +86,8 @@ export async function writeFolder(
     await runPhases(openWorkspace(context, found ?? fitted), wholePlanPhases({ passwords, reviewRevocations }));
     return found ?? fitted;
   });
-  terminal.say(isNew ? `created the folder ${terminal.path(dir)}` : `${terminal.path(dir)} is up to date`);
+  terminal.say(
+    isNew ? `created the folder ${terminal.path(dir)}` : `the files in ${terminal.path(dir)} match the plan`,
+  );
   return plan;
 }

@@ -127,7 +127,7 @@ const usesAnswersFile: Check = async (t, dir) => {
 const resumesSameSetup: Check = async (t, dir) => {
   await run(t, dir, `init ${filesOnly}`);
   const [plan, keys] = [readPlan(dir), keysBelow(dir)];
-  t.regex((await run(t, dir, `init ${filesOnly} --yes`)).stderr, /is up to date/);
+  t.regex((await run(t, dir, `init ${filesOnly} --yes`)).stderr, /the files in .* match the plan/);
   const otherOptions = [
     '--name shop',
     '--engine etcd',
@@ -191,7 +191,7 @@ const summarizesBackupFolder: Check = async (t) => {
 const resumesWithEdits: Check = async (t, dir) => {
   const line = `init ${filesOnly} --yes --san lb --port 3379 --data-dir /srv/a --days 90 --quota-backend-bytes 1G`;
   await run(t, dir, line);
-  t.regex((await run(t, dir, line)).stderr, /is up to date/);
+  t.regex((await run(t, dir, line)).stderr, /the files in .* match the plan/);
   const served = new X509Certificate(readFileSync(join(dir, 'members/m1/etc/quorate/server.crt')));
   t.is(served.checkHost('lb'), 'lb');
   t.is(Math.round((Date.parse(served.validTo) - Date.parse(served.validFrom)) / dayMs), 90);
@@ -227,7 +227,7 @@ const importsCa: Check = async (t, dir) => {
   t.is((await init('a', 'a')).code, 0);
   const issued = new X509Certificate(readFileSync(join(dir, 'users/app/app.crt')));
   t.true(issued.verify(new X509Certificate(readFileSync(join(folder, 'a/ca.crt'))).publicKey));
-  t.regex((await init('a', 'a')).stderr, /is up to date/);
+  t.regex((await init('a', 'a')).stderr, /the files in .* match the plan/);
   t.regex((await init('b', 'b')).stderr, /already exists and differs/);
 };
 

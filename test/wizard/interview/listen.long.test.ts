@@ -64,7 +64,7 @@ for (const options of [`--listen ${adminAddress}`, '--listen 0.0.0.0 --engine et
     const files = '-CAfile "$ETCDCTL_CACERT" -cert "$ETCDCTL_CERT" -cert_chain "$ETCDCTL_CERT" -key "$ETCDCTL_KEY"';
     const handshake = `openssl s_client -connect ${adminAddress}:2379 ${files} -verify_hostname lb.test </dev/null`;
     t.regex((await withKit(handshake)).stdout, /Verification: OK/);
-    t.regex((await admin.run(init)).stderr, /is up to date/);
+    t.regex((await admin.run(init)).stderr, /the files in .* match the plan/);
 
     await t.throwsAsync(admin.run('quorate member add m4 127.0.0.1:5000'), {
       message: /use the address 198.19.0.1:5000/,

@@ -30,7 +30,10 @@ export const isOnlyRestore = (recovery: PlannedRecovery): boolean =>
 export function printRestore(terminal: Terminal, { steps, observed }: PlannedRecovery): void {
   recoveryLines(steps).forEach(terminal.detail);
   const others = steps.filter(({ kind }) => kind !== 'stage-restore');
-  for (const warning of [...newerDataWarnings(steps, observed), ...recoveryWarnings(others)]) terminal.warn(warning);
+  // The data of a running cluster is normally newer than the snapshot that the user chose.
+  const isServing = observed.clusters.some(({ serving }) => serving.length > 0);
+  const newer = isServing ? [] : newerDataWarnings(steps, observed);
+  for (const warning of [...newer, ...recoveryWarnings(others)]) terminal.warn(warning);
 }
 
 export function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }: RestoreResult): void {

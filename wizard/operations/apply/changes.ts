@@ -121,7 +121,7 @@ export async function listChanges(
   // Members that are about to be started explain why the store does not respond.
   const isExplained = live.list === undefined && members.changes.some(isAutomatic);
   if (isExplained)
-    changes.push(automaticChange('auth', 'change', 'users and roles', "not compared yet; are set to the plan's"));
+    changes.push(automaticChange('auth', 'change', 'users and roles', 'updated from the plan once the members run'));
   const silent = members.changes.length === 0 ? findSilentMembers(workspace, live) : [];
   const unknown = [...members.unknown, ...silent, ...(isExplained ? [] : access.unknown)];
   return { ...observed, changes, unknown, unverified: members.unverified ?? [], storeUsers: access.storeUsers };
