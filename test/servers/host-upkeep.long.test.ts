@@ -70,11 +70,11 @@ onServers.test("the hosts' upkeep revokes a role at its end date, without DIR or
   const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd, ssh: { config: ${booted.sshConfig} } }
 members: [{ name: m1, host: ${host.address} }]
-access: { users: [{ name: ann, roles: [root] }, { name: bob, roles: [root] }] }
+access: { users: [{ name: ann, roles: [root] }, { name: bob, roles: [root], until: { root: 2099-01-31 } }] }
 upkeep: { onHosts: true }
 `;
   await writeFile(join(dir, 'quorate.yaml'), plan);
-  await done('deploy', '--yes', ...programOf('etcd'));
+  t.regex(await done('deploy', '--yes', ...programOf('etcd')), /hosts' upkeep revokes the role within an hour/);
   const [timer, dropIns] = ['quorate-upkeep.timer', '/run/systemd/system/quorate-upkeep.timer.d'];
   await host.run(
     `systemctl stop ${timer}; mkdir -p ${dropIns}; printf '[Unit]\\nConditionPathExists=/none' >${dropIns}/a.conf`,

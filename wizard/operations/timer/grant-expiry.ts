@@ -13,6 +13,7 @@ import { backupSettings, hasHostUpkeep, type Plan } from '../../plan/plan.js';
 import { formatEndDate, grantExpiry, parseExpiry } from '../../plan/until.js';
 import { formatNames, pluralize } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
+import { observeTimerRun } from './last-run.js';
 import { hasTimer, isTimerActive } from './timer.js';
 
 export interface EndDate {
@@ -58,7 +59,8 @@ export interface Enforcers {
 }
 
 async function isUpkeepScheduled(plan: Plan, { dir, now }: Pick<Session, 'dir' | 'now'>): Promise<boolean> {
-  if (await hasTimer(plan, dir)) return isTimerActive(plan);
+  if (await hasTimer(plan, dir))
+    return (await isTimerActive(plan)) && (await observeTimerRun(plan, dir)).kind !== 'not run';
   // A recent run without a terminal is the only evidence of cron, or of another administrator's timer.
   const { grants } = await readUpkeepResults(dir);
   if (grants === undefined || grants.manualOnly === true) return false;
