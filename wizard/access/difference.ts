@@ -10,7 +10,7 @@ import {
 } from '../client/permissions.js';
 import type { Reporter } from '../dir/session.js';
 import { rootUserAndRole } from '../plan/plan.js';
-import { formatEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
+import { formatEndDate, formatExactEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
 import { formatNames, quoteIfNeeded } from '../util/format.js';
 import type { AccessDifference } from './access-difference.js';
 import type { AccessFacts } from './desired/facts.js';
@@ -99,12 +99,13 @@ export function compareUserAccess(before: AccessFacts, after: AccessFacts): read
   return [...users].flatMap((user) => compareUser(user, before, after));
 }
 
-export const formatTerm = (until: string | undefined): string =>
-  until === undefined ? 'without an end date' : `until ${formatEndDate(until)}`;
+export const formatTerm = (until: string | undefined, formatDate = formatEndDate): string =>
+  until === undefined ? 'without an end date' : `until ${formatDate(until)}`;
 
 function describeEnd({ change, until, previousUntil }: AccessDifference): string {
-  if (change === 'keeps') return ` ${formatTerm(until)}, instead of ${formatTerm(previousUntil)}`;
-  return until === undefined ? '' : ` ${formatTerm(until)}`;
+  if (change !== 'keeps') return until === undefined ? '' : ` ${formatTerm(until)}`;
+  const formatDate = formatTerm(until) === formatTerm(previousUntil) ? formatExactEndDate : formatEndDate;
+  return ` ${formatTerm(until, formatDate)}, instead of ${formatTerm(previousUntil, formatDate)}`;
 }
 
 const limitsPermanentAccess = ({ change, previousUntil }: AccessDifference): boolean =>

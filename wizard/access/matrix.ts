@@ -1,7 +1,7 @@
 import { coversIntervals, type Interval, type IntervalSet, subtractIntervals } from '#cluster';
 import { type EffectivePermissions, toEffectivePermissions } from '../client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
-import { formatEndDate } from '../plan/until.js';
+import { formatExactEndDate } from '../plan/until.js';
 import { formatKeyInterval } from './format-keys.js';
 import type { AccessLog } from './history/log.js';
 import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
@@ -29,7 +29,7 @@ export interface AccessMatrix {
 export function formatRowRoles({ roles, until }: MatrixRow, quote: (role: string) => string = String): string {
   const format = (role: string): string => {
     const end = until.get(role);
-    return end === undefined ? quote(role) : `${quote(role)} until ${formatEndDate(end)}`;
+    return end === undefined ? quote(role) : `${quote(role)} until ${formatExactEndDate(end)}`;
   };
   return roles.map(format).join(', ') || 'no role';
 }

@@ -25,10 +25,18 @@ export function toPlanExpiry(until: string): string {
 }
 
 /** `2027-03-31` for a last day, otherwise `2027-03-31 18:00 UTC`, with seconds if it has any. */
-export function formatEndDate(until: string): string {
+export function formatExactEndDate(until: string): string {
   const text = toPlanExpiry(until);
   return text.includes('T') ? `${text.slice(0, 19).replace('T', ' ').replace(/:00$/, '')} UTC` : text;
 }
+
+/** Like `formatExactEndDate`, but without the time if the date is more than a week away. */
+export function formatEndDate(until: string): string {
+  const exact = formatExactEndDate(until);
+  return Math.abs(parseExpiry(until) - Date.now()) > 7 * dayMs ? exact.slice(0, 10) : exact;
+}
+
+export type EndDateFormat = typeof formatEndDate;
 
 export const expiryRule: ValidationRule<string> = (value) =>
   Number.isNaN(parseExpiry(value))

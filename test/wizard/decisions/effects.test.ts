@@ -45,6 +45,22 @@ const cases: readonly (readonly [readonly string[], RegExp, RegExp?])[] = [
     /^nothing changed.*bob did not have the role team.*bob still has read prefix \/pay\/, through the role bob-reader/s,
     /revoked|verified/,
   ],
+  [
+    ['user grant bob --read /', 'user revoke bob team'],
+    /^revoked the role team from bob.*\n {2}bob loses .*\n {2}bob keeps read .*, through the role bob-reader/,
+    /warning/,
+  ],
+  [
+    ['user grant bob --readwrite /', 'user revoke bob team'],
+    /^revoked the role team from bob.*warning: bob still has .*, through the role/s,
+    /loses/,
+  ],
+  [['user revoke bob team', 'user grant bob team --until never'], /^granted the role team to bob.*\n {2}bob gains /],
+  [['user grant bob --read /x/ --until 2h'], /^bob gains read prefix \/x\/ until [\d-]+ \d\d:\d\d/],
+  [
+    ['user grant bob team --until 2097-01-31T10:00Z', 'user grant bob team --until 2097-01-31T18:00Z'],
+    /until 2097-01-31 18:00 UTC, instead of until 2097-01-31 10:00 UTC/,
+  ],
   [['user grant bob team'], /nothing changed/, /granted|verified/],
   [['role revoke team --read /other/'], /nothing changed/, /verified/],
   [['role revoke team --read /pay/'], /each of bob, eve loses read prefix \/pay\//],

@@ -88,10 +88,14 @@ export function reportAccess(facts: AccessFacts, isObserved = true, names = allN
  * Returns the remarks to show beside a role, such as `['approved', 'until 2030-01-31', 'overdue']`. There are none for
  * an active, permanent role that comes from the user's own owner, such as the plan for a user of the plan.
  */
-export const roleRemarks = ({ owner }: Pick<UserReport, 'owner'>, { source, until, state }: RoleReport): string[] => [
+export const roleRemarks = (
+  { owner }: Pick<UserReport, 'owner'>,
+  { source, until, state }: RoleReport,
+  formatDate = formatEndDate,
+): string[] => [
   ...(source === owner && source !== 'store'
     ? []
     : [{ plan: 'plan', request: 'approved', 'sign-in': 'group', store: 'direct' }[source]]),
-  ...(until === undefined ? [] : [`until ${formatEndDate(until)}`]),
+  ...(until === undefined ? [] : [`until ${formatDate(until)}`]),
   ...(state === 'active' ? [] : [state]),
 ];

@@ -1,5 +1,5 @@
 import { toEffectivePermissions } from '../../client/permissions.js';
-import { formatEndDate } from '../../plan/until.js';
+import { formatExactEndDate } from '../../plan/until.js';
 import { formatTimestamp } from '../../util/format.js';
 import { formatPermissions } from '../format-keys.js';
 import type { AccessEvent, EventKind } from './events.js';
@@ -7,7 +7,8 @@ import type { AccessEvent, EventKind } from './events.js';
 const deviceOf = ({ device = '', deviceName }: AccessEvent): string =>
   deviceName === undefined ? device : `${deviceName} (${device})`;
 
-const untilOf = (until: string | undefined): string => (until === undefined ? '' : ` until ${formatEndDate(until)}`);
+const untilOf = (until: string | undefined): string =>
+  until === undefined ? '' : ` until ${formatExactEndDate(until)}`;
 
 /** Describes the permissions that a role has after a `role-changed` event. Undefined for other events. */
 export const describeRanges = ({ ranges }: AccessEvent): string | undefined =>

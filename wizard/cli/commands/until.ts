@@ -1,6 +1,13 @@
 import type { Session } from '../../dir/session.js';
-import { describeAmbiguousDuration, formatEndDate, resolveEndDate } from '../../plan/until.js';
+import {
+  describeAmbiguousDuration,
+  type EndDateFormat,
+  formatEndDate,
+  formatExactEndDate,
+  resolveEndDate,
+} from '../../plan/until.js';
 import type { Options } from '../catalogue/options.js';
+import type { Terminal } from '../terminal.js';
 
 export { noEndDate } from '../../plan/until.js';
 
@@ -13,5 +20,8 @@ export function parseUntilOption(
   if (ambiguity !== undefined) report.warnOnce(`--until ${ambiguity}`);
   return resolveEndDate('--until', until, now());
 }
+
+/** Returns the format of end dates on stdout, where scripts and `--verbose` get the exact time. */
+export const endDateFormatOf = ({ isBrief }: Terminal): EndDateFormat => (isBrief ? formatEndDate : formatExactEndDate);
 
 export const formatGrantExpiry = (until: string): string => `until ${formatEndDate(until)}`;

@@ -111,7 +111,11 @@ export async function grantAccess(
   return { ...result, verifications: await probeMembers(result.workspace, probes) };
 }
 
-function warnOfMissedAccess(report: Reporter, { before, after }: AccessResult, request: GrantRequest): void {
+function warnOfMissedAccess(
+  report: Reporter,
+  { before, after, difference }: AccessResult,
+  request: GrantRequest,
+): void {
   const { user, roles, permissions } = request;
   const had = effectiveUserPermissions(before.facts.store, user);
   const absent = [
@@ -123,8 +127,11 @@ function warnOfMissedAccess(report: Reporter, { before, after }: AccessResult, r
   if (absent.length > 0) report.warn(`${user} did not have ${absent.join(', ')}`);
   // Leave out the role root, because every other role overlaps with it.
   const narrow = { ...request, roles: roles.filter((role) => role !== rootUserAndRole) };
+  // Roles often overlap, so that is a surprise only if the permission itself was to be revoked, or nothing was lost.
+  const isExpected = permissions.length === 0 && difference.some(({ change }) => change === 'loses');
   for (const kept of describeOverlaps(after.facts, narrow, heldRoles(after.facts, user)))
-    report.warn(`${user} still has ${kept}`);
+    if (isExpected) report.say(`${user} keeps ${kept}`);
+    else report.warn(`${user} still has ${kept}`);
 }
 
 /**

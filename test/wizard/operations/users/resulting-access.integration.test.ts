@@ -42,7 +42,9 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
 
   const [lease = ''] = /[0-9a-f]{16}/.exec(await root('lease', 'grant', '3000')) ?? [];
   await etcdctlAs(cluster, 'con')('put', '/app/leased', '1', `--lease=${lease}`);
-  t.regex(await run('user grant con writer --until 2099-03-31T18:24:39Z'), /until 2099-03-31 18:24:39 UTC/);
+  t.regex(await run('user grant con writer --until 2099-03-31T18:24:39Z'), /until 2099-03-31(?! \d)/);
+  for (const line of ['user list', 'user show con', 'access matrix', 'access history'])
+    t.regex((await cluster.run(line.split(' '))).stdout, /2099-03-31 18:24/, `scripts get the time from ${line}`);
   await run('user grant con writer --until 1d');
   const later = (line: string) => runHere([...line.split(' '), '--dir', cluster.dir], 2);
   await later('apply');
@@ -65,7 +67,10 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
       `${withUser(text, { name: 'ivy', roles: ['writer'], key: 'portal' })}portal: { host: localhost, port: ${port} }\n`,
   );
   t.regex(await fails(t, cluster, 'user', 'add', 'ivy', '--role', 'writer'), /ivy was invited/);
-  t.regex(await run('user grant app --read /x/ --until 1d'), /warning: nothing enforces the end date of app .*; start the portal, or /);
+  t.regex(
+    await run('user grant app --read /x/ --until 1d'),
+    /warning: nothing enforces the end date of app .*; start the portal, or /,
+  );
 });
 
 requires('etcd', 'etcdctl').test('the history tells who could access a key when, and who allowed it', async (t) => {

@@ -13,7 +13,7 @@ import { usageError } from '../../../errors/usage.js';
 import { observeUserAccess, watchAccess } from '../../../operations/credentials/observe.js';
 import { requireRole } from '../../../operations/users/refusals.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
-import { formatEndDate, parseExpiry } from '../../../plan/until.js';
+import { parseExpiry } from '../../../plan/until.js';
 import { approveInvitation, outlastWarning, withdrawInvitation } from '../../../portal/decisions.js';
 import { probeMembers } from '../../../probes/members.js';
 import { userRolesProbe } from '../../../probes/users.js';
@@ -26,7 +26,7 @@ import { printResult } from '../../result.js';
 import { confirmKeyFingerprint, confirmRoleRequest } from '../confirm-request.js';
 import { readPlan } from '../plan-file.js';
 import { chooseEndDate } from '../resulting-access.js';
-import { formatGrantExpiry, parseUntilOption } from '../until.js';
+import { endDateFormatOf, formatGrantExpiry, parseUntilOption } from '../until.js';
 
 async function readPending({ dir, now }: Context, plan: Plan) {
   const view = await synchronizePortal(plan, dir, now());
@@ -76,7 +76,7 @@ export async function listAccessRequests(context: Context, given: Options<'acces
     ['USER', 'ROLE', 'SINCE (UTC)', 'FINGERPRINT', 'REASON'],
     ...rows.map(({ name, roles, until, at, fingerprint, proof, reason }) => [
       name,
-      roles.map(quoteIfNeeded).join(', ') + (until === undefined ? '' : ` (until ${formatEndDate(until)})`),
+      roles.map(quoteIfNeeded).join(', ') + (until === undefined ? '' : ` (until ${endDateFormatOf(terminal)(until)})`),
       formatTimestamp(at),
       fingerprint ?? `(proven by ${proof})`,
       reason ?? '(invited)',

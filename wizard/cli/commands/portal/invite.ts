@@ -13,7 +13,7 @@ import { joinCommandLine } from '../../../operations/portal/script.js';
 import { authDisabledWarning } from '../../../operations/users/add.js';
 import { givesAccess, type Invitee } from '../../../operations/users/invitees.js';
 import type { Plan } from '../../../plan/plan.js';
-import { formatEndDate } from '../../../plan/until.js';
+import { formatExactEndDate } from '../../../plan/until.js';
 import {
   type CreatedInvitation,
   type Invitations,
@@ -160,7 +160,7 @@ function printLinks(
   const rows = links.map((each) => ({
     ...each,
     roles: each.roles.join(', '),
-    lastDay: each.until && formatEndDate(each.until),
+    lastDay: each.until && formatExactEndDate(each.until),
   }));
   terminal.bytes(toCsv(rows, ['name', 'roles', 'link', 'code', 'ends', 'until', 'lastDay']));
   terminal.say('in the list, "ends" is when the link expires, and "lastDay" the last day of access');

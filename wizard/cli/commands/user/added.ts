@@ -79,8 +79,6 @@ function notesOn({ workspace: { plan }, after }: AddedUsers, { user, others }: A
     if (until !== undefined) notes.push(`the access lasts ${formatGrantExpiry(until)}`);
     notes.push(notInStoreHint(user.name, plan, after.unreachable));
   }
-  if (until !== undefined)
-    notes.push('the certificate outlasts that date, so the access ends when the role is revoked');
   if (user.password && user.application === undefined && plan.cluster.engine === 'etcd')
     notes.push(`over HTTP, etcd needs another certificate: ${command('user add', user.name, '--for', 'http')}`);
   return [...notes, ...describeCertificatesOutsideKit(user.name, others)];

@@ -5,10 +5,10 @@ import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { type GrantResult, grantAccess, revokeAccess } from '../../../operations/users/grant.js';
 import type { GrantRequest } from '../../../operations/users/grant-decisions.js';
-import { readAccessState } from '../../../operations/users/state.js';
+import { type AccessState, readAccessState } from '../../../operations/users/state.js';
 import { noEndDate } from '../../../plan/until.js';
 import { verificationsJson } from '../../../probes/verification.js';
-import { quoteIfNeeded } from '../../../util/format.js';
+import { formatNames, quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { printResult, type Result } from '../../result.js';
@@ -40,17 +40,31 @@ function printJson({ terminal }: Context, { user, until }: GrantRequest, result:
   });
 }
 
+/** Says which of the requested roles were granted or revoked. Undefined if the user has the same ones as before. */
+function describeRoleChange({ user, roles }: GrantRequest, { before, after }: GrantResult): string | undefined {
+  const holds = ({ facts }: AccessState, role: string): boolean => facts.store.users.get(user)?.includes(role) === true;
+  const changed = [...new Set(roles)].filter((role) => holds(before, role) !== holds(after, role));
+  const [first] = changed;
+  if (first === undefined) return undefined;
+  const named = `the ${changed.length === 1 ? 'role' : 'roles'} ${formatNames(changed)}`;
+  const name = quoteIfNeeded(user);
+  return holds(after, first) ? `granted ${named} to ${name}` : `revoked ${named} from ${name}`;
+}
+
 /**
- * Builds the result, whose headline says what the user gains or loses. If that is nothing, the user's roles are listed
- * to show why.
+ * Builds the result, which says what the user gains or loses. If that is nothing, the user's roles are listed to show
+ * why.
  */
-function describeResult(user: string, result: GrantResult): Result {
+function describeResult(request: GrantRequest, result: GrantResult): Result {
+  const { user } = request;
   const { after, steps, difference, verifications } = result;
   const facts = [accessFact(resultingAccess(after.facts, user).roles)];
   if (!hasChanged(result)) return { ...resultWithoutChange(result), facts };
-  const [headline, ...notes] = describeDifference(difference);
-  if (headline !== undefined) return { headline, notes, verifications };
-  return { headline: steps.join('; ') || `changed the end date for ${quoteIfNeeded(user)}`, facts, verifications };
+  const roleChange = describeRoleChange(request, result);
+  const lines = describeDifference(difference);
+  const [headline = steps.join('; ') || `changed the end date for ${quoteIfNeeded(user)}`, ...notes] =
+    roleChange === undefined ? lines : [roleChange, ...lines];
+  return { headline, notes, facts: lines.length === 0 ? facts : [], verifications };
 }
 
 function printChange(context: Context, request: GrantRequest, result: GrantResult, asJson = false): ExitCode {
@@ -58,7 +72,7 @@ function printChange(context: Context, request: GrantRequest, result: GrantResul
   if (asJson) printJson(context, request, result);
   if (result.difference.length > 0) result.steps.forEach(terminal.detail);
   warnOfNewEndDates(terminal, result.difference);
-  return printResult(terminal, describeResult(request.user, result));
+  return printResult(terminal, describeResult(request, result));
 }
 
 export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<ExitCode> {

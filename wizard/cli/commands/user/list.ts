@@ -12,10 +12,12 @@ import { usageError } from '../../../errors/usage.js';
 import { namesWithPassword } from '../../../operations/credentials/list.js';
 import { observeStore, reportUsers } from '../../../operations/credentials/observe.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
+import type { EndDateFormat } from '../../../plan/until.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readWorkspace } from '../plan-file.js';
+import { endDateFormatOf } from '../until.js';
 
 const expiringDays = 30;
 const maxDays = 36_500;
@@ -60,7 +62,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
   if (given.json === true) return terminal.json({ users: shown });
   const rows = shown.map((user) => [
     user.name,
-    rolesText(user, report.unknown === undefined) || '-',
+    rolesText(user, report.unknown === undefined, endDateFormatOf(terminal)) || '-',
     user.key,
     user.passwordUnknown ? 'unknown' : user.password ? 'yes' : 'no',
     certificateWords(user, now, adopted.has(user.name) || user.key === 'existing' ? 'unknown' : 'none'),
@@ -127,9 +129,9 @@ export function listedUsers(
  * @param isObserved - False if the store could not be read; the caller then says so once, instead of marking every
  *   role.
  */
-export function rolesText(user: ListedUser, isObserved: boolean): string {
+export function rolesText(user: ListedUser, isObserved: boolean, formatDate: EndDateFormat): string {
   const textOf = (grant: RoleReport): string => {
-    const remarks = roleRemarks(user, isObserved ? grant : { ...grant, state: 'active' });
+    const remarks = roleRemarks(user, isObserved ? grant : { ...grant, state: 'active' }, formatDate);
     return quoteIfNeeded(grant.role) + (remarks.length === 0 ? '' : ` (${remarks.join(', ')})`);
   };
   return user.grants.map(textOf).join(', ');

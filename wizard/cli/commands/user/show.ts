@@ -21,13 +21,14 @@ import {
 import { observeStore, reportUsers } from '../../../operations/credentials/observe.js';
 import { invalidAnswerError, requireUser } from '../../../operations/users/refusals.js';
 import type { Plan } from '../../../plan/plan.js';
-import { formatEndDate } from '../../../plan/until.js';
+import { type EndDateFormat, formatEndDate, formatExactEndDate } from '../../../plan/until.js';
 import { probeRevocations } from '../../../probes/revocations.js';
-import { formatTimestamp, quoteIfNeeded } from '../../../util/format.js';
+import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readWorkspace } from '../plan-file.js';
 import { type ListedUser, listedUsers, rolesText } from './list.js';
+import { failingChecksWarning, printUser, type StoreProblem } from './user-facts.js';
 
 export async function userShowCommand(context: Context, given: Options<'user show'>): Promise<void> {
   const { terminal, dir } = context;
@@ -52,14 +53,20 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   const credentials = [...(await listCredentials(workspace, users, view)), ...acceptedCertificates(revocations)];
   if (given.json === true) return terminal.json({ ...user, may, certificates, devices, credentials, store });
 
-  const rolesHeld = rolesText(user, report.unknown === undefined) || 'no role';
+  const storeProblem = findStoreProblem(store, user, findEditedRoles(toUsersAndRoles(plan.access, now), held, roles));
+  if (terminal.isBrief) {
+    const permissionsOf = (role: string) => formatPermissions(effectiveRolePermissions(held, role));
+    const ended = endedRoleLines(user, view, formatEndDate);
+    return printUser(context, { user, permissionsOf, ended, credentials, storeProblem });
+  }
+  const rolesHeld = rolesText(user, report.unknown === undefined, formatExactEndDate) || 'no role';
   terminal.result(`${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesHeld}`);
   const lines = [
     ...(may.length === 0 ? ['no permissions'] : may),
-    ...endedRoleLines(user, view),
+    ...endedRoleLines(user, view, formatExactEndDate),
     ...keyLines(user),
     ...(credentials.length === 0 ? ['no valid credentials'] : credentials.map(describeCredential)),
-    storeWords(store, user, findEditedRoles(toUsersAndRoles(plan.access, now), held, roles)),
+    `store: ${storeProblem?.state ?? 'up to date'}`,
   ];
   for (const line of lines) terminal.result(`  ${line}`);
 }
@@ -74,19 +81,22 @@ const readCertificatesJson = (dir: string, name: string, now: Date): Promise<rea
   );
 
 /** Says when the user's last role ended. Empty if the user still has a role. */
-function endedRoleLines({ name, roles }: ListedUser, { history }: PortalView): readonly string[] {
+function endedRoleLines(
+  { name, roles }: ListedUser,
+  { history }: PortalView,
+  formatDate: EndDateFormat,
+): readonly string[] {
   const lost = accessLog(history).users.get(name)?.lastLost;
   if (roles.length > 0 || lost?.to === undefined) return [];
   const end = lost.until !== undefined && lost.until <= lost.to ? lost.until : lost.to;
-  return [`the role ${quoteIfNeeded(lost.role)} ended ${formatEndDate(end)}`];
+  return [`the role ${quoteIfNeeded(lost.role)} ended ${formatDate(end)}`];
 }
 
 /** Says who holds the user's private key, and whether failing checks with the OIDC provider endanger renewal. */
 function keyLines({ key, failingSince }: ListedUser): readonly string[] {
   const place = key === 'here' ? 'in the client kit' : 'kept by the user';
   const lines = [key === 'unknown' ? 'not in the plan' : `private key: ${place}`];
-  if (failingSince !== undefined)
-    lines.push(`the checks with the provider have failed since ${formatTimestamp(failingSince)} UTC`);
+  if (failingSince !== undefined) lines.push(failingChecksWarning(failingSince));
   return lines;
 }
 
@@ -109,17 +119,29 @@ const findEditedRoles = (planned: UsersAndRoles, stored: UsersAndRoles, roles: r
       (role) => !arePermissionsEqual(effectiveRolePermissions(planned, role), effectiveRolePermissions(stored, role)),
     );
 
-function storeWords(
+function findStoreProblem(
   store: readonly string[] | 'not there' | { readonly unknown: string },
   user: ListedUser,
   editedRoles: readonly string[],
-): string {
-  if (store === 'not there') return `store: missing, ${command('access apply')} adds the user`;
-  if ('unknown' in store) return `store: not checked, ${store.unknown}`;
+): StoreProblem | undefined {
+  const name = quoteIfNeeded(user.name);
+  const apply = command('access apply');
+  if (store === 'not there')
+    return {
+      state: `missing, ${apply} adds the user`,
+      warning: `the cluster has no user ${name}; to add it: ${apply}`,
+    };
+  if ('unknown' in store)
+    return { state: `not checked, ${store.unknown}`, warning: `not compared with the cluster: ${store.unknown}` };
   const differs = ({ source, state }: RoleReport): boolean =>
     state === 'overdue' || state === 'pending' || (source === 'store' && user.owner !== 'store');
-  if (user.grants.some(differs))
-    return `store: other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}), ${command('access apply')} corrects them`;
-  if (editedRoles.length === 0) return 'store: up to date';
-  return `store: the plan has other permissions for ${editedRoles.map(quoteIfNeeded).join(', ')}, ${command('access plan')} shows them`;
+  if (user.grants.some(differs)) {
+    const roles = `other roles (${store.map(quoteIfNeeded).join(', ') || 'none'})`;
+    const warning = `in the cluster, ${name} has ${roles}; to correct them: ${apply}`;
+    return { state: `${roles}, ${apply} corrects them`, warning };
+  }
+  if (editedRoles.length === 0) return undefined;
+  const edit = `the plan has other permissions for ${editedRoles.map(quoteIfNeeded).join(', ')}`;
+  const compare = command('access plan');
+  return { state: `${edit}, ${compare} shows them`, warning: `${edit}; to see them: ${compare}` };
 }
