@@ -55,16 +55,17 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   t.notRegex(screen, /ok +preflight.*ok +preflight/s);
   const end = await h2.run('openssl x509 -in /etc/quorate/server.crt -noout -enddate -dateopt iso_8601');
   const [, day = ''] = /=(\S+)/.exec(end) ?? [];
-  const [, announced = ''] = /Validity +until (\S+)/.exec(screen) ?? [];
+  const [, announced = ''] = /Certificates .*valid until ([\d-]+)/.exec(screen) ?? [];
   // Midnight may have passed since the summary.
   t.true(Math.abs(Date.parse(day) - Date.parse(announced)) <= 86_400_000, screen);
   t.true(Date.parse(day) - Date.now() > 9 * 365 * 86_400_000);
-  const [, connect = ''] = /\nConnect\n(.*\n.*)\n/.exec(screen) ?? [];
+  const [, connect = ''] = /\nConnect as app\n(.*\n.*)\n/.exec(screen) ?? [];
   t.regex(await shell.run(`(${connect.replace('\n', '; ')})`), /^OK$/m);
 
   await shell.start('quorate invite ann');
   await typePassphrase(shell);
-  await choose(shell, 'Permissions of ann', 'the role app-writer');
+  await choose(shell, 'What may ann do', 'what an existing role');
+  await choose(shell, 'Which role', 'app-writer');
   await shell.reply(/End date[^✔]*/, '');
   await shell.reply(/Run it\? \(Y\/n\)/, '');
   await shell.reply(/on\s+m1\?\s+\(Y\/n\)/, '');

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { etcdPath } from '../support/required-tools.js';
-import { choose } from '../support/tmux.js';
+import { choose, chooseToChange } from '../support/tmux.js';
 import { bootServers, onServersWith } from './servers.js';
 import { assertNoProblems } from './site.js';
 import { acceptHost, typePassphrase, wizardJourney } from './wizard-journey.js';
@@ -33,8 +33,7 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
   await shell.reply(/rejected that password\s+\? Password[^✔]*/, 'secret');
   await choose(shell, 'What will use it', 'Patroni', slowMs);
   await shell.reply(/Cluster name \(patroni\)/, 'demo');
-  await choose(shell, 'Install it now', 'Change something');
-  await choose(shell, 'Which answer', 'Validity');
+  await chooseToChange(shell, 'Certificates', 'Validity');
   await choose(shell, 'Validity of certificates', 'one year');
   await choose(shell, 'Install it now', 'Install');
   const screen = await shell.ends();
@@ -53,9 +52,9 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
   // After the suggested step, the menu schedules renewal.
   await shell.run(`echo secret | sudo -S sed -i 's/) ALL/) NOPASSWD: ALL/' /etc/sudoers.d/admin`);
   await shell.start('quorate');
-  await choose(shell, 'What do you want', 'schedule renewal');
+  await choose(shell, 'What do you want', 'schedule upkeep');
   await shell.shows(/renewal is automatic/, slowMs);
-  await shell.reply(/Back to the menu\? \(Y\/n\)/, 'n');
+  await choose(shell, 'What do you want', 'quit', slowMs);
   await shell.ends();
   t.regex(await shell.run('quorate cert renew --all --yes'), /uploaded certificates to m1/);
   assertNoProblems(t, await shell.run('quorate doctor'));
@@ -92,7 +91,7 @@ atTerminal.test(
     await after(/hint: install sudo/, 'Try again');
     await after(/can't download\s+http:/, 'Use a file or another version of etcd');
     await shell.reply(/\(automatic\)/, '/srv/etcd');
-    t.regex(await choose(shell, 'Install it now', 'Install', slowMs), /Validity +until/);
+    t.regex(await choose(shell, 'Install it now', 'Install', slowMs), /Certificates .*valid until/);
     await shell.shows(/created the folder quorate/);
     shell.press('C-c');
     t.regex(await shell.ends(130), /your answers are saved/);
@@ -131,8 +130,6 @@ atTerminal.test('a server behind NAT gets its private address, and is managed th
   t.regex(await choose(shell, 'What do you want', 'install the cluster'), /not installed yet/);
   await typePassphrase(shell);
   await shell.reply(/as root\? \(Y\/n\)/, '');
-  await shell.shows(/Back to the menu/, slowMs);
-  shell.press('Enter');
   t.regex(
     await choose(shell, 'What do you want', 'quit', slowMs),
     /quorate kv put.*can't reach the endpoints.*demo is healthy/s,

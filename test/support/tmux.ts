@@ -9,6 +9,8 @@ const waitMs = 30_000;
 export interface Pane {
   /** What stands on the screen once it matches. */
   shows(pattern: RegExp, timeoutMs?: number): Promise<string>;
+  /** The scrollback and the screen. */
+  history(): string;
   /** The screen as it is, with the escapes that colour it. */
   colored(): string;
   type(text: string): void;
@@ -33,6 +35,7 @@ export function openPane(t: ExecutionContext, command: string, { columns = 160, 
         await delay(pauseMs);
       }
     },
+    history: () => tmux('capture-pane', '-p', '-J', '-S', '-'),
     colored: () => tmux('capture-pane', '-p', '-e'),
     type: (text) => tmux('send-keys', '-l', '--', text),
     press: (...keys) => tmux('send-keys', ...keys),
@@ -65,4 +68,12 @@ export async function choose(pane: Pane, question: string, label: string, timeou
   const screen = await pane.shows(new RegExp(`^\\? ${question}[^✔]*⏎ select\\s*$`, 'm'), timeoutMs);
   await select(pane, label);
   return screen;
+}
+
+/** Selects an answer under "Change something", by the label in each menu on the way. */
+export async function chooseToChange(pane: Pane, row: string, answer: string, ofUsers?: string): Promise<void> {
+  await choose(pane, '\\w+ it now', 'Change something');
+  await choose(pane, 'What do you want to change', row);
+  await choose(pane, 'Which of these', answer);
+  if (ofUsers !== undefined) await choose(pane, 'What about them', ofUsers);
 }

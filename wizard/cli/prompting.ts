@@ -1,5 +1,7 @@
 // Keeps progress output off the screen while a prompt may be on it. The state is global, like the process's terminal.
 
+import { eraseLiveLines } from './live-lines.js';
+
 let openPrompts = 0;
 let onChange: (() => void) | undefined;
 
@@ -12,6 +14,7 @@ export function watchPrompts(listener: () => void): void {
 
 /** Runs a prompt, or a program that may show one. Calls may overlap. */
 export async function whilePrompting<Result>(work: () => Promise<Result>): Promise<Result> {
+  eraseLiveLines();
   openPrompts += 1;
   onChange?.();
   try {

@@ -11,13 +11,16 @@ import {
   layOutNextSteps,
   layOutOutcome,
   layOutSnippet,
+  layOutTable,
   type NextStep,
   type Outcome,
   type Page,
   type Style,
   shortenTimes,
+  type Table,
   unlimitedColumns,
 } from './layout.js';
+import { eraseLiveLines } from './live-lines.js';
 import { isPrompting, watchPrompts } from './prompting.js';
 import { wrapText } from './wrap.js';
 
@@ -80,6 +83,8 @@ export class Terminal {
    * The messages that are held back until the command's result is printed. Undefined while messages print immediately.
    */
   #held: string[] | undefined;
+  /** What `capture` has collected so far. Undefined while messages are printed. */
+  #captured: string | undefined;
   readonly #saidOnce = new Set<string>();
   /** When progress was last printed, or the operation began. */
   #saidAt: number | undefined;
@@ -125,8 +130,7 @@ export class Terminal {
   }
 
   result(text: string): void {
-    this.endProgress();
-    this.#options.stdout.write(`${this.#harmless(text)}\n`);
+    this.bytes(`${this.#harmless(text)}\n`);
   }
 
   /** Prints a result in prose: wrapped on a terminal, otherwise on one line. */
@@ -137,6 +141,7 @@ export class Terminal {
   /** Writes raw output, without adding a newline. */
   bytes(content: string | Uint8Array): void {
     this.endProgress();
+    eraseLiveLines();
     this.#options.stdout.write(content);
   }
 
@@ -206,10 +211,10 @@ export class Terminal {
   };
 
   /** Prints a command's result, with the messages that were held. */
-  conclude({ headline, isDone = true, facts = [], notes = [] }: Outcome): void {
+  conclude({ headline, isDone = true, notes = [], ...others }: Outcome): void {
     const messages = [...notes, ...(this.#held ?? [])].map((text) => this.typed(text));
     this.#held = undefined;
-    const outcome = { headline: this.typed(isDone ? this.#checked(headline) : headline), facts, notes: messages };
+    const outcome = { ...others, headline: this.typed(isDone ? this.#checked(headline) : headline), notes: messages };
     this.#write(layOutOutcome(outcome, this.#page));
   }
 
@@ -234,6 +239,11 @@ export class Terminal {
 
   facts(facts: readonly Fact[]): void {
     this.#write(`\n${layOutFacts(facts, this.#page)}\n`);
+  }
+
+  /** Prints a table to stderr, as part of a command's messages. */
+  sayTable(table: Table): void {
+    this.#write(layOutTable(table, this.#page));
   }
 
   heading(title: string): void {
@@ -276,9 +286,26 @@ export class Terminal {
     if (steps.length > 0) this.#write(layOutNextSteps(steps, this.#page, this.verbose));
   }
 
+  /** Returns the messages of `print` as they would appear, instead of printing them. */
+  capture(print: () => void): string {
+    this.#captured = '';
+    try {
+      print();
+      return this.#captured;
+    } finally {
+      this.#captured = undefined;
+    }
+  }
+
   #write(text: string): void {
     this.endProgress();
-    this.#options.stderr.write(`${this.#harmless(text)}\n`);
+    const line = `${this.#harmless(text)}\n`;
+    if (this.#captured !== undefined) {
+      this.#captured += line;
+      return;
+    }
+    eraseLiveLines();
+    this.#options.stderr.write(line);
   }
 
   warn(text: string): void {
@@ -331,6 +358,7 @@ export class Terminal {
   /** Shows progress on one line that is updated in place, or else prints a line every few seconds. */
   readonly progress = (text: string): void => {
     const { plain, stderr } = this.#options;
+    eraseLiveLines();
     // With a width of 0, the spinner would erase an infinite number of lines.
     if (!this.#colors || plain || stderr.isTTY !== true || !stderr.columns) {
       this.#sayProgress(text);

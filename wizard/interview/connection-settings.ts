@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readCertificate } from '#pki';
 import { applicationFiles, applicationSettings, installFolder } from '../artifacts/application-kit.js';
 import type { Context } from '../cli/command.js';
-import { exampleCommandLines, exampleUser } from '../cli/commands/next-lines.js';
+import { exampleCommandLines, exampleUser, kitExampleLines } from '../cli/commands/next-lines.js';
 import { runsLocally } from '../cli/prompts/offers.js';
 import { currentTransport } from '../client/transport.js';
 import { kitFiles, kitFolder } from '../dir/layout.js';
@@ -53,30 +53,31 @@ function suggestCompleteKit({ terminal }: Context, plan: Plan): void {
   terminal.next(`add the settings for ${title} to its kit`, command('user add', user, '--for', name));
 }
 
-export async function printConnectionSettings(context: Context, plan: Plan): Promise<void> {
+/** @param firstAdded - The name of a user to connect as. By default, it is the plan's application. */
+export async function printConnectionSettings(context: Context, plan: Plan, firstAdded?: string): Promise<void> {
   const { terminal, dir } = context;
   const [application] = applicationUsersOf(plan);
-  const user = (application ?? exampleUser(plan)).name;
+  const added = plan.access.users.find(({ name }) => name === firstAdded);
+  const user = (application ?? added ?? exampleUser(plan)).name;
   const sockets = await Promise.all(
     plan.members.map(({ host, clientPort }) => currentTransport().socketFor(host, clientPort)),
   );
   const isDirect = sockets.every((socket) => socket === undefined);
   if (application !== undefined) await printApplicationSettings(context, plan, application);
-  else {
-    terminal.snippet(await exampleCommandLines(plan, context, isDirect), 'Connect');
+  if (added !== undefined)
+    terminal.snippet(await kitExampleLines(plan, context, added, isDirect), `Connect as ${added.name}`);
+  else if (application === undefined) {
+    terminal.snippet(await exampleCommandLines(plan, context, isDirect), `Connect as ${user}`);
     suggestCompleteKit(context, plan);
   }
   if (runsLocally(plan)) return;
-  if (application === undefined)
-    terminal.facts([
-      ['Endpoints', ...plan.members.map(clientUrl)],
-      ['Client kit', join(dir, kitFolder(user))],
-    ]);
+  if (application === undefined) terminal.facts([['Endpoints', ...plan.members.map(clientUrl)]]);
   const certificate = await readCertificate(join(dir, kitFiles(user).certificate)).catch(() => undefined);
-  if (certificate !== undefined)
-    terminal.say(
-      `Copy these files to the application's machines. Copies are not renewed: replace them before ${certificate.notAfter.toISOString().slice(0, 10)}.`,
-    );
+  if (certificate !== undefined) {
+    const kit = terminal.path(join(dir, kitFolder(user)));
+    const day = certificate.notAfter.toISOString().slice(0, 10);
+    terminal.say(`Copy ${kit} to the machines that use it. Copies are not renewed: replace them before ${day}.`);
+  }
   if (!isDirect)
     terminal.say(
       "This machine can't reach the endpoints, so only quorate's commands work from here, through a tunnel.",

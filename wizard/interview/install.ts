@@ -20,6 +20,7 @@ import { runtimeFor } from '../runtime/runtimes.js';
 import { openWorkspace } from '../workspace.js';
 import { printConnectionSettings } from './connection-settings.js';
 import { attempt } from './run-task.js';
+import { userTable } from './user-table.js';
 
 function suggestInvitation({ terminal }: Context): void {
   terminal.next('invite a colleague', command('invite NAME'));
@@ -30,19 +31,21 @@ interface StartOptions {
   readonly portal?: PortalSettings | undefined;
   /** Prints how to connect; by default, for the plan's application. */
   readonly printConnection?: typeof printConnectionSettings;
+  /** The user to connect as. */
+  readonly firstAdded?: string | undefined;
 }
 
 export async function startOnThisMachine(
   context: Context,
   plan: Plan,
-  { portal, printConnection = printConnectionSettings }: StartOptions = {},
+  { portal, printConnection = printConnectionSettings, firstAdded }: StartOptions = {},
 ): Promise<void> {
   const { startLocalCluster } = await import('../operations/apply/scoped/up.js');
   const workspace = openWorkspace(context, plan);
   const { started, summary, isHealthy } = await startLocalCluster(workspace);
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
-  printResult(context.terminal, { headline: summary, isDone: isHealthy });
-  await printConnection(context, plan);
+  printResult(context.terminal, { headline: summary, isDone: isHealthy, table: userTable(context, plan) });
+  await printConnection(context, plan, firstAdded);
   suggestInvitation(context);
   await suggestUpkeep(context, plan, started);
   context.terminal.next('stop it', command('down'));
@@ -76,7 +79,7 @@ export async function setUpRenewal(context: Context, plan: Plan): Promise<void> 
 }
 
 /** Finishes the first deployment: schedules renewal if necessary, and prints how to connect and what to do next. */
-export async function concludeInstallation(context: Context, plan: Plan): Promise<void> {
+export async function concludeInstallation(context: Context, plan: Plan, firstAdded?: string): Promise<void> {
   const { terminal, dir } = context;
   const { cluster } = plan;
   const as = runtimeFor(plan).layout.hostLayout().script === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
@@ -85,7 +88,8 @@ export async function concludeInstallation(context: Context, plan: Plan): Promis
   terminal.say(`  ${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
   if (!isLongLived(plan)) await setUpRenewal(context, plan);
   else if (!hasHostUpkeep(plan)) terminal.next('for daily backups', command('upkeep --install'));
-  await printConnectionSettings(context, plan);
+  terminal.sayTable(userTable(context, plan));
+  await printConnectionSettings(context, plan, firstAdded);
   if (plan.admins === undefined) {
     const [archive, parent, folder] = [`${cluster.name}-folder.tar.gz`, dirname(dir), basename(dir)].map(
       quoteShellIfNeeded,
@@ -102,12 +106,14 @@ export async function concludeInstallation(context: Context, plan: Plan): Promis
  * Runs `quorate deploy`, and then concludes the installation.
  * @param options - The options to pass to `quorate deploy`.
  * @param asks - Whether to offer another attempt after a failure.
+ * @param firstAdded - The user to connect as.
  */
 export async function installOnServers(
   context: Context,
   plan: Plan,
   options: readonly string[],
   asks: boolean,
+  firstAdded?: string,
 ): Promise<ExitCode> {
   context.terminal.releaseMessages();
   const deploy = (): Promise<ExitCode> => context.run(['deploy', ...options]);
@@ -120,7 +126,7 @@ export async function installOnServers(
     while (asks && (await attempt(context, deploy)) === undefined)
       if (!(await confirm('Try again?')))
         throw new WizardError('unhealthy', `${plan.cluster.name} is not installed completely`, { hint });
-    await concludeInstallation(context, plan);
+    await concludeInstallation(context, plan, firstAdded);
   } catch (error) {
     const cause = asCancelled(error);
     if (!(cause instanceof WizardError) || cause.code !== 'cancelled') throw error;

@@ -9,12 +9,13 @@ import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
 import { missingLocalEtcd } from './checks.js';
-import { interviewForSetup, type Setup } from './conversation.js';
+import { interviewForSetup } from './conversation.js';
 import { nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
 import { requireSamePlan } from './existing-plan.js';
 import { installOnServers, startOnThisMachine } from './install.js';
 import { checkPortalPort } from './local-checks.js';
 import { importChosenCa } from './own-ca.js';
+import type { Setup } from './setup.js';
 import { printInstallInstructions } from './written-files.js';
 
 /** Asks for everything, including the passphrase of the CA key, before anything is written. */
@@ -56,8 +57,11 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
   const plan = await writeFolder(context, chosen, { isNew: true, asks, passwords });
   if (!starts) printInstallInstructions(context, plan, release);
   else if (runsLocally(plan))
-    await startOnThisMachine(context, plan, { portal: setup.startsPortal ? plan.portal : undefined });
-  else return installOnServers(context, plan, ['--yes', ...releaseWords(release)], asks);
+    await startOnThisMachine(context, plan, {
+      portal: setup.startsPortal ? plan.portal : undefined,
+      firstAdded: setup.firstAdded,
+    });
+  else return installOnServers(context, plan, ['--yes', ...releaseWords(release)], asks, setup.firstAdded);
   return exitCodes.done;
 }
 

@@ -1,7 +1,8 @@
 // Turns a task of the wizard into a command, and runs it.
 
 import type { Context } from '../cli/command.js';
-import { askForCommand } from '../cli/prompts/dialogue.js';
+import { askForCommands, type Words } from '../cli/prompts/dialogue.js';
+import type { Form } from '../cli/prompts/form.js';
 import { type Answer, backAnswer } from '../cli/prompts/question.js';
 import { reportError } from '../cli/report.js';
 import { type ExitCode, WizardError } from '../errors/errors.js';
@@ -28,15 +29,31 @@ export async function attempt<Result>(
 }
 
 /**
+ * Runs a task's commands, and returns the exit code of the last one. If the cluster is stopped, a preparation such as
+ * `role add` fails after saving its change in the plan. That is enough for the next command, which reports the state.
+ */
+export async function runCommands(context: Context, commands: readonly Words[]): Promise<ExitCode> {
+  for (const words of commands.slice(0, -1))
+    await context.run(words).catch((error: unknown) => {
+      if (!(error instanceof WizardError && error.code === 'not-running')) throw error;
+    });
+  return context.run(commands.at(-1) ?? []);
+}
+
+/**
  * Asks a task's questions and runs its command. After an error, asks again with the previous answers as defaults.
  * @returns `backAnswer` if the user goes back from the first question.
  */
-export async function runUntilDone(context: Context, task: MenuTask): Promise<ExitCode | typeof backAnswer> {
+export async function runUntilDone(
+  context: Context,
+  task: MenuTask,
+  form: Form,
+): Promise<ExitCode | typeof backAnswer> {
   const answers: Record<string, Answer> = {};
   for (;;) {
-    const words = await askForCommand(context.terminal, task, answers);
-    if (words === backAnswer) return words;
-    const code = await attempt(context, () => context.run(words));
+    const commands = await askForCommands(task, { terminal: context.terminal, form, answers });
+    if (commands === backAnswer) return commands;
+    const code = await attempt(context, () => runCommands(context, commands));
     if (code !== undefined) return code;
   }
 }

@@ -1,7 +1,6 @@
 // The applications whose settings a client kit can have.
 
-import { type Plan, rootUserAndRole, type User } from './plan.js';
-import { rolePresets } from './presets.js';
+import type { Plan, User } from './plan.js';
 import { applicationNames } from './values.js';
 
 export { applicationNames };
@@ -73,20 +72,6 @@ export const programName = (name: ApplicationName): string =>
 
 /** The applications whose keys are known, and which therefore have usual permissions. */
 export const knownApplications = applicationNames.filter((name) => name !== 'http');
-
-const httpPreset = { permissions: [{ access: 'readwrite', prefix: '/app/' }] } as const;
-
-/** Its user, with the role of its preset. The API server is root, as with `quorate kubeadm`. */
-export function applicationAccess(name: ApplicationName): Plan['access'] {
-  const { user, usesGateway = false } = applications[name];
-  const preset = name === 'http' ? httpPreset : rolePresets[name];
-  return {
-    roles: preset === undefined ? [] : [{ name, permissions: preset.permissions }],
-    users: [
-      { name: user, roles: [preset === undefined ? rootUserAndRole : name], password: usesGateway, application: name },
-    ],
-  };
-}
 
 export type ApplicationUser = User & { readonly application: ApplicationName };
 

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { invitationDialogue } from '../../../wizard/cli/prompts/new-user.js';
 import type { TextQuestion } from '../../../wizard/cli/prompts/question.js';
+import { invitationDialogue } from '../../../wizard/cli/prompts/user-dialogues.js';
 import { otherSetups } from '../../../wizard/interview/questions/other-setups.js';
 import { createPlan } from './fixtures.js';
 

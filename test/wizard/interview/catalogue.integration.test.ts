@@ -8,7 +8,7 @@ import {
   type Question,
 } from '../../../wizard/cli/prompts/question.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
-import { chosenPasswords, planFromAnswers } from '../../../wizard/interview/questions/answers.js';
+import { planFromAnswers } from '../../../wizard/interview/questions/answers.js';
 import { nextQuestion } from '../../../wizard/interview/questions/catalogue.js';
 import { Interview } from '../../../wizard/interview/questions/interview.js';
 import { defaultPlan } from '../../../wizard/plan/plan.js';
@@ -49,7 +49,7 @@ test('the default answers give the default plan after two questions', async (t) 
 
 test('reopening an assumed answer asks for it, and updates the answers derived from it', async (t) => {
   const asked: string[] = [];
-  const given: Readonly<Record<string, Answer | typeof backAnswer>> = { user1Name: 'ada' };
+  const given: Readonly<Record<string, Answer | typeof backAnswer>> = { appNames: 'ada' };
   const prompter: Prompter = {
     ask: async ({ id, default: proposal }) => {
       asked.push(id);
@@ -57,10 +57,10 @@ test('reopening an assumed answer asks for it, and updates the answers derived f
     },
   };
   const interview = new Interview(prompter, environmentWith());
-  t.is((await interview.finish()).answers.user1Prefix, '/app/');
-  interview.reopen('user1Name');
-  t.is((await interview.finish()).answers.user1Prefix, '/ada/');
-  t.deepEqual(asked, ['run', 'count', 'user1Name']);
+  t.is((await interview.finish()).answers.appPrefixes1, '/app/');
+  interview.reopen('appNames');
+  t.is((await interview.finish()).answers.appPrefixes1, '/ada/');
+  t.deepEqual(asked, ['run', 'count', 'appNames']);
 });
 
 test('going back skips questions whose answers were assumed', async (t) => {
@@ -84,8 +84,8 @@ test('a changed answer edits the plan, stays after going back, and can be withdr
   const interview = new Interview(prompter, environment, { run: 'static-pod', servers: 'db1' });
   const limited = { resources: { limits: { memory: '4Gi' } } };
   for (const expected of [limited, limited, undefined]) {
-    const question = (await interview.finish()).answered.find(({ id }) => id === 'pod');
-    if (question !== undefined) await interview.ask(question);
+    await interview.finish();
+    await interview.change({ reopens: (id) => id === 'pod' });
     t.deepEqual(planFromAnswers((await interview.finish()).answers).plan.cluster.pod, expected);
     t.deepEqual(checked.at(-1), expected);
   }
@@ -123,35 +123,6 @@ for (const count of ['1', '3', '5', '7']) {
   }
 }
 
-test('several users are asked for until there are none, each with a role of its own', async (t) => {
-  const { answers } = await answerAll({
-    user1Access: 'read',
-    user1Prefix: '/x',
-    user2Name: 'ops',
-    user2Access: 'root',
-    user2Password: true,
-    user2Secret: 'correct horse',
-    user3Name: 'web',
-  });
-  t.deepEqual(planFromAnswers(answers).plan.access, {
-    roles: [
-      { name: 'app-reader', permissions: [{ access: 'read', prefix: '/x' }] },
-      { name: 'web-writer', owner: 'web', permissions: [{ access: 'readwrite', prefix: '/web/' }] },
-    ],
-    users: [
-      { name: 'app', roles: ['app-reader'], password: false },
-      { name: 'ops', roles: ['root'], password: true },
-      { name: 'web', roles: ['web-writer'], password: false },
-    ],
-  });
-  t.deepEqual([...chosenPasswords(answers)], [['ops', 'correct horse']]);
-});
-
-test('the answer "-" creates no users or roles', async (t) => {
-  const { answers } = await answerAll({ user1Name: '-' });
-  t.deepEqual(planFromAnswers(answers).plan.access, { roles: [], users: [] });
-});
-
 test('ports that are in use are not proposed, and neither are those of an earlier member', async (t) => {
   const used: PortProbe = async (_host, port) =>
     port === 2380 || port === 22_379 ? { what: `${port} is in use` } : undefined;
@@ -188,12 +159,21 @@ const wrongAnswers: readonly (readonly [
   ['settings', 'log-level="warn', /lacks a closing quote/],
   ['unit', 'MemoryMax=much', /Service.MemoryMax: /, { run: 'systemd', servers: 'a' }],
   ['servers', 'a/b', /is not an address or DNS name/, { run: 'files', servers: 'a' }],
-  ['user1Name', '', /may not be empty/],
-  ['user1Name', '../x', /is not a valid user name/],
-  ['user1Name', 'm2', /m2 is also the name of a member/],
-  ['user1Name', 'root', /root exists in every cluster/],
-  ['user2Name', 'App', /is already the name/],
-  ['user1Secret', 'x'.repeat(73), /at most 72/, { user1Password: true }],
+  ['appNames', '../x', /^"..\/x" is not a valid user name/],
+  ['appNames', 'm2', /m2 is also the name of a member/],
+  ['appNames', 'root', /root exists in every cluster/],
+  ['users1Names', 'App', /is already the name/],
+  ['users1Names', 'app', /^app is a user already/],
+  ['users1Names', 'ann b/b carol', /^ann \[b\/b\] carol: "b\/b" is not a valid user name/],
+  ['users1Names', 'a, b, c, m1, d, e', /^… c \[m1\] d …: m1 is also the name of a member/],
+  ['users1Names', 'ann bob ann', /^… bob \[ann\]: "ann" is named twice/],
+  ['users1Names', ',', /type at least one/],
+  ['users1Prefixes1', '/shop/ /cart/*', /^\/shop\/ \[\/cart\/\*\]: etcd has no wildcards/, { users1Names: 'ann' }],
+  ['users1Prefixes1', '', /type at least one/, { users1Names: 'ann' }],
+  ['users1Role', 'app-writer', /exists already/, { users1Names: 'ann bob', users1Prefixes1: '/shop/' }],
+  ['users1Role', '', /may not be empty/, { users1Names: 'ann bob', users1Prefixes1: '/shop/' }],
+  ['users1Until', '2001-01-01', /is in the past/, { users1Names: 'ann' }],
+  ['appSecret', 'x'.repeat(73), /at most 72/, { appPassword: true }],
 ];
 
 for (const [id, wrong, said, before = {}] of wrongAnswers) {

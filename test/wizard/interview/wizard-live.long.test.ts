@@ -10,7 +10,8 @@ import { answer, choose, openPane, type Pane, select } from '../../support/tmux.
 const terminal = requires('tmux');
 
 const menu = /^\? What do you want to do\?[\s\S]*⏎ select\s*$/m;
-const ended = /\? Back to the menu\? \(Y\/n\)\s*$/;
+/** The menu below a task's result. */
+const ended = /^✔ What do you want to do\?[\s\S]*^ {2}quorate [\s\S]*^\? What do you want to do\?[\s\S]*⏎ select\s*$/m;
 
 /**
  * Opens a task, and sees its first question or its end.
@@ -33,10 +34,11 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   const pane = openPane(
     t,
     `while :; do clear; env -u NO_COLOR '${process.execPath}' '${main}' --dir '${dir}'; echo "ended with $?"; read next; done`,
+    { rows: 100 },
   );
   const { take, end } = film(t, pane, 'day-two-live', dir, withoutChances);
   const again = async (): Promise<void> => {
-    answer(pane, 'n');
+    await choose(pane, 'What do you want', 'quit');
     await pane.shows(/ended with 0/);
     pane.press('Enter');
     await pane.shows(menu);
@@ -44,6 +46,30 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
 
   await open(pane, 'show its status', ended);
   await take('show its status', ended);
+  await again();
+
+  for (const [path, shown] of [
+    ['roles/list the roles', /writer +up to date +app/],
+    ['certificates/list the certificates', /m3/],
+  ] as const) {
+    await open(pane, path, ended);
+    await pane.shows(shown);
+    await again();
+  }
+
+  await open(pane, 'connection and settings/change a setting', /\? Settings/);
+  answer(pane, 'quota-backend-bytes=lots');
+  await pane.shows(/> .*quota-backend-bytes/);
+  answer(pane, '--quota-backend-bytes=1G');
+  await choose(pane, 'Apply these changes', 'Yes');
+  await take('change a setting', ended);
+  await again();
+
+  await open(pane, 'members/restart', /\? Which members[\s\S]*⏎ select/);
+  await select(pane, 'm2');
+  await pane.shows(/Run it\?/);
+  pane.press('Enter');
+  await take('restart a member', ended);
   await again();
 
   await open(pane, 'users/remove a user', /\? User[\s\S]*⏎ select/);
@@ -64,16 +90,16 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   pane.press('Escape');
   await pane.shows(/\? Name and address/);
   pane.press('Enter');
-  await pane.shows(/address[\s\S]*address[\s\S]*Run it\?/);
+  await pane.shows(/\? Run it\?/);
   pane.press('Enter');
   await take('add a member', ended);
   await again();
 
-  await open(pane, 'members/replace a broken member', /\? Member[\s\S]*⏎ select/);
+  await open(pane, 'members/replace a member', /\? Member[\s\S]*⏎ select/);
   await select(pane, 'm2');
   await pane.shows(/Replace m\d by an empty member/);
   answer(pane, 'y');
-  await take('replace a broken member', ended);
+  await take('replace a member', ended);
   await again();
 
   await open(pane, 'members/remove a member', /\? Member[\s\S]*⏎ select/);
@@ -87,7 +113,7 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   pane.press('Enter');
   await pane.shows(/Run it\?/);
   answer(pane, 'n');
-  await pane.shows(/Run it\? No[\s\S]*\? Certificates[\s\S]*⏎ select/);
+  await pane.shows(/\? Certificates[\s\S]*⏎ select/);
   await select(pane, 'all');
   await pane.shows(/renew --all[\s\S]*Run it\? /);
   pane.press('Enter');

@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../support/folders.js';
 import { main, quorate, runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { film } from '../../support/screens.js';
-import { answer, choose, openPane, select } from '../../support/tmux.js';
+import { answer, choose, chooseToChange, openPane, select } from '../../support/tmux.js';
 
 const terminal = requires('tmux');
 
@@ -40,7 +40,9 @@ withSsh.test('servers can be pasted in lines, corrected after a failed login, an
   await pane.shows(/\? Cluster name \(traefik\)/);
   pane.press('Enter');
   await choose(pane, 'Write it now', 'Change something');
-  await take('which answer', /Which answer[\s\S]*⏎ select/);
+  await take('what to change', /What do you want to change[\s\S]*⏎ select/);
+  await select(pane, 'Cluster');
+  await take('which answer', /Which of these[\s\S]*⏎ select/);
   await select(pane, 'Cluster name');
   await pane.shows(/^\? Cluster name/m);
   answer(pane, 'prod');
@@ -92,13 +94,12 @@ requires('tmux', 'openssl').test("the wizard writes only files, under the compan
   await reply('Addresses', '127.0.0.9');
   await choose(pane, 'What will use it', 'Kubernetes');
   await reply('Cluster name', '');
-  await choose(pane, 'Write it now', 'Change something');
-  await choose(pane, 'Which answer', 'Certificate authority');
+  await chooseToChange(pane, 'Certificates', 'Certificate authority');
   await choose(pane, 'Certificate authority', 'your company');
   await nameFiles('other.key');
   await choose(pane, 'How do you want', 'Change the files');
   await nameFiles('acme.key');
-  await pane.shows(/CA +acme, imported/);
+  await pane.shows(/CA acme, imported/);
   t.false(existsSync(dir));
   await choose(pane, 'Write it now', 'Write the files');
   await pane.shows(/README\.md[\s\S]*ended with 0/);
@@ -242,8 +243,8 @@ terminal.test('on an existing cluster each task leads to a command, and back', a
   await open('backup', 'save a snapshot');
   await take('where the backup goes', /\? File/);
   await leave();
-  await open('users', 'add a user');
-  await pane.shows(/\? User name/);
+  await open('users', 'add users');
+  await pane.shows(/\? Names of the users/);
   for (const [wrong, said] of [
     ['../x', /> "\.\.\/x" /],
     ['ANN', /> "ANN" is already /],
@@ -254,31 +255,34 @@ terminal.test('on an existing cluster each task leads to a command, and back', a
     answer(pane, wrong);
     await pane.shows(said);
   }
-  answer(pane, 'bob');
-  await take('the role', /\? Permissions of bob[\s\S]*⏎ select/);
-  await choose(pane, 'Permissions of bob', 'the role w');
-  await pane.shows(/\? End date/);
-  pane.press('Enter');
-  await pane.shows(/\? Run it\?/);
-  pane.press('Escape');
-  await pane.shows(/\? End date/);
-  pane.press('Enter');
-  await pane.shows(/\? Run it\?[^?]*$/);
+  answer(pane, 'bob eve');
+  await take('their access', /\? What may they do[\s\S]*⏎ select/);
+  const describeAccess = async (prefixes: string): Promise<void> => {
+    await choose(pane, 'What may they do', 'read a prefix');
+    await pane.shows(/\? Key prefixes/);
+    answer(pane, prefixes);
+    await choose(pane, 'Another permission', 'no');
+    await pane.shows(/\? Name of their role/);
+    answer(pane, 'shop');
+    await pane.shows(/\? End date/);
+    pane.press('Enter');
+    await pane.shows(/\? Run it\?/);
+  };
+  await describeAccess('/typo/');
   answer(pane, 'n');
-  await take('another answer', /\? User name \(bob\)/);
+  await take('another answer', /\? Names of the users: bob eve/);
   pane.press('Enter');
-  await choose(pane, 'Permissions of bob', 'the role w');
+  await describeAccess('/shop/ cart/');
+  pane.press('Escape');
   await pane.shows(/\? End date/);
   pane.press('Enter');
   await take('review', /\? Run it\? \(Y\/n\)\s*$/);
   t.false(existsSync(join(dir, 'users/bob')));
   pane.press('Enter');
-  await pane.shows(/\? Back to the menu/);
-  pane.press('Enter');
   await choose(pane, 'What do you want', 'quit');
   await take('the command', /ended with 0/);
   end();
-  t.true(existsSync(join(dir, 'users/bob/bob.crt')));
+  t.true(existsSync(join(dir, 'users/eve/eve.crt')));
 });
 
 test('an option that takes one value warns if it is given several', async (t) => {

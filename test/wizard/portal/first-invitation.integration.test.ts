@@ -44,13 +44,14 @@ requires('tmux', 'etcdctl', 'curl', 'prometheus').test(
       columns: 80,
       rows: 24,
     });
-    await choose(pane, 'Permissions of ann', 'read and write');
+    await choose(pane, 'What may ann do', 'read and write');
     await pane.shows(/Key prefix/);
     answer(pane, '/typo/');
-    await pane.shows(/\? End date/);
+    await pane.shows(/\? Another permission/);
     pane.press('Escape');
     await pane.shows(/\? Key prefix/);
     answer(pane, '/app/');
+    await choose(pane, 'Another permission', 'no');
     await pane.shows(/\? End date/);
     answer(pane, '30d');
     await pane.shows(/\? Run it/);

@@ -67,11 +67,16 @@ function exampleRequest(plan: Plan, user: Pick<User, 'name' | 'roles'>): readonl
 }
 
 /** Returns example commands that use a new kit. */
-export async function kitExampleLines(plan: Plan, { dir, terminal }: Context, user: User): Promise<readonly string[]> {
+export async function kitExampleLines(
+  plan: Plan,
+  { dir, terminal }: Context,
+  user: User,
+  isDirect = true,
+): Promise<readonly string[]> {
   const load = loadKitLine(terminal.path(join(dir, kitFolder(user.name))), `${user.name}.env`);
   const request = exampleRequest(plan, user);
   if (request === undefined) return [load];
-  if (!usesMlDsa(plan) && (await findInPath('etcdctl')))
+  if (isDirect && !usesMlDsa(plan) && (await findInPath('etcdctl')))
     return [load, ['etcdctl', ...request].map(quoteShellIfNeeded).join(' ')];
   const [verb, ...words] = [...request, '--as', user.name];
   return [verb === 'put' ? command('kv put', ...words) : command('kv get', ...words)];

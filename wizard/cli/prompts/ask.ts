@@ -2,11 +2,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { DistinctQuestion } from 'inquirer';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
+import { countRows } from '../live-lines.js';
 import { whilePrompting } from '../prompting.js';
 import { questionColumns, wrapQuestion } from '../wrap.js';
 import {
   type Answer,
   backAnswer,
+  type Choice,
   type ChoiceQuestion,
   hasNumericLabels,
   type Prompter,
@@ -41,19 +43,44 @@ function fitted({ message, default: proposal }: Question): string {
   return fitsBeside(text, `(${typeof proposal === 'string' ? proposal : 'Y/n'}) `) ? text : `${text}\n `;
 }
 
-/** The screen rows that a menu needs besides its choices, including the line above it. */
-const frameRows = 6;
+/** The rows that a text takes in a prompt. */
+const rowsOf = (text: string): number => countRows(wrapQuestion(text, margin).split('\n'));
 
-function menuOf(question: ChoiceQuestion): Prompt {
+/** The rows that a menu needs besides its choices: the message, an empty line, a description, and the keys. */
+const frameRows = ({ message, choices }: ChoiceQuestion): number =>
+  rowsOf(message) + 2 + Math.max(...choices.map(({ description }) => rowsOf(description)));
+
+/** The rows that are kept free for typing an answer, and for the reason why it is rejected. */
+const typingRows = 10;
+
+/** The most rows that a prompt is expected to take. */
+export const promptRows = (question: Question): number =>
+  question.kind === 'choice'
+    ? frameRows(question) + question.choices.length
+    : rowsOf(`${question.message} ${question.default}`) + typingRows;
+
+/** Formats a line of a menu. A detail is aligned with the others, and shortened to fit. */
+function menuLine({ label, detail }: Choice, { choices }: ChoiceQuestion): string {
+  if (detail === undefined) return label;
+  const labelWidth = Math.max(...choices.map((each) => (each.detail === undefined ? 0 : each.label.length)));
+  const line = `${label.padEnd(labelWidth)}  ${detail}`;
+  const width = questionColumns() - margin - 1;
+  return line.length > width ? `${line.slice(0, width - 1)}…` : line;
+}
+
+/** A menu scrolls if the screen is too small for it, but shows at least this many choices. */
+const minPageSize = 3;
+
+function menuOf(question: ChoiceQuestion, room: number): Prompt {
   const message = wrapQuestion(question.message, margin);
-  const choices = question.choices.map(({ value, label, description }) => ({
-    value,
-    name: label,
-    description: wrapQuestion(description),
+  const choices = question.choices.map((choice) => ({
+    value: choice.value,
+    name: menuLine(choice, question),
+    description: wrapQuestion(choice.description),
     // inquirer shows this text once the choice is selected.
-    short: fitsBeside(message, label) ? label : `\n  ${label}`,
+    short: fitsBeside(message, choice.label) ? choice.label : `\n  ${choice.label}`,
   }));
-  const pageSize = Math.max(7, (process.stderr.rows ?? 24) - frameRows);
+  const pageSize = Math.max(minPageSize, room - frameRows(question));
   const menu = { name, message, default: question.default, pageSize } as const;
   if (!hasNumericLabels(question)) return { type: 'select', ...menu, choices };
   // A select prompt would treat a typed digit as a line number.
@@ -61,7 +88,7 @@ function menuOf(question: ChoiceQuestion): Prompt {
   return { type: 'search', ...menu, source };
 }
 
-function promptOf(question: Question): Prompt {
+function promptOf(question: Question, room: number): Prompt {
   switch (question.kind) {
     case 'text':
       return {
@@ -69,11 +96,11 @@ function promptOf(question: Question): Prompt {
         name,
         message: fitted(question),
         default: question.default,
-        ...(question.isList && { prefill: 'editable' }),
+        ...(question.isList && question.isRepeated && { prefill: 'editable' }),
         validate: validator(question),
       };
     case 'choice':
-      return menuOf(question);
+      return menuOf(question, room);
     case 'yes-no':
       return { type: 'confirm', name, message: fitted(question), default: question.default };
     case 'secret':
@@ -87,9 +114,18 @@ function promptOf(question: Question): Prompt {
   }
 }
 
-/** Runs a prompt, and clears it from the screen if it is aborted. */
-async function prompt(question: Prompt, signal: AbortSignal): Promise<Answer> {
+/** The place of a prompt in a form, which prints the answer itself. */
+interface Placement {
+  /** The most rows that the prompt may take. */
+  readonly room: number;
+  /** Called just before the prompt appears. */
+  readonly drawAbove: () => void;
+}
+
+/** Runs a prompt. Clears it from the screen if it is aborted, or is part of a form. */
+async function prompt(question: Prompt, signal: AbortSignal, placement?: Placement): Promise<Answer> {
   const { createPromptModule } = await import('inquirer');
+  placement?.drawAbove();
   const ask = createPromptModule({ output: process.stderr, signal });
   const builtIn = ask.prompts[question.type] as PromptFunction;
   // inquirer copies its options before a prompt starts, but whether to clear it is only known when it ends.
@@ -97,7 +133,7 @@ async function prompt(question: Prompt, signal: AbortSignal): Promise<Answer> {
     builtIn(config, {
       ...context,
       get clearPromptOnDone() {
-        return signal.aborted;
+        return signal.aborted || placement !== undefined;
       },
     });
   ask.registerPrompt(question.type, clearing);
@@ -125,7 +161,11 @@ async function drainInput(): Promise<void> {
   process.stdin.pause();
 }
 
-async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer> {
+async function askOnScreen(
+  question: Question,
+  mayGoBack: boolean,
+  placement?: Placement,
+): Promise<Answer | typeof backAnswer> {
   if (ignoresTypeAhead) await drainInput();
   const goingBack = new AbortController();
   const { signal } = goingBack;
@@ -141,7 +181,8 @@ async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answ
   if (question.kind === 'text' && question.isList) process.stdin.prependListener('data', onData);
   process.stdin.on('keypress', onKey);
   try {
-    const answer = await prompt(promptOf(question), signal);
+    const room = placement?.room ?? (process.stderr.rows || 24) - 1;
+    const answer = await prompt(promptOf(question, room), signal, placement);
     return typeof answer === 'string' && question.kind !== 'secret' ? (answer + furtherLines).trim() : answer;
   } catch (error) {
     if (signal.aborted) return backAnswer;
@@ -158,22 +199,35 @@ const cancelled = (cause: unknown): WizardError =>
   new WizardError('cancelled', 'cancelled', { hint: 'the same command asks again', cause, atPrompt: true });
 
 /** Prompts with inquirer, or line by line in plain mode. Secrets always use inquirer, which hides the input. */
-async function askOnce(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer> {
+async function askOnce(
+  question: Question,
+  mayGoBack: boolean,
+  placement?: Placement,
+): Promise<Answer | typeof backAnswer> {
   const plain = usesPlainPrompts() && question.kind !== 'secret';
   try {
-    return await whilePrompting(() => (plain ? askWithPlainPrompt : askOnScreen)(question, mayGoBack));
+    return await whilePrompting(() =>
+      plain ? askWithPlainPrompt(question, mayGoBack) : askOnScreen(question, mayGoBack, placement),
+    );
   } catch (error) {
     if (!isExit(error) && !(error instanceof EndOfInputError)) throw error;
     throw cancelled(error);
   }
 }
 
-export const prompter: Prompter = {
-  ask: (question, mayGoBack) =>
-    question.kind === 'choice' && question.shown !== undefined
-      ? askInTwoMenus(askOnce, question, mayGoBack)
-      : askOnce(question, mayGoBack),
-};
+/** Asks a question, in a form if it has a placement. */
+export function askBelow(
+  question: Question,
+  mayGoBack: boolean,
+  placement?: Placement,
+): Promise<Answer | typeof backAnswer> {
+  const ask: Prompter['ask'] = (each, isReversible) => askOnce(each, isReversible, placement);
+  return question.kind === 'choice' && question.shown !== undefined
+    ? askInTwoMenus(ask, question, mayGoBack)
+    : ask(question, mayGoBack);
+}
+
+export const prompter: Prompter = { ask: (question, mayGoBack) => askBelow(question, mayGoBack) };
 
 const askOne = (question: Question): Promise<Answer | typeof backAnswer> => prompter.ask(question, false);
 

@@ -2,11 +2,14 @@
 
 import { renderCommand } from '../../errors/hints.js';
 import type { Terminal } from '../terminal.js';
-import { prompter } from './ask.js';
+import type { Form } from './form.js';
 import { type Answer, type Answers, backAnswer, type Question, withDefaultAnswer } from './question.js';
 
+/** The words of a command, after `quorate`. */
+export type Words = readonly string[];
+
 export interface Dialogue {
-  /** Asked in this order. */
+  /** Asked in this order, except those whose default is assumed. */
   readonly questions: readonly Question[];
   /** Further questions, which depend on the answers so far. */
   readonly followUps?: (answers: Answers) => readonly Question[];
@@ -14,42 +17,58 @@ export interface Dialogue {
   readonly skips?: (id: string, answers: Answers) => boolean;
   /** Who asks for confirmation: the dialogue, or the command itself. None is needed for commands that only read. */
   readonly confirmation: 'here' | 'by the command' | 'not needed';
-  /** The words of the command, after `quorate`. */
-  readonly command: (answers: Answers) => readonly string[];
+  /** A command that has to run first, if the answers need one. */
+  readonly preparation?: (answers: Answers) => Words | undefined;
+  readonly command: (answers: Answers) => Words;
 }
 
-const confirmation: Question = { kind: 'yes-no', id: 'run', message: 'Run it?', default: true };
+const confirmation: Question = { kind: 'yes-no', id: 'confirmation', message: 'Run it?', default: true };
 
 const questionsOf = ({ questions, followUps, skips }: Dialogue, answers: Answers): readonly Question[] =>
-  [...questions, ...(followUps?.(answers) ?? [])].filter(({ id }) => skips?.(id, answers) !== true);
+  [...questions, ...(followUps?.(answers) ?? [])].filter(
+    ({ id, assumed }) => assumed !== true && skips?.(id, answers) !== true,
+  );
+
+interface Asking {
+  readonly terminal: Terminal;
+  /** It is closed once the commands are confirmed. */
+  readonly form: Form;
+  /** The default answers, which are updated in place. */
+  readonly answers?: Record<string, Answer>;
+  /** The index of the question to begin with. */
+  readonly first?: number;
+}
 
 /**
- * Asks the questions, and prints the command, so that the user can run it directly next time. If the user declines it,
- * the questions are repeated with the answers as defaults.
- * @param answers - The default answers, which are updated in place.
- * @param first - The index of the question to begin with.
- * @returns The command's arguments, or `backAnswer` if the user goes back from the first question.
+ * Asks the questions, and prints the commands, so that the user can run them directly next time. If the user declines
+ * them, the questions are repeated with the answers as defaults.
+ * @returns The commands to run, or `backAnswer` if the user goes back from the first question.
  * @throws {@link WizardError} `cancelled` if the user cancels a prompt.
  */
-export async function askForCommand(
-  terminal: Terminal,
+export async function askForCommands(
   dialogue: Dialogue,
-  answers: Record<string, Answer> = {},
-  first = 0,
-): Promise<readonly string[] | typeof backAnswer> {
+  { terminal, form, answers = {}, first = 0 }: Asking,
+): Promise<readonly Words[] | typeof backAnswer> {
   for (let at = first; at >= 0; ) {
     const questions = questionsOf(dialogue, answers);
     const question = questions[at];
     if (question !== undefined) {
-      const answer = await prompter.ask(withDefaultAnswer(question, answers[question.id]), true);
+      const answer = await form.ask(withDefaultAnswer(question, answers[question.id]), true);
       if (answer !== backAnswer) answers[question.id] = answer;
       at += answer === backAnswer ? -1 : 1;
       continue;
     }
-    const words = dialogue.command(answers);
-    terminal.sayCommands(renderCommand(words));
-    const run = dialogue.confirmation === 'here' ? await prompter.ask(confirmation, true) : true;
-    if (run === true) return words;
+    const commands = [dialogue.preparation?.(answers), dialogue.command(answers)].filter(
+      (words) => words !== undefined,
+    );
+    const printCommands = (): void => terminal.sayCommands(commands.map(renderCommand).join('\n'));
+    const asks = dialogue.confirmation === 'here';
+    const run = asks ? await form.ask(confirmation, true, printCommands) : true;
+    if (run === true) {
+      form.close();
+      if (!asks) printCommands();
+      return commands;
+    }
     at = run === backAnswer || questions.length === 0 ? questions.length - 1 : 0;
   }
   return backAnswer;

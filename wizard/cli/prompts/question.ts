@@ -24,13 +24,19 @@ export interface TextQuestion extends Asked {
    * Whether the answer is a list. It may then be pasted as several lines, and an earlier answer can be edited in place.
    */
   readonly isList?: true;
+  /** Whether the default is an earlier answer, and not a proposal. */
+  readonly isRepeated?: true;
   check(value: string): Promise<Finding | undefined>;
+  /** Returns what the user should know about an answer that is valid, but may not be what they meant. */
+  readonly remark?: (value: string) => string | undefined;
 }
 
 export interface Choice {
   readonly value: string;
   readonly label: string;
   readonly description: string;
+  /** What the choice currently stands for. It is shown in a column beside the label. */
+  readonly detail?: string;
   /**
    * The ids of questions to ask again. If set, selecting this choice records no answer, and failed checks are repeated.
    */
@@ -62,8 +68,11 @@ interface SecretQuestion extends Asked {
 export type Question = TextQuestion | ChoiceQuestion | YesNoQuestion | SecretQuestion;
 
 /** The question with an earlier answer as its default. */
-export const withDefaultAnswer = (question: Question, said: Answer | undefined): Question =>
-  said === undefined || question.kind === 'secret' ? question : ({ ...question, default: said } as Question);
+export function withDefaultAnswer(question: Question, said: Answer | undefined): Question {
+  if (said === undefined || question.kind === 'secret') return question;
+  if (question.kind === 'text') return { ...question, default: String(said), isRepeated: true };
+  return { ...question, default: said } as Question;
+}
 
 /**
  * Whether any label begins with a digit. If so, a typed digit is matched against the labels instead of selecting a line
@@ -71,6 +80,14 @@ export const withDefaultAnswer = (question: Question, said: Answer | undefined):
  */
 export const hasNumericLabels = ({ choices }: ChoiceQuestion): boolean =>
   choices.some(({ label }) => /^\d/.test(label));
+
+/** An answer as it is shown to the user. */
+export function describeAnswer(question: Question, answer: Answer | undefined): string {
+  if (question.kind === 'secret') return answer === '' ? 'generated' : 'as typed';
+  if (question.kind === 'yes-no') return answer === true ? 'yes' : 'no';
+  if (question.kind === 'text') return String(answer);
+  return question.choices.find(({ value }) => value === answer)?.label ?? String(answer);
+}
 
 export const textAnswer = (answers: Answers, id: string, otherwise = ''): string => {
   const answer = answers[id];
@@ -111,11 +128,9 @@ export const createTextQuestion = (
   check: async (value) => findingOf(value) ?? invisibleFinding(value),
 });
 
-export const createChoiceQuestion = (
-  id: string,
-  message: string,
-  choices: readonly (readonly [value: string, label: string, description: string])[],
-): ChoiceQuestion => ({
+export type ChoiceRow = readonly [value: string, label: string, description: string];
+
+export const createChoiceQuestion = (id: string, message: string, choices: readonly ChoiceRow[]): ChoiceQuestion => ({
   kind: 'choice',
   id,
   message,

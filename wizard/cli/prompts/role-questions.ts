@@ -1,10 +1,9 @@
-import { formatPermissions } from '../../access/format-keys.js';
-import { fromPlanPermission, toEffectivePermissions } from '../../client/permissions.js';
+import { formatPlanPermissions } from '../../access/format-access.js';
+import type { Finding } from '../../errors/finding.js';
 import { type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
 import { type ChoiceQuestion, createChoiceQuestion, createTextQuestion } from './question.js';
 
-export const grantsOf = ({ permissions }: Role): string =>
-  formatPermissions(toEffectivePermissions(permissions.map(fromPlanPermission))).join(', ') || 'no permissions yet';
+export const grantsOf = ({ permissions }: Role): string => formatPlanPermissions(permissions);
 
 export const roleQuestion = ({ access }: Plan): ChoiceQuestion =>
   createChoiceQuestion('role', 'Role', [
@@ -12,8 +11,9 @@ export const roleQuestion = ({ access }: Plan): ChoiceQuestion =>
     [rootUserAndRole, rootUserAndRole, 'everything, including users, roles and members'],
   ]);
 
-export const prefixQuestion = createTextQuestion('prefix', 'Key prefix', '/shop/', (prefix) =>
+export const wildcardFinding = (prefix: string): Finding | undefined =>
   prefix.includes('*')
     ? { what: 'etcd has no wildcards', hint: 'a prefix covers all keys that begin with it' }
-    : undefined,
-);
+    : undefined;
+
+export const prefixQuestion = createTextQuestion('prefix', 'Key prefix', '/shop/', wildcardFinding);

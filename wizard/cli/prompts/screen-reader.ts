@@ -35,7 +35,8 @@ const say = (line: string): boolean => process.stderr.write(`${wrapQuestion(line
 function menuLines(question: ChoiceQuestion): readonly string[] {
   const numbered = !hasNumericLabels(question);
   return question.choices.map(
-    ({ label, description }, at) => `${numbered ? `${at + 1}: ` : ''}${label}${description && `, ${description}`}`,
+    ({ label, detail, description }, at) =>
+      (numbered ? `${at + 1}: ` : '') + [label, detail, description].filter(Boolean).join(', '),
   );
 }
 

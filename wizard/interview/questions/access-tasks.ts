@@ -1,4 +1,10 @@
-import { additionDialogue, endDateQuestion, invitationDialogue } from '../../cli/prompts/new-user.js';
+import { checkNewRoleName, endDateQuestion } from '../../cli/prompts/new-users.js';
+import {
+  answeredPermissions,
+  permissionChoices,
+  permissionQuestions,
+  permissionWords,
+} from '../../cli/prompts/permission-questions.js';
 import {
   type Answers,
   createChoiceQuestion,
@@ -6,18 +12,18 @@ import {
   type Question,
   textAnswer,
 } from '../../cli/prompts/question.js';
-import { grantsOf, prefixQuestion, roleQuestion } from '../../cli/prompts/role-questions.js';
-import { withRole } from '../../plan/edit-text.js';
+import { grantsOf, roleQuestion } from '../../cli/prompts/role-questions.js';
+import { additionDialogue, invitationDialogue } from '../../cli/prompts/user-dialogues.js';
 import { type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
-import { checkPathExists, type MenuTask, pathAnswer, validatePlanEdit } from './task.js';
+import { checkPathExists, commandTask, type MenuTask, pathAnswer } from './task.js';
 
 // The wizard's tasks for users and roles.
 
 export const additionTask = (plan: Plan): MenuTask => ({
   id: 'new-user',
-  label: 'add a user',
-  description: 'with a client kit to hand over: certificate, key and settings',
+  label: 'add users',
+  description: 'with their role, and a client kit each: certificate, key and settings',
   ...additionDialogue(plan),
 });
 
@@ -28,30 +34,44 @@ const userQuestion = (users: readonly User[]): Question =>
     users.map(({ name, roles }) => [name, name, roles.join(', ')]),
   );
 
+const series = { id: 'permission', firstId: 'access' };
+
+/** The questions for any number of permissions, which follow those of a task. */
+const permissionFollowUps = (answers: Answers, message: string): readonly Question[] => [
+  createChoiceQuestion(series.firstId, message, permissionChoices),
+  ...permissionQuestions(answers, series),
+];
+
+const permissionOptions = (answers: Answers): readonly string[] =>
+  permissionWords(answeredPermissions(answers, series));
+
+/** Creates a task that gives or revokes permissions, as in `user grant NAME --read=PREFIX`. */
+const permissionTask = (
+  words: readonly [noun: string, verb: string],
+  label: string,
+  description: string,
+  subject: Question,
+): MenuTask => ({
+  id: words.join('-'),
+  label,
+  description,
+  questions: [subject],
+  followUps: (answers) =>
+    permissionFollowUps(answers, words[1] === 'revoke' ? 'Which permission?' : 'What may they do?'),
+  confirmation: 'here',
+  command: (answers) => [...words, textAnswer(answers, 'name'), ...permissionOptions(answers)],
+});
+
 function prefixTasks(users: readonly User[]): readonly MenuTask[] {
-  const questions = [userQuestion(users), accessQuestion, prefixQuestion];
-  const common = { description: "no other user's access changes", confirmation: 'here' } as const;
-  const wordsOf = (verb: string, answers: Answers): string[] => [
-    'user',
-    verb,
-    textAnswer(answers, 'name'),
-    ...permissionWords(answers),
-  ];
+  const description = "no other user's access changes";
+  const granting = permissionTask(['user', 'grant'], 'give a user a prefix', description, userQuestion(users));
   return [
     {
-      id: 'grant-prefix',
-      label: 'give a user a prefix',
-      ...common,
-      questions: [...questions, endDateQuestion('until')],
-      command: (answers) => [...wordsOf('grant', answers), `--until=${answers.until}`],
+      ...granting,
+      followUps: (answers) => [...(granting.followUps?.(answers) ?? []), endDateQuestion('until')],
+      command: (answers) => [...granting.command(answers), `--until=${answers.until}`],
     },
-    {
-      id: 'revoke-prefix',
-      label: 'revoke a prefix from a user',
-      ...common,
-      questions,
-      command: (answers) => wordsOf('revoke', answers),
-    },
+    permissionTask(['user', 'revoke'], 'revoke a prefix from a user', description, userQuestion(users)),
   ];
 }
 
@@ -80,20 +100,32 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
     confirmation: 'by the command',
     command: ({ name }) => ['user', 'remove', String(name)],
   };
-  return users.length === 0
-    ? [invitation, adding, approval]
-    : [invitation, adding, approval, ...prefixTasks(users), removal];
+  const listing = commandTask('list the users', 'with their roles', ['user', 'list']);
+  const showing: MenuTask = {
+    id: 'show-user',
+    label: 'show a user',
+    description: 'their roles, permissions and certificates',
+    questions: [userQuestion(users)],
+    confirmation: 'not needed',
+    command: ({ name }) => ['user', 'show', String(name)],
+  };
+  const forAnyCluster = [adding, invitation, approval, listing];
+  return users.length === 0 ? forAnyCluster : [...forAnyCluster, showing, ...prefixTasks(users), removal];
 }
 
-const accessQuestion = createChoiceQuestion('access', 'Access', [
-  ['readwrite', 'read and write', 'the usual choice for an application'],
-  ['read', 'read', 'including watches'],
-  ['write', 'write', 'without seeing the values'],
-]);
-
-const permissionWords = (answers: Answers): string[] => [
-  `--${textAnswer(answers, 'access')}=${textAnswer(answers, 'prefix')}`,
-];
+/** The tasks that replace or revoke a user's credentials. */
+export function credentialTasks(plan: Plan): readonly MenuTask[] {
+  const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
+  const revocation: MenuTask = {
+    id: 'revoke-certificates',
+    label: 'revoke a leaked kit',
+    description: "revokes the user's certificates, and replaces their password",
+    questions: [userQuestion(users)],
+    confirmation: 'by the command',
+    command: ({ name }) => ['cert', 'revoke', String(name), '--reason', 'key-compromise'],
+  };
+  return users.length === 0 ? [] : [revocation];
+}
 
 function grantTasks(plan: Plan): readonly MenuTask[] {
   const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
@@ -128,66 +160,44 @@ function grantTasks(plan: Plan): readonly MenuTask[] {
 
 export function roleTasks(plan: Plan): readonly MenuTask[] {
   const { roles } = plan.access;
-  const nameQuestion = (proposal: string) =>
-    createTextQuestion('name', 'Role name', proposal, (name) =>
-      validatePlanEdit(plan, (source) => withRole(source, { name, permissions: [] })),
-    );
+  const nameQuestion = (proposal: string): Question =>
+    createTextQuestion('name', 'Name of the role:', proposal, (name) => checkNewRoleName(roles, name));
   const existing = createChoiceQuestion(
     'name',
     'Role',
     roles.map((role) => [role.name, role.name, grantsOf(role)]),
   );
-  const task = (
-    id: string,
-    label: string,
-    description: string,
-    questions: readonly Question[],
-    more: (answers: Answers) => string[],
-  ): MenuTask => ({
-    id: `role-${id}`,
-    label,
-    description,
-    questions,
-    confirmation: 'here',
-    command: (answers) => ['role', id.replace(/-.*/, ''), textAnswer(answers, 'name'), ...more(answers)],
-  });
   const preset = createChoiceQuestion(
     'preset',
     'For',
     Object.entries(rolePresets).map(([name, { summary }]) => [name, name, summary]),
   );
+  const fromPreset: MenuTask = {
+    id: 'role-add-preset',
+    label: 'add a role from a preset',
+    description: 'read-only, or for Patroni, CoreDNS or Traefik',
+    questions: [preset],
+    followUps: (answers) => [nameQuestion(textAnswer(answers, 'preset'))],
+    confirmation: 'here',
+    command: (answers) => ['role', 'add', textAnswer(answers, 'name'), '--preset', textAnswer(answers, 'preset')],
+  };
+  const removal: MenuTask = {
+    id: 'role-remove',
+    label: 'remove a role',
+    description: 'only if no user has it',
+    questions: [existing],
+    confirmation: 'here',
+    command: (answers) => ['role', 'remove', textAnswer(answers, 'name')],
+  };
   const changes = [
-    task(
-      'grant',
-      'add a permission to a role',
-      'for every user with the role',
-      [existing, accessQuestion, prefixQuestion],
-      permissionWords,
-    ),
-    task(
-      'revoke',
-      'revoke a permission from a role',
-      'for every user with the role',
-      [existing, accessQuestion, prefixQuestion],
-      permissionWords,
-    ),
-    task('remove', 'remove a role', 'only if no user has it', [existing], () => []),
+    permissionTask(['role', 'grant'], 'add a permission to a role', 'for every user with the role', existing),
+    permissionTask(['role', 'revoke'], 'revoke a permission from a role', 'for every user with the role', existing),
+    removal,
   ];
   return [
-    task(
-      'add',
-      'add a role',
-      'for the keys with a prefix',
-      [nameQuestion('shop'), accessQuestion, prefixQuestion],
-      permissionWords,
-    ),
-    task(
-      'add-preset',
-      'add a role from a preset',
-      'read-only, or for Patroni, CoreDNS or Traefik',
-      [preset, nameQuestion('reader')],
-      (answers) => ['--preset', textAnswer(answers, 'preset')],
-    ),
+    commandTask('list the roles', 'with their permissions and users', ['role', 'list']),
+    permissionTask(['role', 'add'], 'add a role', 'with one or more permissions', nameQuestion('')),
+    fromPreset,
     ...grantTasks(plan),
     ...(roles.length === 0 ? [] : changes),
   ];

@@ -1,30 +1,23 @@
 import { parseMemberLine } from '../../cli/prompts/member-line.js';
-import { existingRolePrefix } from '../../cli/prompts/new-user.js';
 import { type Answers, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
 import { newEtcdImage } from '../../engine/etcd-versions.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { usageError } from '../../errors/usage.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
-import { applicationAccess, applicationNames } from '../../plan/applications.js';
 import { editedValue } from '../../plan/field-edits.js';
 import { defaultKubernetes, podMember } from '../../plan/kubernetes-schema.js';
 import { type ParsedPlan, parsePlan } from '../../plan/parse.js';
-import { defaultPlan, type NewMember, type Plan, type User } from '../../plan/plan.js';
+import { defaultPlan, type NewMember, type Plan } from '../../plan/plan.js';
 import { addressFields } from '../../plan/server-addresses.js';
 import { parseServerList, type ServerList } from '../../plan/server-list.js';
-import { endDatesOf, noEndDate, resolveEndDate } from '../../plan/until.js';
-import { accessTypes, defaultPki, planVersion } from '../../plan/values.js';
+import { defaultPki, planVersion } from '../../plan/values.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
 import { chosenPorts, localAddress, localPeerFields, portalFields } from './addresses.js';
 import { applyAnswerEdits, editsFromAnswers, expandHome } from './answer-edits.js';
+import { accessOf } from './user-groups.js';
 
 // Converts answers to a plan, using the plan's own parser.
-
-const maxUsers = 100;
-
-/** The answer that means "no user". */
-export const noUserAnswer = '-';
 
 /** The answer that selects the default release of etcd or Node.js, as if `--etcd` or `--node` were omitted. */
 export const automaticRelease = 'automatic';
@@ -79,67 +72,6 @@ export function releaseFromAnswers(answers: Answers): ReleaseOptions {
 }
 
 const indexesUpTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
-
-interface UserAnswers {
-  readonly name: string;
-  readonly access: string;
-  readonly prefix: string;
-  readonly until: string;
-  readonly password: boolean;
-}
-
-/** The users named so far, in order. */
-export function answeredUsers(answers: Answers): readonly UserAnswers[] {
-  const named = indexesUpTo(maxUsers).map((index) => ({
-    index,
-    name: textAnswer(answers, `user${index}Name`, noUserAnswer),
-  }));
-  const end = named.findIndex(({ name }) => name === noUserAnswer);
-  return named.slice(0, end).map(({ index, name }) => ({
-    name,
-    access: textAnswer(answers, `user${index}Access`, 'read'),
-    prefix: textAnswer(answers, `user${index}Prefix`, '/'),
-    until: textAnswer(answers, `user${index}Until`, noEndDate),
-    password: answers[`user${index}Password`] === true,
-  }));
-}
-
-const roleNames: Readonly<Record<string, string>> = { readwrite: 'writer', read: 'reader' };
-
-/** Whether the user at `index` (from 1) is the default user `app`, whose questions are answered without prompting. */
-export const isDefaultUser = ({ purpose }: Answers, index: number): boolean => index === 1 && purpose === 'app';
-
-/**
- * Builds the plan's `access` section: the application's user and role, then each further user. A user gets a new role
- * unless an existing one was chosen.
- */
-export function accessOf(answers: Answers, users = answeredUsers(answers)): Plan['access'] {
-  const application = applicationNames.find((name) => name === answers.purpose);
-  const first = application === undefined ? { roles: [], users: [] } : applicationAccess(application);
-  const roleOf = ({ name, access }: UserAnswers): string =>
-    access in roleNames ? `${name}-${roleNames[access]}` : access.replace(existingRolePrefix, '');
-  // The default user's role has no owner, because it is also meant for users who are added later.
-  const roles = users.flatMap((user, at) =>
-    accessTypes
-      .filter((access) => access === user.access)
-      .map((access) => ({
-        name: roleOf(user),
-        ...(!isDefaultUser(answers, at + 1) && { owner: user.name }),
-        permissions: [{ access, prefix: user.prefix }],
-      })),
-  );
-  const entryOf = (user: UserAnswers): User => {
-    const held = [roleOf(user)];
-    const until = resolveEndDate('the end date', user.until, new Date());
-    return { name: user.name, roles: held, ...(until && { until: endDatesOf(held, until) }), password: user.password };
-  };
-  const all = [...first.users, ...users.map(entryOf)];
-  return {
-    roles: [...first.roles, ...roles],
-    // Only the first user, the application, gets a long-lived certificate. The others may be people.
-    users: all.map((user, at) => (at === 0 && answers.validity === 'long' ? { ...user, longLived: true } : user)),
-  };
-}
 
 function membersOf(answers: Answers, facts: readonly ServerFacts[]): readonly NewMember[] {
   const servers = serverList(answers)?.servers ?? [];
@@ -224,16 +156,6 @@ function refuseContradictions({ cluster }: Plan, answers: Answers): void {
         `cluster.${field}=${edited} contradicts the other answers, which give ${answered}`,
         'omit one of them',
       );
-}
-
-/** Returns the passwords that were entered in the wizard, by user name. */
-export function chosenPasswords(answers: Answers): ReadonlyMap<string, string> {
-  return new Map(
-    answeredUsers(answers).flatMap(({ name, password }, index) => {
-      const secret = textAnswer(answers, `user${index + 1}Secret`);
-      return password && secret !== '' ? [[name, secret] as const] : [];
-    }),
-  );
 }
 
 /** Returns the first error in the plan that the answers describe, or undefined if it is valid. */

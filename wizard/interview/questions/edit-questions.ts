@@ -4,7 +4,7 @@ import { type Answers, invisibleFinding, type TextQuestion } from '../../cli/pro
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { firstMistake } from '../../plan/typed-edits.js';
-import { type EditId, hasAnswer, noEditAnswer } from './answer-edits.js';
+import { type EditId, noEditAnswer } from './answer-edits.js';
 import { chosenRunMode, planFromAnswers } from './answers.js';
 
 const maxAnswerLength = 16_384;
@@ -19,10 +19,6 @@ const texts: Readonly<Record<EditId, readonly [message: string, example: string]
   fields: ['Other fields of the plan', 'pki.certDays=90 upkeep.backups.keep=30'],
   accessFields: ['Other fields of users and roles', 'access.users.app.keyType=rsa-2048'],
 };
-
-/** Whether "Change something" hides this question. To keep the list short, a few appear only if they have an answer. */
-export const isUnlisted = (answers: Answers, id: string): boolean =>
-  ['port', 'keyType', 'fields', 'accessFields'].includes(id) && !hasAnswer(answers, id);
 
 function checkEdits(answers: Answers): Finding | undefined {
   try {

@@ -19,18 +19,39 @@ export interface InterviewState {
   readonly open: Question | undefined;
 }
 
-/** Asks the questions in order. The user can go back one question, or jump to any earlier one. */
+/** A change of the answers, after all questions were answered. */
+export interface Change {
+  /** Selects the questions to ask again, or for the first time if their default was assumed. */
+  readonly reopens?: (id: string) => boolean;
+  /** Answers to set without asking. */
+  readonly answers?: Answers;
+  /** Adjusts each question that is asked. */
+  readonly adapt?: (question: Question) => Question;
+}
+
+/** What decides the next question. */
+interface Progress {
+  readonly known: Answers;
+  /** Whether a question is asked even though its default could be assumed. */
+  readonly isReopened: (id: string) => boolean;
+}
+
+const reopening = ({ known, isReopened }: Progress, reopens: (id: string) => boolean): Progress => ({
+  known: Object.fromEntries(Object.entries(known).filter(([id]) => !reopens(id))),
+  isReopened: (id) => reopens(id) || isReopened(id),
+});
+
+/** Asks the questions in order. The user can go back one question, or change any answer at the end. */
 export class Interview {
   readonly #prompter: Prompter;
   readonly #surroundings: InterviewEnvironment;
   /** Every answer given so far, including withdrawn ones. Each becomes the default if its question is asked again. */
-  readonly #said: Record<string, Answer>;
-  readonly #reopened = new Set<string>();
-  #known: Answers;
+  #said: Record<string, Answer>;
+  #progress: Progress;
 
   /** @param given - Answers from the command line. */
   constructor(prompter: Prompter, surroundings: InterviewEnvironment, given: Answers = {}) {
-    this.#known = given;
+    this.#progress = { known: given, isReopened: () => false };
     this.#said = { ...given };
     this.#prompter = prompter;
     this.#surroundings = surroundings;
@@ -42,19 +63,49 @@ export class Interview {
    */
   async finish(): Promise<InterviewState> {
     for (;;) {
-      const state = await walk(this.#known, this.#surroundings, this.#reopened);
+      const state = await walk(this.#progress, this.#surroundings);
       if (state.open === undefined) return state;
-      const last = state.answered.findLast(({ id }) => this.#known[id] !== undefined);
-      const isAnswered = await this.ask(state.open, last !== undefined);
+      const last = state.answered.findLast(({ id }) => this.#progress.known[id] !== undefined);
+      const isAnswered = await this.#ask(state.open, last !== undefined);
       if (!isAnswered && last !== undefined) this.reopen(last.id);
     }
   }
 
   /**
-   * Asks one question, which may have an answer already.
-   * @returns False if the user went back, which keeps that answer.
+   * Asks the reopened questions, and those that follow from the new answers. Going back undoes one answer at a time.
+   * @returns False if the user went back from the first question, which abandons the change.
    */
-  async ask(question: Question, mayGoBack = true): Promise<boolean> {
+  async change({ reopens = () => false, answers = {}, adapt = (question) => question }: Change): Promise<boolean> {
+    const before = this.#progress;
+    const saidBefore = { ...this.#said };
+    const undo: Progress[] = [];
+    this.#progress = reopening({ ...before, known: { ...before.known, ...answers } }, reopens);
+    for (;;) {
+      const current = this.#progress;
+      const { open } = await walk(current, this.#surroundings);
+      if (open === undefined) {
+        this.#progress = { known: current.known, isReopened: before.isReopened };
+        return true;
+      }
+      if (await this.#ask(adapt(open), true)) {
+        undo.push(current);
+        continue;
+      }
+      const previous = undo.pop();
+      this.#progress = previous ?? before;
+      if (previous !== undefined) continue;
+      this.#said = saidBefore;
+      return false;
+    }
+  }
+
+  /** Marks a question to be asked again, or for the first time if its default was assumed. */
+  reopen(id: string): void {
+    this.#progress = reopening(this.#progress, (each) => each === id);
+  }
+
+  /** Returns false if the user went back. */
+  async #ask(question: Question, mayGoBack: boolean): Promise<boolean> {
     const answer = await this.#prompter.ask(withDefaultAnswer(question, this.#said[question.id]), mayGoBack);
     if (answer === backAnswer) return false;
     const { reopens } = (question.kind === 'choice' && question.choices.find(({ value }) => value === answer)) || {};
@@ -66,15 +117,9 @@ export class Interview {
     return true;
   }
 
-  /** Marks a question to be asked again, or for the first time if its default was assumed. */
-  reopen(id: string): void {
-    this.#known = Object.fromEntries(Object.entries(this.#known).filter(([known]) => known !== id));
-    this.#reopened.add(id);
-  }
-
   #learn(id: string, answer: Answer): void {
     this.#said[id] = answer;
-    this.#known = { ...this.#known, [id]: answer };
+    this.#progress = { ...this.#progress, known: { ...this.#progress.known, [id]: answer } };
   }
 }
 
@@ -90,19 +135,14 @@ async function fits(question: Question, answer: Answer): Promise<boolean> {
  * Replays the known answers, up to the first question that has to be asked. Changing an answer may remove later
  * questions, whose answers are then dropped, or invalidate their answers, which are then asked for again. All other
  * answers are kept.
- * @param reopened - The ids of questions to ask even though their default could be assumed.
  */
-async function walk(
-  known: Answers,
-  surroundings: InterviewEnvironment,
-  reopened: ReadonlySet<string>,
-): Promise<InterviewState> {
+async function walk({ known, isReopened }: Progress, surroundings: InterviewEnvironment): Promise<InterviewState> {
   const answered: Question[] = [];
   let answers: Answers = {};
   for (;;) {
     const open = await nextQuestion(answers, surroundings);
     if (open === undefined) return { answered, answers, open };
-    const assumed = open.assumed === true && !reopened.has(open.id) ? open.default : undefined;
+    const assumed = open.assumed === true && !isReopened(open.id) ? open.default : undefined;
     const answer = known[open.id] ?? assumed;
     if (answer === undefined || !(await fits(open, answer))) return { answered, answers, open };
     answered.push(open);

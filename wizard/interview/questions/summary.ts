@@ -1,7 +1,6 @@
-import { formatPermissions } from '../../access/format-keys.js';
+import { formatUserAccess } from '../../access/format-access.js';
 import type { Fact } from '../../cli/layout.js';
 import { printMemberLine } from '../../cli/prompts/member-line.js';
-import { fromPlanPermission, toEffectivePermissions } from '../../client/permissions.js';
 import {
   backupSettings,
   type EngineName,
@@ -11,10 +10,7 @@ import {
   type Plan,
   quorumSize,
   type RunMode,
-  rootUserAndRole,
-  type User,
 } from '../../plan/plan.js';
-import { formatEndDate } from '../../plan/until.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../util/format.js';
@@ -29,23 +25,38 @@ const runModeNames: Readonly<Record<RunMode, string>> = {
   external: 'run by another tool',
 };
 
-/** The most users that the summary lists. More would scroll the following prompt off the screen. */
-const maxUsersShown = 5;
+/** The most lines of users that the summary has. More would scroll it off the screen. */
+const maxUserLines = 5;
+const maxNamesInLine = 8;
 
-function permissionsOf({ access }: Plan, { roles }: User): string {
-  if (roles.includes(rootUserAndRole)) return 'everything';
-  const permissions = access.roles.filter(({ name }) => roles.includes(name)).flatMap((role) => role.permissions);
-  return formatPermissions(toEffectivePermissions(permissions.map(fromPlanPermission))).join(', ') || 'no permissions';
-}
-
-function endOf({ roles, until = {} }: User): string {
-  const [date] = Object.values(until);
-  return date === undefined || roles.length > 1 ? '' : `; until ${formatEndDate(date)}`;
+/** Returns a line for each kind of access, with the users who have it. */
+function userLines(plan: Plan): readonly string[] {
+  const namesByAccess = new Map<string, string[]>();
+  for (const user of plan.access.users) {
+    const access = formatUserAccess(plan, user);
+    namesByAccess.set(access, [...(namesByAccess.get(access) ?? []), user.name]);
+  }
+  const groups = [...namesByAccess];
+  const lines = groups.slice(0, maxUserLines).map(([access, names]) => {
+    const more = names.length > maxNamesInLine ? ` and ${names.length - maxNamesInLine} more` : '';
+    return `${names.slice(0, maxNamesInLine).join(', ')}${more}: ${access}`;
+  });
+  const omitted = groups.slice(maxUserLines).flatMap(([, names]) => names).length;
+  if (omitted > 0) return [...lines, `and ${pluralize(omitted, 'more user')}`];
+  return lines.length === 0 ? ['only root'] : lines;
 }
 
 function memberLine(member: Member): string {
   const login = member.local ? ', this machine' : member.ssh === undefined ? '' : `, ssh ${member.ssh}`;
   return printMemberLine(member) + login;
+}
+
+/** Members that need no explanation share a line, so that the summary fits a small screen. */
+function memberLines({ members }: Plan): readonly string[] {
+  const isUsual = ({ clientPort, peerPort, local, ssh }: Member): boolean =>
+    clientPort === 2379 && peerPort === 2380 && !local && ssh === undefined;
+  if (members.length === 1 || !members.every(isUsual)) return members.map(memberLine);
+  return [members.map(({ name, host }) => `${name} ${host}`).join(', ')];
 }
 
 function backupFacts(plan: Plan): readonly Fact[] {
@@ -59,24 +70,16 @@ function backupFacts(plan: Plan): readonly Fact[] {
 
 /** Summarizes a new cluster in a few lines, for the user to confirm. */
 export function summarizePlan(plan: Plan): readonly Fact[] {
-  const { cluster, members, access } = plan;
-  const more = access.users.length - maxUsersShown;
+  const { cluster, members } = plan;
   const tolerated = members.length - quorumSize(members.length);
   const size = `${pluralize(members.length, 'member')} ${runModeNames[cluster.run]}`;
   const tolerance = runtimeFor(plan).layout.sharesAddresses
     ? ''
     : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
-  const users = access.users
-    .slice(0, maxUsersShown)
-    .map((user) => `${user.name}: ${permissionsOf(plan, user)}${endOf(user)}`);
   return [
     ['Cluster', `${cluster.name}: ${engineLabels[cluster.engine]}, ${size}${tolerance}`],
-    ['Members', ...members.map(memberLine)],
-    [
-      'Users',
-      ...(users.length === 0 ? ['only root'] : users),
-      ...(more > 0 ? [`and ${pluralize(more, 'more user')}`] : []),
-    ],
+    ['Members', ...memberLines(plan)],
+    ['Users', ...userLines(plan)],
     ...backupFacts(plan),
   ];
 }

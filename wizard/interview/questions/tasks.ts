@@ -1,14 +1,15 @@
 import { join } from 'node:path';
 import { parseMemberLine } from '../../cli/prompts/member-line.js';
 import { canDeployOverSsh, runsLocally } from '../../cli/prompts/offers.js';
-import { createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
+import { type ChoiceRow, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
 import { membersFolder } from '../../dir/layout.js';
 import type { RotationStage } from '../../dir/rotation-stage.js';
 import type { Finding } from '../../errors/finding.js';
 import { withMember } from '../../plan/edit-text.js';
 import { nextMemberName, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { roleTasks, userTasks } from './access-tasks.js';
+import { credentialTasks, roleTasks, userTasks } from './access-tasks.js';
+import { settingTasks } from './setting-tasks.js';
 import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer, validatePlanEdit } from './task.js';
 
 // The menu's tasks for an existing cluster. Each runs a command that the user could also type.
@@ -70,7 +71,7 @@ function memberTasks(plan: Plan): readonly MenuTask[] {
   if (members.length < 2) return [adding];
   return [
     adding,
-    onOne('replace', 'replace a broken member', 'the new member gets new keys, and copies the data from the others'),
+    onOne('replace', 'replace a member', 'the new member gets new keys, and copies the data from the others'),
     onOne('remove', 'remove a member', 'if the others keep quorum without it'),
   ];
 }
@@ -141,10 +142,24 @@ const doctorTask = commandTask('find problems', 'checks files, members and acces
 ]);
 export const deployTask = commandTask('deploy the plan', 'shows the steps for the servers, then asks', ['deploy']);
 
-const restartTask: MenuTask = {
-  ...commandTask('restart the members', 'one at a time, with the settings that they have', ['restart']),
+const allMembers = '*';
+
+const restartTask = ({ members }: Plan): MenuTask => ({
+  id: 'restart',
+  label: 'restart the members',
+  description: 'one at a time, with the settings that they have',
+  questions: [
+    createChoiceQuestion('name', 'Which members?', [
+      [allMembers, 'all', 'one at a time, the leader last'],
+      ...members.map(({ name, host }): ChoiceRow => [name, name, host]),
+    ]),
+  ],
+  skips: () => members.length === 1,
   confirmation: 'here',
-};
+  command: ({ name = allMembers }) => ['restart', ...(name === allMembers ? [] : [String(name)])],
+});
+
+const logsTask = commandTask('show their logs', 'the last lines of each member', ['logs']);
 
 /** The task that writes an install script for each host, for clusters whose files the user copies. */
 export function installersTask(plan: Plan, dir: string): MenuTask {
@@ -154,13 +169,10 @@ export function installersTask(plan: Plan, dir: string): MenuTask {
 }
 
 function runTasks(plan: Plan): readonly MenuTask[] {
-  if (canDeployOverSsh(plan)) return [deployTask, restartTask];
-  if (!runsLocally(plan)) return [];
-  return [
-    startTask,
-    restartTask,
-    { ...commandTask('stop the members', 'their data is kept', ['down']), confirmation: 'here' },
-  ];
+  const restart = restartTask(plan);
+  if (!runsLocally(plan)) return canDeployOverSsh(plan) ? [restart, logsTask] : [restart];
+  const stop: MenuTask = { ...commandTask('stop the members', 'their data is kept', ['down']), confirmation: 'here' };
+  return [startTask, restart, stop, logsTask];
 }
 
 export const startTask = commandTask('start the members', 'with the settings in the plan; they run in the background', [
@@ -168,15 +180,51 @@ export const startTask = commandTask('start the members', 'with the settings in 
   '--detach',
 ]);
 
+export const scheduleTask = commandTask(
+  'schedule upkeep',
+  'backups, renewal and end dates: installs a timer here, or says what is missing',
+  ['upkeep', '--install'],
+);
+
+export const applyTask = commandTask('apply the plan', 'shows what differs from quorate.yaml, then asks', [
+  'apply',
+  '--live',
+]);
+
+/** The label of the group that also has the entry which shows how to connect. */
+export const settingsGroup = 'connection and settings';
+
 /** Returns the groups of tasks that apply to this cluster, in menu order. */
-export const taskGroups = ({ plan, stage }: ExistingCluster): readonly TaskGroup[] =>
-  [
-    {
-      label: 'users',
-      tasks: [...userTasks(plan), commandTask('list the users', 'with their roles', ['user', 'list'])],
-    },
-    { label: 'roles', tasks: roleTasks(plan) },
-    { label: 'members', tasks: [...memberTasks(plan), ...runTasks(plan)] },
-    { label: 'certificates', tasks: [renewal, ...(runtimeFor(plan).layout.hasMemberFiles ? [rotation(stage)] : [])] },
-    { label: 'backup and repair', tasks: [backup, restoration, doctorTask, recovery] },
-  ].filter(({ tasks }) => tasks.length > 0);
+export const taskGroups = ({ plan, stage }: ExistingCluster): readonly TaskGroup[] => [
+  { label: 'users', tasks: userTasks(plan) },
+  { label: 'roles', tasks: roleTasks(plan) },
+  {
+    label: 'members',
+    tasks: [
+      commandTask('list the members', 'voters and learners', ['member', 'list']),
+      ...memberTasks(plan),
+      ...runTasks(plan),
+    ],
+  },
+  {
+    label: 'certificates',
+    tasks: [
+      commandTask('list the certificates', 'with their expiry dates', ['cert', 'list']),
+      renewal,
+      ...credentialTasks(plan),
+      ...(runtimeFor(plan).layout.hasMemberFiles ? [rotation(stage)] : []),
+    ],
+  },
+  { label: settingsGroup, tasks: [...settingTasks(plan), applyTask, ...(canDeployOverSsh(plan) ? [deployTask] : [])] },
+  {
+    label: 'backup and repair',
+    tasks: [
+      backup,
+      commandTask('list the backups', 'on this machine and on the servers', ['snapshot', 'list']),
+      restoration,
+      scheduleTask,
+      doctorTask,
+      recovery,
+    ],
+  },
+];

@@ -7,21 +7,16 @@ import { type Health, ifReadable } from '../../operations/health/health.js';
 import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
 import { commandTask, type MenuTask } from './task.js';
-import { deployTask, recovery, renewal, rotation, startTask } from './tasks.js';
+import { applyTask, deployTask, recovery, renewal, rotation, scheduleTask, startTask } from './tasks.js';
 
 export const installTask = commandTask('install the cluster', 'deploys it; asks before it changes a server', [
   'deploy',
 ]);
-export const scheduleTask = commandTask(
-  'schedule renewal',
-  'installs a timer on this machine, or says what is missing',
-  ['upkeep', '--install'],
-);
 
 const confirmed = (task: MenuTask): MenuTask => ({ ...task, confirmation: 'here' });
 
 const knownTasks: readonly MenuTask[] = [
-  commandTask('apply the plan', 'shows what differs from quorate.yaml, then asks', ['apply', '--live']),
+  applyTask,
   commandTask('update the files', 'writes the files that differ from quorate.yaml', ['apply']),
   commandTask('upload the certificates', 'and the revocation list', ['deploy', '--certificates']),
   commandTask('start the portal', 'invitations and their renewals need it', ['portal', '--detach']),

@@ -1,74 +1,87 @@
 // The questions about a new cluster's application, users and roles.
 
-import { newAccessQuestions, rootExistsFinding } from '../../cli/prompts/new-user.js';
+import { answeredUsers, applicationChoices, namesQuestion, newAccessQuestions } from '../../cli/prompts/new-users.js';
 import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.js';
 import { validatePassword } from '../../dir/passwords.js';
-import { applications, knownApplications } from '../../plan/applications.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { rolePresets } from '../../plan/presets.js';
-import { accessOf, answeredUsers, isDefaultUser, noUserAnswer, planQuestion } from './answers.js';
+import { applicationNames, applications } from '../../plan/applications.js';
+import { planFromAnswers } from './answers.js';
+import { accessOf, deletedAnswer, groupIds, namesId } from './user-groups.js';
 
 const ownApplications = 'app';
 
 const purposeQuestion = createChoiceQuestion('purpose', 'What will use it?', [
   [ownApplications, 'my own applications', 'a user app, who reads and writes the keys below /app/'],
-  ...knownApplications.map(
-    (name) =>
-      [
-        name,
-        applications[name].title,
-        `a user for ${rolePresets[name]?.summary ?? 'the API server, and the settings for kubeadm'}`,
-      ] as const,
-  ),
-  ['http', 'an HTTP client', 'a user http for the keys below /app/, with a password and a gateway certificate'],
+  ...applicationChoices,
 ]);
 
-/** The id of the question that adds a user. */
-export const nextUserId = (answers: Answers): string => `user${answeredUsers(answers).length + 1}Name`;
+/** The default answers for the application's user, by the end of their ids. */
+function usualAnswers(purpose: string): Answers {
+  const application = applicationNames.find((name) => name === purpose);
+  if (application === undefined) return { Names: ownApplications };
+  const common = { Names: applications[application].user, Access: 'application', Application: application };
+  return application === 'http' ? { ...common, Prefixes1: '/app/', OwnRole: application } : common;
+}
 
-function userName(answers: Answers, index: number): Question {
-  const [message, proposal] = isDefaultUser(answers, index)
-    ? ["The application's user", 'app']
-    : ['Another user', noUserAnswer];
-  const question = planQuestion(answers, `user${index}Name`, `${message} (${noUserAnswer} for none)`, proposal);
+/** The answers without those of this group and all later ones. */
+const answersBefore = (answers: Answers, id: string): Answers => ({
+  ...answers,
+  [namesId(id)]: '',
+  ...(id === answers.purpose && { users1Names: '' }),
+});
+
+function groupNamesQuestion(answers: Answers, id: string): Question {
+  const question = namesQuestion(id, () => planFromAnswers(answersBefore(answers, id)).plan);
   return {
     ...question,
     assumed: true,
-    check: async (value) => {
-      if (value === rootUserAndRole) return rootExistsFinding;
-      return value === noUserAnswer ? undefined : question.check(value);
-    },
+    check: async (value) => (value === '' || value === deletedAnswer ? undefined : question.check(value)),
   };
 }
 
-function userQuestions(answers: Answers, name: string, index: number): Question[] {
+function passwordQuestions(answers: Answers, id: string): readonly Question[] {
+  const { names, application } = answeredUsers(answers, id);
+  if (application !== undefined && applications[application].usesGateway) return [];
   const password: Question = {
     kind: 'yes-no',
-    id: `user${index}Password`,
-    message: `Allow ${name} to sign in with a password, besides its certificate?`,
+    id: `${id}Password`,
+    message: 'Allow signing in with a password, besides the certificate?',
     default: false,
+    assumed: true,
   };
   const secret: Question = {
     kind: 'secret',
-    id: `user${index}Secret`,
-    message: `Password of ${name} (Enter generates one)`,
+    id: `${id}Secret`,
+    message: `Password of ${names[0]} (Enter generates one)`,
     default: '',
     check: async (value) => (value === '' ? undefined : validatePassword(value)),
   };
-  const { roles } = accessOf(answers, answeredUsers(answers).slice(0, index - 1));
-  const access = newAccessQuestions(answers, { id: `user${index}`, name, roles });
-  return [
-    ...access.map((question) => assumed(question, isDefaultUser(answers, index))),
-    assumed(password),
-    ...(answers[password.id] === true ? [secret] : []),
-  ];
+  // Several users must not share a password, so theirs are generated.
+  return answers[password.id] === true && names.length === 1 ? [password, secret] : [password];
 }
 
-export function accessQuestions(answers: Answers): Question[] {
-  const users = answeredUsers(answers);
-  return [
-    assumed(purposeQuestion, answers.run === 'local'),
-    ...users.flatMap(({ name }, at) => [userName(answers, at + 1), ...userQuestions(answers, name, at + 1)]),
-    userName(answers, users.length + 1),
-  ];
+function groupQuestions(answers: Answers, id: string): readonly Question[] {
+  const names = groupNamesQuestion(answers, id);
+  if ([undefined, '', deletedAnswer].includes(answers[names.id] as string | undefined)) return [names];
+  const access = newAccessQuestions(answers, {
+    id,
+    names: answeredUsers(answers, id).names,
+    roles: accessOf(answersBefore(answers, id)).roles,
+    offersApplications: true,
+  });
+  return [names, ...access, ...passwordQuestions(answers, id)];
+}
+
+/** Nothing is asked about the application's user, unless it is changed under the summary. */
+function applicationQuestions(answers: Answers, id: string): readonly Question[] {
+  const usual = usualAnswers(id);
+  return groupQuestions(answers, id).map((question) => {
+    const proposal = usual[question.id.slice(id.length)] ?? question.default;
+    return assumed({ ...question, default: proposal } as Question, question.kind !== 'secret');
+  });
+}
+
+export function* accessQuestions(answers: Answers): Generator<Question> {
+  yield assumed(purposeQuestion, answers.run === 'local');
+  for (const [at, id] of groupIds(answers).entries())
+    yield* at === 0 ? applicationQuestions(answers, id) : groupQuestions(answers, id);
 }

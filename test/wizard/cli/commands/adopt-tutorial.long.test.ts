@@ -132,9 +132,10 @@ test("the wizard leads from ca.crt and ca.key to a new user's kit, and an existi
   await reply('Enable auth', 'y');
   await pane.shows(/up to date \(verified at default\)/);
   await reply('Give a new user access');
-  await reply('User name');
-  await choose(pane, 'Permissions of ann', 'read and write');
-  await reply('Key prefix', '/shop/');
+  await reply('Names of the users', 'ann');
+  await choose(pane, 'What may ann do', 'read and write');
+  await reply('Key prefixes', '/shop/');
+  await choose(pane, 'Another permission', 'no');
   await reply('End date');
   await reply('Run it');
   await pane.shows(/ended with 0/);

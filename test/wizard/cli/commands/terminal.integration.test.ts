@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { main, quorate } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { film, withoutChances } from '../../../support/screens.js';
-import { answer, choose, openPane } from '../../../support/tmux.js';
+import { answer, choose, chooseToChange, openPane } from '../../../support/tmux.js';
 
 const terminal = requires('tmux');
 
@@ -37,7 +37,7 @@ requires('tmux', 'etcdctl').test(
     for (const [title, question] of [
       ['where', /Where will the cluster run\?[\s\S]*⏎ select\s*$/],
       ['how many members', /How many members/],
-      ['review', /app: readwrite prefix \/app\/[\s\S]*\? Start it now\?[\s\S]*⏎ select\s*$/],
+      ['review', /app: read and write \/app\/[\s\S]*\? Start it now\?[\s\S]*⏎ select\s*$/],
     ] as const) {
       await take(title, question);
       t.false(existsSync(dir));
@@ -63,10 +63,6 @@ terminal.test(
     const port = typeof address === 'object' ? address?.port : undefined;
     const dir = clusterFolder(t);
     const pane = openPane(t, command(dir), { rows: 200 });
-    const change = async (label: string): Promise<void> => {
-      await choose(pane, 'Start it now', 'Change something');
-      await choose(pane, 'Which answer', label);
-    };
 
     await pane.shows(/Where will the cluster run/);
     pane.press('Enter');
@@ -75,13 +71,13 @@ terminal.test(
     await pane.shows(/> "2" is not 1, 3, 5 or 7; 3 members tolerate one failure/);
     answer(pane, '1');
 
-    await change('Cluster name: demo');
+    await chooseToChange(pane, 'Cluster', 'Cluster name');
     await pane.shows(/\? Cluster name/);
     answer(pane, 'a/b');
     await pane.shows(/> "a\/b" /);
     answer(pane, 'trial');
 
-    await change('Member 1 of 1');
+    await chooseToChange(pane, 'Members', 'Member 1 of 1');
     await pane.shows(/\? Member 1 of 1/);
     answer(pane, 'm1');
     await pane.shows(/> "m1" is not a member's name and address/);
@@ -93,16 +89,16 @@ terminal.test(
     );
     answer(pane, 'm1 [::1]:43279,43280');
 
-    await change('The application');
-    await pane.shows(/\? The application's user/);
+    await chooseToChange(pane, 'Users', 'app', 'Names');
+    await pane.shows(/\? Names of the users/);
     answer(pane, '../x');
     await pane.shows(/> "\.\.\/x" /);
     answer(pane, 'm1');
     await pane.shows(/> m1 is /);
     answer(pane, 'ada');
 
-    await change('Allow ada');
-    await pane.shows(/\? Allow ada to sign in with a password/);
+    await chooseToChange(pane, 'Users', 'ada', 'Password');
+    await pane.shows(/\? Allow signing in with a password/);
     answer(pane, 'y');
     await pane.shows(/\? Password of ada/);
     answer(pane, 'x'.repeat(73));
@@ -110,15 +106,20 @@ terminal.test(
     answer(pane, 'correct horse');
 
     await choose(pane, 'Start it now', 'Add users');
-    await pane.shows(/\? Another user/);
+    await pane.shows(/\? Names of the users/);
     answer(pane, 'ADA');
     await pane.shows(/> "ADA" is already /);
     answer(pane, 'bob');
-    await choose(pane, 'Permissions of bob', 'the role ada-writer');
-    await pane.shows(/\? End date for bob/);
+    await choose(pane, 'What may bob do', 'what an existing role');
+    await choose(pane, 'Which role', 'ada-writer');
+    await pane.shows(/\? End date/);
     answer(pane, '2099-01-31');
+    await pane.shows(/\? More users/);
+    pane.press('Enter');
 
-    const screen = await pane.shows(/bob: readwrite prefix \/ada\/; until 2099-01-31[\s\S]*⏎ select\s*$/);
+    const screen = await pane.shows(
+      /bob: read and write \/ada\/ \(role ada-writer\), until 2099-01-31[\s\S]*⏎ select\s*$/,
+    );
     t.false(screen.includes('correct horse'));
     t.false(existsSync(dir));
     pane.press('Enter');

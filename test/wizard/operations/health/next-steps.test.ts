@@ -66,7 +66,7 @@ const states: Record<string, readonly [state: Partial<Health>, codes: string[], 
   'a failed member and unscheduled renewal': [
     { cluster: down, services: { renewal: { scheduled: false } } },
     ['unreachable', 'renewal-unscheduled'],
-    ['repair the cluster', 'schedule renewal'],
+    ['repair the cluster', 'schedule upkeep'],
   ],
   'a member that could not be compared': [{ cluster: clusterWith({ isUncompared: true }) }, ['agreement-unknown'], []],
   'reports of backups that could not be read': [

@@ -31,16 +31,19 @@ async function isUser({ dir, now }: Context, plan: Plan, name: string): Promise<
 
 /** Prompts for the new user's name and access, and returns them as options of `invite`. */
 async function askForOptions({ terminal }: Context, plan: Plan, given: Options<'invite'>): Promise<Options<'invite'>> {
-  const { askForCommand } = await import('../../prompts/dialogue.js');
-  const { invitationDialogue, invitationOptions } = await import('../../prompts/new-user.js');
+  const { askForCommands } = await import('../../prompts/dialogue.js');
+  const { withForm } = await import('../../prompts/form.js');
+  const { invitationDialogue, invitationOptions } = await import('../../prompts/user-dialogues.js');
   const { name, until, ...others } = given;
   const dialogue = invitationDialogue(plan);
   const typed = [...(given.for === undefined ? [] : ['--for', given.for]), ...(given.approve ? ['--approve'] : [])];
   const wordsOf = (answers: Answers): readonly string[] => [...dialogue.command(answers), ...typed];
   const answers = { ...(name !== undefined && { name }), ...(until !== undefined && { userUntil: until }) };
   const hasValidName = name !== undefined && userNameRule(name) === undefined;
-  if ((await askForCommand(terminal, { ...dialogue, command: wordsOf }, answers, hasValidName ? 1 : 0)) === backAnswer)
-    throw new WizardError('cancelled', 'cancelled: no one was invited');
+  const commands = await withForm(terminal, (form) =>
+    askForCommands({ ...dialogue, command: wordsOf }, { terminal, form, answers, first: hasValidName ? 1 : 0 }),
+  );
+  if (commands === backAnswer) throw new WizardError('cancelled', 'cancelled: no one was invited');
   return { ...others, name: textAnswer(answers, 'name'), ...invitationOptions(plan, answers) };
 }
 

@@ -1,0 +1,84 @@
+// The summary of a new cluster, and the question that confirms it.
+
+import { join } from 'node:path';
+import { type Certificate, dayMs, readCertificates } from '#pki';
+import type { Context } from '../cli/command.js';
+import type { Fact } from '../cli/layout.js';
+import { runsLocally } from '../cli/prompts/offers.js';
+import { createChoiceQuestion, type Question } from '../cli/prompts/question.js';
+import { pkiFolder } from '../dir/layout.js';
+import { type FieldEdit, formatFieldEdit } from '../plan/field-edits.js';
+import { type Plan, portalUrl } from '../plan/plan.js';
+import { defaultPki } from '../plan/values.js';
+import { escapeInvisible, pluralize } from '../util/format.js';
+import { summarizePlan } from './questions/summary.js';
+import type { Setup } from './setup.js';
+
+export function reviewQuestion({ plan, starts }: Setup): Question {
+  const [verb, how] = runsLocally(plan) ? ['Start', 'starts the members'] : ['Install', 'installs the members as root'];
+  const later = runsLocally(plan) ? 'Only write the files' : 'Install later';
+  const files = [
+    'files',
+    starts ? later : 'Write the files',
+    'the plan, certificates and settings; nothing is started',
+  ] as const;
+  return createChoiceQuestion('review', starts ? `${verb} it now?` : 'Write it now?', [
+    starts ? ['start', verb, `writes the files, and ${how}`] : files,
+    ['users', 'Add users and roles', 'each user gets a client kit; you can also add or invite users later'],
+    ['change', 'Change something', 'such as the name, engine, addresses, settings or CA; or delete a user'],
+    ...(starts ? [files] : []),
+    ['quit', 'Quit', 'nothing is written'],
+  ]);
+}
+
+/** A CA that the setup uses instead of creating one. */
+interface ExistingCa {
+  readonly certificates: readonly [Certificate, ...Certificate[]];
+  readonly origin: string;
+}
+
+async function findExistingCa({ ca }: Setup, dir: string): Promise<ExistingCa | undefined> {
+  if (ca !== undefined) return { certificates: ca.certificates, origin: 'imported with its key' };
+  const [first, ...others] = await readCertificates(join(dir, pkiFolder, 'ca.crt')).catch(() => []);
+  return first && { certificates: [first, ...others], origin: 'already in the folder' };
+}
+
+function describeCa({ encryptsCa }: Setup, ca: ExistingCa | undefined): string {
+  if (ca !== undefined) return `CA ${escapeInvisible(ca.certificates[0].commonName)}, ${ca.origin}`;
+  return `own CA, ${encryptsCa ? 'with a' : 'no'} passphrase`;
+}
+
+function describeValidity({ pki }: Plan, ca: ExistingCa | undefined, now: Date): string {
+  const { longLived, caDays, certDays } = pki;
+  const period = certDays === defaultPki.certDays ? 'a year' : pluralize(certDays, 'day');
+  if (!longLived) return `valid for ${period}`;
+  const ends = [+now + caDays * dayMs, ...(ca?.certificates.map(({ notAfter }) => +notAfter) ?? [])];
+  const day = new Date(Math.min(...ends)).toISOString().slice(0, 10);
+  return `valid until ${day}; people's last ${period}`;
+}
+
+/** The most plan edits that the summary lists. More would scroll it off the screen. */
+const maxEditsShown = 5;
+
+function editFacts(edits: readonly FieldEdit[]): readonly Fact[] {
+  const lines = [...new Set(edits.map((edit) => escapeInvisible(formatFieldEdit(edit))))];
+  const more = lines.length > maxEditsShown ? [`and ${lines.length - maxEditsShown} more`] : [];
+  return lines.length === 0 ? [] : [['Changed', ...lines.slice(0, maxEditsShown), ...more]];
+}
+
+export async function summarizeSetup(
+  { dir, now }: Context,
+  setup: Setup,
+  edits: readonly FieldEdit[],
+): Promise<readonly Fact[]> {
+  const { plan } = setup;
+  const ca = await findExistingCa(setup, dir);
+  const portal: readonly Fact[] = plan.portal === undefined ? [] : [['Portal', portalUrl(plan.portal)]];
+  return [
+    ...summarizePlan(plan),
+    ...portal,
+    ['Certificates', `${describeCa(setup, ca)}; ${describeValidity(plan, ca, now())}`],
+    ...editFacts(edits),
+    ['Folder', dir],
+  ];
+}
