@@ -58,16 +58,18 @@ function powerShellLogin({ user, needsPassword }: Kit): readonly string[] {
 const testCommand = ({ isRoot, example }: Kit, shell: KitShell): string =>
   isRoot ? 'etcdctl endpoint status -w table' : kitTestCommand(example, shell);
 
-function singleEndpointText({ endpoints: [endpoint = ''] }: Kit): string {
-  const save = 'etcdctl snapshot save backup.db';
+function singleEndpointText(kit: Kit): string {
+  const [endpoint = ''] = kit.endpoints;
+  const save = kit.isRoot ? 'etcdctl snapshot save backup.db' : undefined;
   return `
-Some commands take one endpoint only. In sh, bash, zsh and fish:
+To use one member, as some commands require, change the variable: etcdctl rejects ${markdownCode('--endpoints')} while it is set.
+In sh, bash, zsh and fish:
 
-${commands(`ETCDCTL_ENDPOINTS=${quoteShell(endpoint)} ${save}`)}
+${commands(`ETCDCTL_ENDPOINTS=${quoteShell(endpoint)} ${save ?? testCommand(kit, 'sh')}`)}
 
 In PowerShell, where the variable keeps this value for later commands:
 
-${commands(`$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoint)}; ${save}`)}
+${commands(`$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoint)}; ${save ?? testCommand(kit, 'powershell')}`)}
 `;
 }
 
@@ -143,7 +145,7 @@ ${kit.needsMlDsa ? mlDsaText : etcdctlText}
 In PowerShell:
 
 ${commands(...powerShellSettings(kit), ...powerShellLogin(kit), testCommand(kit, 'powershell'))}
-${kit.isRoot ? singleEndpointText(kit) : ''}
+${singleEndpointText(kit)}
 ## Renewal
 ${renewalText(kit)}
 To see when your certificate expires:
