@@ -135,7 +135,13 @@ export function cutListItem(text: string, items: YAMLSeq, at: number): Cut | und
 export function toFlowYaml(value: unknown): string {
   const line = new Document(value);
   if (isCollection(line.contents)) line.contents.flow = true;
-  return line.toString({ lineWidth: 0 }).trimEnd();
+  // A line break in a string has to be escaped, or the value would take several lines.
+  visit(line, {
+    Scalar(_, node) {
+      if (typeof node.value === 'string' && node.value.includes('\n')) node.type = 'QUOTE_DOUBLE';
+    },
+  });
+  return line.toString({ lineWidth: 0, doubleQuotedAsJSON: true }).trimEnd();
 }
 
 /** A value in one line; in JSON if the whole text is. */

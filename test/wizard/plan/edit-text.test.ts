@@ -1,6 +1,14 @@
 import test from 'ava';
-import { withMember, withoutMember, withoutUser, withPortal, withUser } from '../../../wizard/plan/edit-text.js';
+import {
+  withMember,
+  withoutMember,
+  withoutUser,
+  withPortal,
+  withRole,
+  withUser,
+} from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
+import { readYamlValue } from '../../../wizard/plan/yaml-text.js';
 
 const head = `version: 1
 cluster: { name: demo }   # as it was written
@@ -100,6 +108,15 @@ test('an edit of a user list that is shared through an alias is rejected', (t) =
   const shared = `people: &people\n  - { name: ann, roles: [w] }\n${head}  users: *people\n`;
   for (const change of [() => withoutUser(shared, 'ann'), () => withUser(shared, { name: 'eve', roles: ['w'] })])
     t.throws(change, { message: /^can't (remove ann from|add eve to) the plan: .* anchors, aliases/ });
+});
+
+test('a value with a line break is written on one line', (t) => {
+  for (const prefix of ['/a\nb/', '/a\r\nb/', '\n', `/${'long '.repeat(20)}\n\n/`]) {
+    const role = { name: 'r', permissions: [{ access: 'read', prefix }] } as const;
+    const text = withRole('access:\n  roles:\n    - { name: w }\n', role);
+    t.deepEqual(readYamlValue(text), { access: { roles: [{ name: 'w' }, role] } });
+    t.is(text.split('\n').length, 5);
+  }
 });
 
 test('removing an absent user or member leaves the plan unchanged', (t) => {
