@@ -130,6 +130,24 @@ serial('each permanent grant to a temporary user gets a warning, as does an end 
     t.regex((await run(`user grant tom ${access}`)).stderr, /warning: .*has no end date/);
 });
 
+serial('a line break in a prefix is named', async (t) => {
+  const { attempt } = await setUp(t);
+  for (const line of ['role add r', 'role grant writer', 'user add lb', 'user grant app'])
+    t.regex((await attempt(`${line} --read /a\nb/`)).stderr, /^error: .*line break/ms, line);
+});
+
+serial('snapshot list has the file that snapshot save wrote to the working folder', async (t) => {
+  const { run } = await setUp(t);
+  const previous = process.cwd();
+  process.chdir(temporaryFolder(t));
+  try {
+    const saved = (await run('snapshot save')).stdout.trim();
+    t.like(JSON.parse((await run('snapshot list --json')).stdout).backups[0], { path: saved, isForeign: false });
+  } finally {
+    process.chdir(previous);
+  }
+});
+
 serial('becoming an administrator is one difference', async (t) => {
   const { run } = await setUp(t);
   for (const [verb, change] of [

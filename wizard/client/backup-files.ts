@@ -5,7 +5,7 @@ import { backupSettings, type Plan } from '../plan/plan.js';
 import { isInFuture } from '../util/clock-skew.js';
 import { snapshotTime } from './snapshot-save.js';
 
-interface Backup {
+export interface Backup {
   readonly path: string;
   /** In ms since 1970, from its name. */
   readonly savedAt: number;

@@ -19,7 +19,7 @@ export const snapshotCommands = {
     planView: 'tolerant',
   }),
   'snapshot list': defineCommand({
-    summary: "list the backups on this machine and on the members' hosts",
+    summary: "list the backups in the backup folder, in this folder and on the members' hosts",
     options: jsonOption,
     examples: {
       'quorate snapshot list': 'exit code 1 if a host could not be asked',

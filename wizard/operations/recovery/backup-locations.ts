@@ -1,11 +1,11 @@
 // Finds backups on this machine and on the members' hosts. A backup on a host has the path MEMBER:FILE.
 
-import { rename, rm, stat } from 'node:fs/promises';
+import { realpath, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError } from '#cluster';
 import { readSnapshotRange } from '#cluster/snapshots';
 import { ensureFolder, pathExists } from '#pki';
-import { backupFolder, listBackupsIn } from '../../client/backup-files.js';
+import { type Backup, backupFolder, listBackupsIn } from '../../client/backup-files.js';
 import { backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
 import { snapshotTime } from '../../client/snapshot-save.js';
 import { isForeignAuthority, readClusterAuthorities } from '../../dir/cluster-authorities.js';
@@ -69,12 +69,21 @@ export async function listHostBackups(workspace: Workspace): Promise<HostBackups
   };
 }
 
-/** Reads and verifies each file in the plan's backup folder. */
-export async function describeLocalBackups({ plan, dir, signal, report }: Workspace): Promise<ListedBackup[]> {
+/** Lists the plan's backup folder and the working folder, where `snapshot save` writes by default. */
+async function listLocalBackups({ plan, dir }: Workspace): Promise<readonly Backup[]> {
+  const folder = backupFolder(plan, dir);
+  const isWorkingFolder = (await realpath(folder).catch(() => folder)) === process.cwd();
+  const folders = isWorkingFolder ? [folder] : [folder, process.cwd()];
+  return (await Promise.all(folders.map((each) => listBackupsIn(each, plan.cluster.name)))).flat();
+}
+
+/** Reads and verifies each backup on this machine. */
+export async function describeLocalBackups(workspace: Workspace): Promise<ListedBackup[]> {
+  const { plan, dir, signal, report } = workspace;
   const described: ListedBackup[] = [];
   const own = await readClusterAuthorities(dir);
   const stampKey = backupStampKey(plan.cluster.name);
-  for (const backup of await listBackupsIn(backupFolder(plan, dir), plan.cluster.name)) {
+  for (const backup of await listLocalBackups(workspace)) {
     if (Number.isNaN(backup.savedAt)) continue;
     report.progress(`reading ${basename(backup.path)}`);
     const bytes = (await stat(backup.path).catch(() => undefined))?.size ?? 0;
