@@ -63,9 +63,9 @@ const mode = (...path: readonly string[]): number => statSync(join(...path)).mod
 const isPair = (folder: string, name: string): boolean =>
   new X509Certificate(text(folder, `${name}.crt`)).checkPrivateKey(createPrivateKey(text(folder, `${name}.key`)));
 
-test('--format pem writes the certificate, the CA and the key, which only its owner can read', async (t) => {
+test('the default format, pem, writes the certificate, the CA and the key, which only its owner can read', async (t) => {
   const { dir, out, run } = setting(t);
-  const { code, stdout, stderr } = await run('export', 'm1/peer', '--format', 'pem', '--out', out);
+  const { code, stdout, stderr } = await run('export', 'm1/peer', '--out', out);
   const paths = ['m1-peer.key', 'm1-peer.crt', 'ca.crt'].map((name) => join(out, name));
   t.deepEqual([code, stdout.split('\n')], [0, [...paths, '']], stderr);
   t.deepEqual([mode(out, 'm1-peer.key'), mode(out, 'm1-peer.crt')], [0o600, 0o644]);
@@ -291,7 +291,7 @@ test('invalid exports are rejected with a reason and a hint', async (t) => {
   const { dir, out, run } = setting(t);
   const crt = join(dir, 'users/ops/ops.crt');
   const findings: readonly (readonly [code: number, args: readonly string[], said: RegExp])[] = [
-    [2, ['ops'], /--format is missing\nhint: one of pem,/],
+    [2, ['ops', '--generate-password'], /--generate-password needs --format pkcs12 or truststore/],
     [2, ['ops', '--format', 'pkcs21'], /unknown --format "pkcs21"\nhint: did you mean pkcs12\?/],
     [2, ['m1', '--format', 'pem'], /the member m1 has two certificates\nhint: use m1\/server or m1\/peer/],
     [2, ['m1/sever', '--format', 'pem'], /no user or certificate "m1\/sever"\nhint: did you mean m1\/server\?/],

@@ -39,7 +39,8 @@ test('cert list has everything that was issued, with filters, orders and pages',
   const all = ['ops client', 'ci client', 'm1 peer', 'm1 server', 'ops client', 'root client', 'demo CA root'];
   t.deepEqual((await subjects()).toSorted(), all.toSorted());
   t.deepEqual((await subjects('--expires-within', '30')).slice(0, 2), ['ops client', 'ci client']);
-  t.deepEqual(await subjects('--expires-within', '6'), ['ops client']);
+  for (const time of ['6', '6d', '144h']) t.deepEqual(await subjects('--expires-within', time), ['ops client']);
+  t.deepEqual(await subjects('--expires-within', '6h'), []);
   t.deepEqual(await subjects('--user', 'ops'), ['ops client', 'ops client']);
   t.deepEqual((await subjects('--member', 'm1')).toSorted(), ['m1 peer', 'm1 server']);
   t.deepEqual(await subjects('--profile', 'root'), ['demo CA root']);

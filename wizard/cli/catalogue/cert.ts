@@ -47,7 +47,8 @@ export const certCommands = {
       '--member <name>': 'only of this member',
       '--subject <name>': 'only with this common name; may end with *',
       '--state <states...>': 'issued, expired, revoked or reserved (a serial number without a certificate)',
-      '--expires-within <days>': 'only valid ones that expire within this many days',
+      '--expires-within <time>':
+        'only valid ones that expire within this time, such as 30d or 12h; a number means days',
       '--sort <order>': 'expiry, issue or subject',
       '--reverse': 'reverse the order',
       '--limit <n>': 'certificates per page; by default 50',
@@ -55,7 +56,7 @@ export const certCommands = {
       ...jsonOption,
     },
     examples: {
-      'quorate cert list --expires-within 30': 'certificates to renew soon',
+      'quorate cert list --expires-within 30d': 'certificates to renew soon',
       'quorate cert list --sort issue --reverse --limit 10': 'the ten issued last',
       'quorate cert list --member m1 --state issued': 'valid certificates of m1',
       'quorate cert list --state revoked --json | jq .certificates': 'machine-readable output',
@@ -154,7 +155,7 @@ export const certCommands = {
       '<what>': 'a user, MEMBER/server, MEMBER/peer, a member (for kubeadm), a name given to cert issue, or a path',
     },
     options: {
-      '--format <format>': 'pem, fullchain, combined, pkcs12, truststore, k8s-secret or kubeadm',
+      '--format <format>': 'pem (the default), fullchain, combined, pkcs12, truststore, k8s-secret or kubeadm',
       '--out <path>': 'output file, or folder for pem and kubeadm; - is stdout',
       '--key <file>': 'its key, if it is not in the same folder',
       '--ca <file>': 'its CA certificate, if it is neither in the same folder nor the CA of DIR',
@@ -175,7 +176,7 @@ export const certCommands = {
       'quorate cert export app --format k8s-secret --namespace shop --out - | kubectl apply -f -':
         'a kubernetes.io/tls Secret',
       'quorate cert export m1/server --format fullchain': 'the certificate with its intermediates, without the key',
-      'quorate cert export issued/server/lb.crt --format pem --out /etc/nginx/tls': 'lb.crt, lb.key and ca.crt',
+      'quorate cert export issued/server/lb.crt --out /etc/nginx/tls': 'lb.crt, lb.key and ca.crt',
       'quorate cert export issued/server/lb.crt --format combined --out /etc/haproxy/lb.pem': 'all in one file',
       'quorate cert export m1 --format kubeadm --out pki': "the layout of kubeadm's /etc/kubernetes/pki",
     },

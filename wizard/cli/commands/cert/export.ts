@@ -138,8 +138,7 @@ const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, (letter
 
 /** Returns the format, after checking that the other options apply to it. All mistakes are reported in one error. */
 function formatOf(given: Options<'cert export'>, terminal: Terminal): ExportFormat {
-  const format = exportFormats.find((each) => each === given.format);
-  if (given.format === undefined) throw usageError('--format is missing', `one of ${exportFormats.join(', ')}`);
+  const format = exportFormats.find((each) => each === (given.format ?? 'pem'));
   if (format === undefined)
     throw usageErrorFromFindings([unknownChoiceFinding('--format', given.format, exportFormats)]);
   const toStdout = given.out === '-';
@@ -147,7 +146,11 @@ function formatOf(given: Options<'cert export'>, terminal: Terminal): ExportForm
     .filter(
       ([option, formats]) => given[option as keyof Options<'cert export'>] !== undefined && !formats.includes(format),
     )
-    .map(([option]) => `${flagOf(option)} can't be used with --format ${format}`);
+    .map(([option, formats]) =>
+      given.format === undefined
+        ? `${flagOf(option)} needs --format ${formats.join(' or ')}`
+        : `${flagOf(option)} can't be used with --format ${format}`,
+    );
   if (given.out === '') wrong.push('--out is empty');
   if (toStdout && given.json === true) wrong.push('--out - and --json both write to stdout');
   if (toStdout && isFolderFormat(format))

@@ -1,6 +1,5 @@
 import {
   certificateStates,
-  dayMs,
   daysLeft,
   type Ledger,
   type LedgerEntry,
@@ -21,13 +20,14 @@ import { pluralize } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { TableCell } from '../../terminal.js';
+import { parsePeriodOption } from '../period.js';
 import { findPlan } from '../plan-file.js';
 import { inventoryEntryJson } from './check.js';
 
 export async function certListCommand(context: Context, given: Options<'cert list'>): Promise<void> {
   const { terminal } = context;
   const now = context.now();
-  const listing = parseListing(given, now);
+  const listing = parseListing(context, given, now);
   await syncPortalRecordsInDir(context.dir, now);
   const { entries, reservations, more } = await withDirLedgers(context, (ledgers) => readPage(ledgers, listing));
   const unlisted = await findUnlisted(context, given, listing);
@@ -146,12 +146,12 @@ const orders: readonly LedgerSortOrder[] = ['expiry', 'issue', 'subject'];
 const memberProfiles: readonly string[] = ['server', 'peer'];
 
 /** Parses the options of `cert list`. All mistakes are reported in one error. */
-function parseListing(given: Options<'cert list'>, now: Date): Listing {
+function parseListing(context: Context, given: Options<'cert list'>, now: Date): Listing {
   const mistakes = mistakesIn(given);
   if (mistakes.length > 0) throw usageErrorFromFindings(mistakes, 'quorate cert list --help has examples');
   const asked = given.state === undefined ? undefined : (given.state ?? []);
   const inLedger = certificateStates.filter((state) => asked === undefined || asked.includes(state));
-  const within = given.expiresWithin === undefined ? undefined : Number(given.expiresWithin);
+  const within = parsePeriodOption('--expires-within', given.expiresWithin, context);
   const subject = given.user ?? given.member ?? given.subject;
   const isPrefix = given.subject !== undefined && subject?.endsWith('*') === true;
   return {
@@ -160,7 +160,7 @@ function parseListing(given: Options<'cert list'>, now: Date): Listing {
       ...(isPrefix ? { subjectPrefix: subject.slice(0, -1) } : { subject }),
       profiles: given.profile ?? (given.member === undefined ? undefined : memberProfiles),
       states: asked !== undefined ? inLedger : within === undefined ? undefined : ['issued'],
-      endsUntil: within === undefined ? undefined : new Date(now.getTime() + within * dayMs),
+      endsUntil: within === undefined ? undefined : new Date(now.getTime() + within),
       order: orders.find((order) => order === given.sort),
       reverse: given.reverse === true,
     },
@@ -175,7 +175,6 @@ function mistakesIn(given: Options<'cert list'>): readonly Finding[] {
   const numbers = [
     ['--limit', given.limit, 1],
     ['--page', given.page, 1],
-    ['--expires-within', given.expiresWithin, 0],
   ] as const;
   const chosen = [
     ...(given.state ?? []).map((state) => ['--state', state, states] as const),
@@ -215,6 +214,6 @@ export function certificateStateCell(entry: LedgerEntry, now: Date): TableCell {
 export function daysLeftCell(entry: LedgerEntry, now: Date): TableCell {
   const days = daysLeft({ notAfter: new Date(entry.notAfter) }, now);
   if (stateOf(entry, now) === 'revoked') return { text: '-', style: 'dim' };
-  if (days < 0) return { text: `${-days} days ago`, style: 'dim' };
+  if (days < 0) return { text: `${pluralize(-days, 'day')} ago`, style: 'dim' };
   return { text: pluralize(days, 'day'), style: days < redDays ? 'red' : days < yellowDays ? 'yellow' : 'green' };
 }
