@@ -163,7 +163,7 @@ for (const engine of bothEngines)
     await edit('LimitNOFILE: 9000', 'LimitNOFILE: 8');
     const ofHandEdit = await refused(t, admin, 'apply', '--live', '--yes');
     t.regex(ofHandEdit, /the plan still has cluster\.systemd\.Service\.LimitNOFILE: 8$/m);
-    t.regex((await admin.quorate('plan', '--live')).stdout, /LimitNOFILE=8 +was 9000; restarts m1, m2, m3/);
+    t.regex((await admin.quorate('plan', '--live')).stdout, /LimitNOFILE=8 +was 9000; restarts m\d, m\d, m\d/);
     await writeFile(file, plan);
     await admin.done('apply', '--yes');
     t.deepEqual(await applyAsListed(t, site, 'after an edit was rolled back and undone'), []);

@@ -1,5 +1,6 @@
 // Lists how the hosts' settings and files differ from the plan. Pure.
 
+import { formatRelease, type ReleaseName } from '../../../packaging/release.js';
 import type { MemberFacts } from '../../../runtime/driver.js';
 import { formatPlannedSetting, formatPresentValue } from '../../../runtime/setting-texts.js';
 import { formatNames } from '../../../util/format.js';
@@ -17,9 +18,10 @@ interface Difference {
 }
 
 export interface PlannedRestarts {
+  /** In the order of their restarts. */
   readonly members: readonly string[];
-  /** The subject for a restart that no setting explains. */
-  readonly otherReason: string;
+  /** The members that switch to another release, which explains their restart. */
+  readonly upgraded: readonly string[];
 }
 
 /** Groups items by a key, in the order of their first appearance. */
@@ -46,7 +48,24 @@ function differencesOf({ member: { name: member }, host }: MemberFacts, planned:
   // An interrupted command has installed them, and the host reports only its files.
   if (host?.pendingRestart.includes('settings'))
     return [...differences, { member, restarts, subject: 'installed settings that are not loaded yet' }];
-  return differences.length > 0 ? differences : [{ member, restarts, subject: planned.otherReason }];
+  const isExplained = differences.length > 0 || planned.upgraded.includes(member);
+  return isExplained ? differences : [{ member, restarts, subject: 'settings of members' }];
+}
+
+/** Says how members get a change: those in `restarted` with a restart, in that order. */
+function describeAction(live: LiveMembers, members: readonly string[], restarted: readonly string[]): string {
+  const inTurn = restarted.filter((name) => members.includes(name));
+  const others = members.filter((name) => !inTurn.includes(name));
+  return [
+    ...(others.length === 0 ? [] : [`installs it on ${others.join(', ')}`]),
+    ...(inTurn.length === 0 ? [] : [describeRestarts(live, inTurn)]),
+  ].join('; ');
+}
+
+/** Lists the switch to another release together with its restarts. */
+export function releaseChange(release: ReleaseName, live: LiveMembers, planned: PlannedRestarts): Change {
+  const action = describeAction(live, planned.upgraded, planned.members);
+  return automaticChange('member', 'change', 'release', `switches to ${formatRelease(release)}; ${action}`);
 }
 
 /** Lists each setting and unit line that differs on a host, with both values, and the other reasons for restarts. */
@@ -59,7 +78,7 @@ export function listSettingChanges(
   return groupBy(differences, ({ member, ...rest }) => JSON.stringify(rest)).map((group) => {
     const [{ subject, was, restarts }] = group;
     const members = group.map(({ member }) => member);
-    const action = restarts ? describeRestarts(live, members) : `is installed on ${members.join(', ')}`;
+    const action = describeAction(live, members, restarts ? planned.members : []);
     return automaticChange('member', 'change', subject, was === undefined ? action : `${was}; ${action}`);
   });
 }

@@ -5,7 +5,6 @@ import type { ApplyStep } from '../../../artifacts/apply.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
-import { formatRelease } from '../../../packaging/release.js';
 import type { Member } from '../../../plan/plan.js';
 import type { MemberFacts, RolloutStep } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace.js';
@@ -16,7 +15,7 @@ import { automaticChange, isAutomatic, manualChange, refusedChange } from '../..
 import type { LiveMembers } from '../../member-state/live.js';
 import { findWorkByHand, type WorkByHand } from './by-hand.js';
 import { checkHostsFirst, unrenderedFiles } from './check-first.js';
-import { listSettingChanges, listUploads, type Upload } from './host-differences.js';
+import { listSettingChanges, listUploads, releaseChange, type Upload } from './host-differences.js';
 import type { ChangeList, MemberPhase } from './phase.js';
 import { changeOfMembers, joinChange, stepsOfMember } from './phase.js';
 import { compareEtcdVersion } from './running-version.js';
@@ -88,7 +87,7 @@ async function previewRollout(
   const steps = [...rollout.phases.flat(), ...rollout.deferred.map(({ step }) => step)];
   const switched = steps.find((step) => step.kind === 'switch-release');
   const byHand = findWorkByHand(rollout.facts, ofDir.outdated);
-  const newRelease = switched && `release ${formatRelease(switched.to)}`;
+  const restarts = { members: membersWith(steps, 'restart'), upgraded: membersWith(steps, 'switch-release') };
   const changes = [
     ...describeDowngrades(rollout).map((versions) =>
       refusedChange(
@@ -100,13 +99,10 @@ async function previewRollout(
     ...listUploads(rollout.facts.flatMap((facts) => uploadsTo(workspace, facts, ofDir, byHand))),
     ...byHand.changes,
     ...staleProcesses(workspace, live, [...membersWith(steps, 'restart'), ...membersWith(steps, 'take-over')]),
-    ...changeOfMembers(membersWith(steps, 'switch-release'), newRelease ?? '', (names) => `is installed on ${names}`),
+    ...(switched === undefined ? [] : [releaseChange(switched.to, live, restarts)]),
     ...changeOfMembers(membersWith(steps, 'start'), 'stopped members', (names) => `starts ${names}`),
     ...changeOfMembers(membersWith(steps, 'update-peer-url'), 'peer URLs', (names) => `updates those of ${names}`),
-    ...listSettingChanges(rollout.facts, live, {
-      members: membersWith(steps, 'restart'),
-      otherReason: newRelease ?? 'settings of members',
-    }),
+    ...listSettingChanges(rollout.facts, live, restarts),
   ];
   if (!changes.some(isAutomatic)) changes.push(...outdatedRecord(workspace, ofDir));
   return { changes, unknown: rollout.facts.flatMap(({ failure }) => failure ?? []) };

@@ -1,0 +1,18 @@
+import test from 'ava';
+import { releaseChange } from '../../../../wizard/operations/apply/member-phase/host-differences.js';
+import type { LiveMembers } from '../../../../wizard/operations/member-state/live.js';
+
+const live: LiveMembers = { serving: [], list: undefined };
+const release = { id: 'quorate-0.9.0-0123abcd', version: '0.9.0' };
+
+test('a new release is one change, which has the order of the restarts', (t) => {
+  const upgraded = ['m1', 'm2', 'm3'];
+  t.like(releaseChange(release, live, { upgraded, members: ['m2', 'm3', 'm1'] }), {
+    subject: 'release',
+    effect: 'switches to 0.9.0 (0123abcd); restarts m2, m3, m1, one at a time',
+  });
+  t.regex(
+    releaseChange(release, live, { upgraded, members: ['m3', 'm1'] }).effect,
+    /installs it on m2; restarts m3, m1/,
+  );
+});
