@@ -59,7 +59,10 @@ export async function signLeaf(
   return { ...certified, notes: lifetimeNotes(certified, computeValidity(now, days).notAfter) };
 }
 
+/** A certificate with the CA's own validity is issued a little later than the CA, which is not worth a note. */
+const negligibleMs = 3_600_000;
+
 function lifetimeNotes({ notAfter }: Pick<Certificate, 'notAfter'>, wanted: Date): string[] {
-  if (notAfter >= wanted) return [];
-  return [`valid until ${notAfter.toISOString()} instead of ${wanted.toISOString()}, because the CA expires then`];
+  if (wanted.getTime() - notAfter.getTime() < negligibleMs) return [];
+  return [`expires with the CA at ${notAfter.toISOString()}, and not at ${wanted.toISOString()} as requested`];
 }

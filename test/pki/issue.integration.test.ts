@@ -290,7 +290,9 @@ test('a certificate that would outlive its CA is shortened, with a note', async 
   const { authority, issue } = await bench(t);
   const cut = await issue({ now: later(3500) });
   t.deepEqual(cut.notAfter, authority.certificate.notAfter);
-  t.regex(cut.notes.join(), /valid until 2040-06-12.* instead of 2041-01-13.*, because the CA expires then/);
+  t.regex(cut.notes.join(), /^expires with the CA at 2040-06-12.*, and not at 2041-01-13/);
+  const aMinuteLate = new Date(authority.certificate.notAfter.getTime() - 86_400_000 + 60_000);
+  t.deepEqual((await issue({ now: aMinuteLate, days: 1 })).notes, []);
   t.deepEqual((await issue()).notes, []);
 });
 

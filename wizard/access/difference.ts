@@ -11,7 +11,7 @@ import {
 import type { Reporter } from '../dir/session.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatEndDate, formatExactEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
-import { formatNames, quoteIfNeeded } from '../util/format.js';
+import { formatNames, pluralize, quoteIfNeeded } from '../util/format.js';
 import type { AccessDifference } from './access-difference.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';
@@ -139,7 +139,9 @@ export function describeDifference(difference: readonly AccessDifference[]): rea
   const lines = groupBy(changes, ({ subject, end }) => [subject, end]).map(
     (same) => `${same[0].subject} ${same.map(({ access }) => access).join(', ')}${same[0].end}`,
   );
-  return lines.length > maxLines ? [...lines.slice(0, maxLines), `and ${lines.length - maxLines} more changes`] : lines;
+  return lines.length > maxLines
+    ? [...lines.slice(0, maxLines), `and ${pluralize(lines.length - maxLines, 'more change')}`]
+    : lines;
 }
 
 /** Warns if permanent access has been given an end date. `describeDifference` leaves that out. */

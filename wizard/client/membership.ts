@@ -5,6 +5,7 @@ import { beginWork } from '../errors/work.js';
 import type { Member } from '../plan/plan.js';
 import { peerUrl, quorumSize } from '../plan/plan.js';
 import { successfulResults } from '../util/concurrent.js';
+import { pluralize } from '../util/format.js';
 import { responseTimeoutMs } from './health.js';
 
 /** The cluster's member at this address, also if it never started. */
@@ -39,7 +40,7 @@ export async function checkQuorumWithout(
   const healthy = rest.filter((each) => responding.includes(each.id)).length;
   const needed = quorumSize(rest.length);
   if (healthy >= needed) return;
-  const what = `the cluster would lose quorum: ${healthy} of the other ${rest.length} voters respond, ${needed} are needed`;
+  const what = `the cluster would lose quorum: ${healthy} of ${pluralize(rest.length, 'other voter')} ${healthy === 1 ? 'responds' : 'respond'}, and it needs ${needed}`;
   throw new WizardError('unhealthy', what, {
     hint: [
       {

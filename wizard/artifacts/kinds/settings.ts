@@ -54,9 +54,10 @@ function describePrefixChange({ user }: SettingsArtifact, { found, wanted }: Com
   const [before, after] = [prefixIn(application, found), prefixIn(application, wanted)];
   if (before === after) return undefined;
   const { title } = applications[application];
-  const subject = `the ${title} ${keyLayouts[application]?.setting} of ${name}`;
-  if (before === undefined) return `${subject} is ${after}; later changes of permissions keep it`;
-  return `${subject} changes from ${before} to ${after}, and its keys don't move: stop ${title} everywhere before you copy the settings`;
+  const setting = keyLayouts[application]?.setting;
+  if (before === undefined)
+    return `the kit sets ${title}'s ${setting} to ${after}; changing the permissions of ${name} won't change that`;
+  return `the ${title} ${setting} of ${name} changes from ${before} to ${after}, and its keys don't move: stop ${title} everywhere before you copy the settings`;
 }
 
 async function requireKnownPrefix(dir: string, { path, user, connection }: SettingsArtifact): Promise<void> {

@@ -35,7 +35,7 @@ function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
     terminal.result(lines[position] ?? '');
     for (const line of diff.slice(0, maxDiffLines))
       terminal.result(`         ${terminal.paint(diffColors[line[0] ?? ''] ?? 'reset', line)}`);
-    if (diff.length > maxDiffLines) terminal.result(`         … ${diff.length - maxDiffLines} more lines`);
+    if (diff.length > maxDiffLines) terminal.result(`         … ${pluralize(diff.length - maxDiffLines, 'more line')}`);
   }
 }
 

@@ -6,6 +6,7 @@ import { dueTime, parseValidity } from '../../certificates/due.js';
 import type { EngineName } from '../../plan/plan.js';
 import type { Outcome } from '../../probes/verification.js';
 import type { StopReason } from '../../runtime/runtime.js';
+import { pluralize } from '../../util/format.js';
 
 export interface MemberReport {
   readonly name: string;
@@ -129,5 +130,5 @@ export function formatDaysLeft({ daysLeft, standing, kind = 'file' }: Certificat
   if (standing === 'revoked') return 'not valid';
   if (daysLeft === undefined) return kind === 'file' || kind === 'ca' ? 'unreadable' : 'unknown';
   if (daysLeft === -1) return 'expired today';
-  return daysLeft < 0 ? `expired ${-daysLeft} days ago` : `${daysLeft} days left`;
+  return daysLeft < 0 ? `expired ${pluralize(-daysLeft, 'day')} ago` : `${pluralize(daysLeft, 'day')} left`;
 }

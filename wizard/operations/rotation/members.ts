@@ -29,10 +29,14 @@ export async function requireUniformState({ plan, dir, runtime }: Workspace): Pr
   const stopped = await runtime.driver.stoppedMembers(dir);
   if (stopped.length === plan.members.length) return 'stopped';
   if (stopped.length === 0) return 'running';
-  throw new WizardError('rotation', `${stopped.join(', ')} is stopped: either all members must be running, or none`, {
-    stopped,
-    hint: `${command('up --detach')}, then run the same command again`,
-  });
+  throw new WizardError(
+    'rotation',
+    `${stopped.join(', ')} ${stopped.length === 1 ? 'is' : 'are'} stopped: either all members must be running, or none`,
+    {
+      stopped,
+      hint: `${command('up --detach')}, then run the same command again`,
+    },
+  );
 }
 
 /**

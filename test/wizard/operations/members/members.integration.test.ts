@@ -64,7 +64,7 @@ const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =
   rmSync(cluster.at('data/m4'), { recursive: true });
   const refused = await cluster.run(['member', 'remove', 'm2', '--yes']);
   t.is(refused.code, 1);
-  t.regex(refused.stderr, /would lose quorum: 1 of the other 2 voters respond, 2 are needed|no leader/);
+  t.regex(refused.stderr, /would lose quorum: 1 of 2 other voters responds, and it needs 2|no leader/);
   t.truthy(cluster.pid('m2'), 'it goes on');
   t.not(m2, undefined);
 };

@@ -82,7 +82,7 @@ async function review(
   workspace: Workspace,
   { store }: PortalView,
 ): Promise<void> {
-  const { plan, engine, runtime, report } = workspace;
+  const { plan, report } = workspace;
   const { name } = given;
   const certificates = await countRevocableCertificates(workspace, name);
   const isKnown = [...usersOf(plan), ...(store?.people ?? [])].some((user) => user.name === name);
@@ -90,12 +90,24 @@ async function review(
     await checkUserToRemove(workspace, name);
     report.say(`${name} is not in the plan and has no valid certificate`);
   }
-  const canRestart = (await runtime.driver.manager(context.dir)) === 'local';
-  if (!engine.closesRevokedConnections && canRestart)
-    report.say(`to close the open watches of ${name}, this restarts the members one at a time`);
+  await announceRestart(workspace, name);
   const which = certificates === 1 ? 'the certificate' : `${certificates} certificates`;
   const revoking = certificates === 0 ? '' : ` and revoke ${which}`;
   await requireConfirmation(context, given, `Remove ${name}${revoking}? This can't be undone.`);
+}
+
+/** Says whether local members are restarted. `closeConnections` does that only while all of them run. */
+async function announceRestart({ plan, dir, engine, runtime, report }: Workspace, name: string): Promise<void> {
+  if (engine.closesRevokedConnections || (await runtime.driver.manager(dir)) !== 'local') return;
+  const stopped = await runtime.driver.stoppedMembers(dir);
+  if (stopped.length === plan.members.length) return;
+  const how = plan.members.length === 1 ? 'the member' : 'the members one at a time';
+  const why = `${formatNames(stopped)} ${stopped.length === 1 ? 'is' : 'are'} stopped and the quorum could be lost`;
+  report.say(
+    stopped.length === 0
+      ? `to close the open watches of ${name}, this restarts ${how}`
+      : `the watches of ${name} stay open: the members are not restarted, because ${why}`,
+  );
 }
 
 async function countRevocableCertificates(workspace: Workspace, name: string): Promise<number> {
