@@ -32,7 +32,7 @@ onServers.serial(`without SSH, a command names its step, and repeating it contin
   await until('the others have a leader', async () => (await app('put', '/app/a', 'kept')) === 'OK');
   const first = await admin.quorate(...replace);
   t.is(first.code, 2, first.stderr);
-  t.regex(first.stderr, /step 3 of 3.*member replace m3/);
+  t.regex(first.stderr, /promote it to a voter: .*member replace m3/);
   t.notRegex(first.stderr, /endpoints have changed/);
   const readCertificate = (): Promise<string> => readFile(join(admin.dir, 'members/m3/etc/quorate/peer.crt'), 'utf8');
   const certificate = await readCertificate();

@@ -11,7 +11,7 @@ export const memberCommands = {
   'member add': defineCommand({
     summary: 'add a member to a running cluster: as a learner, then as a voter once it is up to date',
     arguments: {
-      '<name>': 'name of the member',
+      '<name>': 'name of the member, or NAME=ADDRESS as with init',
       '[address]':
         'HOST, HOST:CLIENTPORT, HOST:CLIENTPORT,PEERPORT, or the SSH login USER@HOST; for a peer network, append ,PEERHOST. A member on this machine needs none',
     },

@@ -1,8 +1,9 @@
-import { join, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { monitoringFiles, quoteShellIfNeeded } from '#templates';
 import { writeMonitoringFiles } from '../../operations/health/monitoring.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
+import { printResult } from '../result.js';
 import { readPlan } from './plan-file.js';
 
 export async function monitoringCommand(context: Context, given: Options<'monitoring'>): Promise<void> {
@@ -10,8 +11,15 @@ export async function monitoringCommand(context: Context, given: Options<'monito
   const folder = resolve(given.folder);
   const { files, notAfter } = await writeMonitoringFiles(await readPlan(context), { ...context, folder });
   if (given.json === true) return terminal.json({ files, notAfter });
-  for (const path of files) terminal.result(terminal.resultPath(path));
-  const configuration = quoteShellIfNeeded(join(folder, monitoringFiles.configuration));
-  terminal.say(`next: prometheus --config.file=${configuration}`);
-  terminal.say(`its certificate expires ${notAfter.toISOString()}; an alert fires 30 days before`);
+  for (const path of files) terminal.resultForScripts(path);
+  printResult(terminal, {
+    headline: `wrote the files for Prometheus and Grafana to ${terminal.path(folder)}`,
+    facts: [
+      ['Files', files.map((path) => relative(folder, path)).join(', ')],
+      ['Certificate', `valid until ${notAfter.toISOString().slice(0, 10)}; an alert fires 30 days before`],
+    ],
+  });
+  const pathOf = (name: string): string => quoteShellIfNeeded(terminal.path(join(folder, name)));
+  terminal.next('start Prometheus', `prometheus --config.file=${pathOf(monitoringFiles.configuration)}`);
+  terminal.next(`import ${pathOf(monitoringFiles.dashboard)} into Grafana`);
 }

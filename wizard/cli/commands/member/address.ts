@@ -29,6 +29,27 @@ async function memberOnServer(context: Context, plan: Plan, name: string, login:
   };
 }
 
+interface NamedAddress {
+  readonly name: string;
+  readonly address?: string | undefined;
+}
+
+/** Splits `NAME=ADDRESS`. The address is undefined for a plain name. */
+export function splitNamedAddress(text: string): NamedAddress {
+  const [name = '', address] = text.split(/=(.*)/, 2);
+  return { name, address };
+}
+
+/** Reads the arguments `NAME [ADDRESS]` or `NAME=ADDRESS`. */
+export function parseMemberArguments(given: NamedAddress): NamedAddress {
+  const { name, address } = splitNamedAddress(given.name);
+  if (address === undefined) return { name, address: given.address };
+  if (address === '') throw usageError(`${name} needs an address`, 'write it after the =');
+  if (given.address !== undefined)
+    throw usageError(`${name} has two addresses: ${address} and ${given.address}`, 'give the address once');
+  return { name, address };
+}
+
 /** Splits `ADDRESS,PEERHOST`. If only digits follow the comma, they are a peer port and stay part of the address. */
 function splitPeerHost(typed: string): { readonly address: string; readonly peerHost: string | undefined } {
   const [, address, peerHost] = /^(.+),(?!\d+$)\[?([^,\]]+)\]?$/.exec(typed) ?? [];

@@ -12,7 +12,7 @@ import { mayRollBack } from '../../../operations/recovery/recover.js';
 import { replaceMember } from '../../../operations/recovery/replace-member.js';
 import { findTimerObstacles } from '../../../operations/timer/renewal.js';
 import { applicationOf } from '../../../plan/applications.js';
-import { clientUrl, hasHostUpkeep, isFilesOnly, kitUsersOf, type Plan } from '../../../plan/plan.js';
+import { clientUrl, hasHostUpkeep, isFilesOnly, kitUsersOf, type Member, type Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
 import { hostUpkeepSettings } from '../../../runtime/host-upkeep.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
@@ -21,13 +21,20 @@ import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
 import { canDeployOverSsh } from '../../prompts/offers.js';
-import { printResult } from '../../result.js';
+import { printResult, type Result } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
 import { printRecovery, sayRevision } from '../recovery-review.js';
 import { withClient } from '../store-connection.js';
-import { chooseAddress, readNewMember, readReplacement, refuseUsedAddress, withClusterAddresses } from './address.js';
+import {
+  chooseAddress,
+  parseMemberArguments,
+  readNewMember,
+  readReplacement,
+  refuseUsedAddress,
+  withClusterAddresses,
+} from './address.js';
 
 /** `quorate member list` */
 export async function listMembersCommand(context: Context, given: Options<'member list'>): Promise<void> {
@@ -46,7 +53,8 @@ export async function listMembersCommand(context: Context, given: Options<'membe
 }
 
 /** `quorate member add` */
-export async function addMemberCommand(context: Context, given: Options<'member add'>): Promise<ExitCode> {
+export async function addMemberCommand(context: Context, typed: Options<'member add'>): Promise<ExitCode> {
+  const given = { ...typed, ...parseMemberArguments(typed) };
   const { name, address } = given;
   const plan = await readPlan(context);
   const wanted =
@@ -54,9 +62,9 @@ export async function addMemberCommand(context: Context, given: Options<'member 
   const member = withClusterAddresses(plan, wanted);
   context.terminal.holdMessages();
   const added = await addMember(openWorkspace(context, plan), member, membershipOptions(given));
-  const code = await concludeAdding(context, given, member.name, added);
-  await printNewEndpoints(context, plan);
-  return code;
+  // A learner rejects clients, so they are updated by the run that promotes it.
+  if (added === 'voter') await printNewEndpoints(context, plan);
+  return conclude(context, await describeAdding(context, given, member.name, added));
 }
 
 const membershipOptions = (given: Omit<Options<'member add'>, 'address'>): MembershipOptions => ({
@@ -65,15 +73,14 @@ const membershipOptions = (given: Omit<Options<'member add'>, 'address'>): Membe
 
 /** Client kits list the endpoints. A client with an old list loses access once all members on it are gone. */
 export async function printNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<void> {
-  terminal.checklist('Update the clients', [
-    'the endpoints have changed; a client keeps working while one of its old endpoints is a member',
-    ...(applicationOf(plan) === 'patroni' ? ['update etcd3.hosts in every patroni.yml'] : []),
-    ...(isFilesOnly(plan) && plan.portal?.member !== undefined
-      ? [`give the portal on ${plan.portal.member} the new endpoints first: ${runtimeFor(plan).texts.deliver(dir)}`]
-      : []),
-    ...sendKitsHint(kitUsersOf(plan)),
-    ...(await kitRenewalHints(plan, dir, 'the new endpoints')),
-  ]);
+  terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
+  if (isFilesOnly(plan) && plan.portal?.member !== undefined)
+    terminal.say(
+      `the portal on ${plan.portal.member} needs them before users renew: ${runtimeFor(plan).texts.deliver(dir)}`,
+    );
+  (await kitRenewalHints(plan, dir, 'the new endpoints')).forEach(terminal.say);
+  if (applicationOf(plan) === 'patroni') terminal.say('etcd3.hosts has to be updated in every patroni.yml');
+  for (const step of sendKitsHint(kitUsersOf(plan))) terminal.next(step);
 }
 
 /** A new host may accept the administrator's login, but not the timer's. */
@@ -85,36 +92,50 @@ export async function warnOfTimerObstacles(context: Context, plan: Plan, names: 
   }
 }
 
-/** Says how to start the new member on its host, unless it runs. */
-async function concludeAdding(
+function conclude({ terminal }: Context, result: Result): ExitCode {
+  printResult(terminal, result);
+  return result.isDone === false ? exitCodes.pending : exitCodes.done;
+}
+
+/** Returns the command's result. For a learner, it also suggests how to start and promote it. */
+async function describeAdding(
   context: Context,
   given: Options<'member add' | 'member replace'>,
   name: string,
   added: JoinOutcome,
   isReplaced = false,
-): Promise<ExitCode> {
-  const { terminal, dir } = context;
+): Promise<Result> {
+  const { terminal } = context;
   if (given.json === true) terminal.json({ name, state: added });
   const plan = await readPlan(context);
   await warnOfTimerObstacles(context, plan, [name]);
   const member = plan.members.find((each) => each.name === name);
   if (added === 'voter') {
     const headline = `${name} has joined the cluster as a voter${member === undefined ? '' : `, at ${clientUrl(member)}`}`;
-    return printResult(terminal, { headline });
+    return { headline };
   }
-  printResult(terminal, { headline: `step 1 of 3 is done: ${name} was added as a learner`, isDone: false });
-  terminal.say('step 2 of 3, to start it on its host:');
-  if (member !== undefined && given.json !== true) {
-    const etcd = await etcdVersionForNewHost(openWorkspace(context, plan));
-    terminal.result(runtimeFor(plan).texts.installLine(member, dir, isReplaced, etcd));
-  }
-  const address = String(given.address ?? member?.host);
-  const repeated = command(isReplaced ? 'member replace' : 'member add', name, address);
-  terminal.say(`step 3 of 3, to promote it to a voter: ${repeated}`);
   if (plan.cluster.engine === 'etcd')
-    terminal.say("don't wait for it to be healthy first: on an idle cluster, etcd may need the promotion for that");
+    terminal.say(
+      'promote it without waiting until it is healthy: on an idle cluster, etcd may need the promotion for that',
+    );
   if (isReplaced) terminal.say('if clients know its address, promote it at once: a learner rejects their writes');
-  return exitCodes.pending;
+  if (member !== undefined) await suggestStart(context, plan, member, { isReplaced, isJson: given.json === true });
+  const address = String(given.address ?? member?.host);
+  terminal.next('promote it to a voter', command(isReplaced ? 'member replace' : 'member add', name, address));
+  return { headline: `${name} was added as a learner, and has to be started`, isDone: false };
+}
+
+async function suggestStart(
+  context: Context,
+  plan: Plan,
+  member: Member,
+  { isReplaced, isJson }: { readonly isReplaced: boolean; readonly isJson: boolean },
+): Promise<void> {
+  const { terminal, dir } = context;
+  const etcd = await etcdVersionForNewHost(openWorkspace(context, plan));
+  const line = runtimeFor(plan).texts.installLine(member, dir, isReplaced, etcd);
+  if (!isJson) terminal.resultForScripts(line);
+  terminal.next(`start ${member.name} on its host`, ...line.split('\n'));
 }
 
 /** `quorate member remove` */
@@ -139,10 +160,10 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
     terminal.say(
       `the backups in ${hostUpkeepSettings(plan).backups.folder} stay on its host, and are no longer listed`,
     );
+  await printNewEndpoints(context, plan);
   printResult(terminal, {
     headline: wasLive ? `removed ${name} from the cluster` : `${name} is no longer in the cluster`,
   });
-  await printNewEndpoints(context, plan);
   // The confirmation covers the revocation, which has no effect until the other hosts have it.
   await deployMembershipChange(openWorkspace({ ...context, confirm: async () => true }, removal.plan), options);
 }
@@ -157,7 +178,8 @@ function checkName(name: string): void {
 }
 
 /** `quorate member replace` */
-export async function replaceMemberCommand(context: Context, given: Options<'member replace'>): Promise<ExitCode> {
+export async function replaceMemberCommand(context: Context, typed: Options<'member replace'>): Promise<ExitCode> {
+  const given = { ...typed, ...parseMemberArguments(typed) };
   const name = given.name;
   const plan = await readPlan(context);
   const member = await readReplacement(context, plan, name, given.address);
@@ -178,9 +200,9 @@ export async function replaceMemberCommand(context: Context, given: Options<'mem
     onRestored: (result) => sayRevision(context.terminal, result),
   });
   if (isRolledBack) await reconcileUsersAndReport(await readWorkspace(context));
-  const code = await concludeAdding(context, given, name, added, true);
+  const result = await describeAdding(context, given, name, added, true);
   if (!plan.members.map(clientUrl).includes(clientUrl(member))) await printNewEndpoints(context, plan);
-  return code;
+  return conclude(context, result);
 }
 
 /** @throws {@link WizardError} `usage` without a terminal to confirm on, `cancelled` */

@@ -126,8 +126,9 @@ export async function recoverWithReview(
     await suggestNewInvitations(context, plan);
   }
   const state = repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes';
-  printResult(terminal, describe(`${plan.cluster.name} ${state}`));
+  terminal.holdMessages();
   await printAddressChanges(context, before, plan);
+  printResult(terminal, describe(`${plan.cluster.name} ${state}`));
   return repairs;
 }
 

@@ -10,7 +10,7 @@ import type { MemberReplacements } from '../../../operations/recovery/plan-chang
 import { clientUrl, type Member, type Plan, peerUrl } from '../../../plan/plan.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { readReplacement, refuseUsedAddress } from '../member/address.js';
+import { readReplacement, refuseUsedAddress, splitNamedAddress } from '../member/address.js';
 
 /**
  * Filters out members that are already dropped: absent from the plan, with retired keys. This lets the user repeat an
@@ -33,15 +33,15 @@ export async function readReplacements(
 ): Promise<MemberReplacements> {
   const plan = { ...written, members: [...written.members, ...(await membersAwaitingRebuild(written, context.dir))] };
   const drop = await withoutDropped(context, plan, given.drop ?? []);
-  const replaced = (given.replace ?? []).map((text) => text.split(/=(.*)/, 2) as [string, string?]);
-  const names = [...replaced.map(([name]) => name), ...drop];
+  const replaced = (given.replace ?? []).map(splitNamedAddress);
+  const names = [...replaced.map(({ name }) => name), ...drop];
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   if (twice !== undefined) throw usageError(`${twice} is named twice`);
   if (names.length > 0) selectMembersByName(plan, names);
   if (drop.length === plan.members.length)
     throw usageError('--drop would leave no member', 'use --replace NAME=ADDRESS');
   const replacements = new Map<string, Member | undefined>();
-  for (const [name, address] of replaced) {
+  for (const { name, address } of replaced) {
     const member = await readReplacement(context, plan, name, address);
     // If the plan already has this address, the command is being repeated after an interruption. Don't replace the
     // member again, because its host may now have the only good copy of the data.
