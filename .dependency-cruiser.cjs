@@ -160,7 +160,7 @@ module.exports = {
       from: {
         path: '^wizard/',
         pathNot:
-          '^wizard/(runtime/|(cli/commands|operations/apply/scoped)/up\\.ts$|operations/(start|apply/member-phase)/local\\.ts$)',
+          '^wizard/(runtime/|(cli/commands|operations/apply/scoped)/(up|down)\\.ts$|operations/(start|apply/member-phase)/local\\.ts$)',
       },
       to: matching('^wizard/runtime/local/'),
     },

@@ -70,7 +70,7 @@ async function readHome({ home }: Fixture): Promise<ReadonlyMap<string, string>>
 }
 
 async function findDoctorErrors(fixture: Fixture, { line }: Row): Promise<readonly string[]> {
-  if (line === 'down') return [];
+  if (line.startsWith('down')) return [];
   const { code, stdout, stderr } = await fixture.run('doctor');
   return expect(code !== 1, `doctor finds an error: ${stdout}${stderr}`);
 }

@@ -50,7 +50,7 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       title: 'maintenance and a CA rotation',
       text: `etcd 3: invite bob writer kill@3; copy-dir; abandon-user 12; rotate company new-keys kill@20; renew-kit bob; finish; old-copy add-user;
         dry-run; undelete; upkeep; free-space; abandon-member 18; lose-disk m2; remove-member m2; add-member m4; deploy;
-        rolling-restart kill@4; restart`,
+        rolling-restart kill@4; down-up m1; restart`,
     },
     {
       title: 'several edits of the plan at once, with an interrupted apply',

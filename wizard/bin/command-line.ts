@@ -234,10 +234,11 @@ async function translateForCluster(typed: Line, dir: string): Promise<Line> {
   const entry = findCommand(line.words);
   if (entry?.name === 'init' && mayHaveAliases(entry, line))
     return (await import('../cli/suggestions/init-aliases.js')).expandInitAliases(entry, line);
-  const meant = localPhrases.get(line.words.join(' '));
+  const [first = '', ...members] = line.words;
+  const meant = localPhrases.get(first);
   if (meant === undefined) return line;
   const { mode } = await (await import('../cli/suggestions/situation.js')).readCluster(dir);
-  return mode === 'local' ? translate({ ...line, words: [meant] }) : line;
+  return mode === 'local' ? translate({ ...line, words: [meant, ...members] }) : line;
 }
 
 /**

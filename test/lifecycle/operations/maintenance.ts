@@ -4,7 +4,7 @@ import { expectUnchanged } from '../footprint.js';
 import { checkRequestLimit } from '../invariants.js';
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
-import { always, type Operation, unchanged, when } from './operation.js';
+import { always, combine, type Operation, unchanged, when } from './operation.js';
 
 /** Follows docs/how-to/upgrading.md. */
 async function upgrade(world: World): Promise<void> {
@@ -79,6 +79,21 @@ export const maintenanceOperations = {
       // A member that has lost its data can't be restarted, and one that is down may be needed for the quorum.
       await world.repair();
       await world.operator.complete(['restart']);
+    },
+  },
+
+  'down-up': {
+    weight: 2,
+    duringOutage: 'may-wait',
+    site: 'local',
+    choices: ({ version, members }) =>
+      when(version === 'current' && Object.keys(members).length >= 3, combine(Object.keys(members))),
+    next: unchanged,
+    async run(world, [name = '']) {
+      // A member that is down already may make this one necessary for the quorum.
+      await world.repair();
+      await world.operator.complete(['down', name]);
+      await world.operator.complete(['up', '--detach', name]);
     },
   },
 

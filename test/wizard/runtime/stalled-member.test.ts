@@ -26,5 +26,5 @@ test('killing a member that does not serve is suggested only once it has stopped
   t.regex(await nextStep(), /^wait, then run quorate status/);
   writeFileSync(join(cwd, '..', 'stop'), '');
   await once(child.stdout, 'data');
-  t.regex(await nextStep(), new RegExp(`^kill -KILL ${pid}; quorate up`));
+  t.regex(await nextStep(), /^quorate down m1; quorate up/);
 });

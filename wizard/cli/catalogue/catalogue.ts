@@ -67,6 +67,7 @@ const catalogue = {
   }),
   up: defineCommand({
     summary: 'start the members of this machine, apply users and roles, and print how to connect',
+    arguments: { '[members...]': 'names of members; by default all' },
     options: {
       '-d, --detach': 'return once the members are healthy, and leave them running',
       '--new-cluster': 'start an empty cluster after the data of all members was lost',
@@ -75,14 +76,19 @@ const catalogue = {
     examples: {
       'quorate up': 'runs until Ctrl-C, which stops the members',
       'quorate up --detach': 'the members run until quorate down',
+      'quorate up --detach m3': 'leaves the other members as they are',
     },
     changesCluster: true,
     hosts: () => 'none',
   }),
   down: defineCommand({
     summary: 'stop the members of this machine, and a portal in the background; the data is kept',
-    options: jsonOption,
-    examples: { 'quorate down': 'quorate up starts them again' },
+    arguments: { '[members...]': 'names of members; by default all, and the portal' },
+    options: { '--force': 'stop the named members even if the others lose their quorum', ...jsonOption },
+    examples: {
+      'quorate down': 'quorate up --detach starts them again',
+      'quorate down m3': 'refused if the cluster needs m3 for its quorum',
+    },
     changesCluster: true,
     hosts: () => 'none',
   }),

@@ -3,12 +3,19 @@ import { reportDifference } from '../../access/difference.js';
 import { membersWithPidFiles } from '../../dir/pid-files.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command, renderHint } from '../../errors/hints.js';
+import { usageError } from '../../errors/usage.js';
+import { stopNamedMembers } from '../../operations/apply/scoped/down.js';
 import { startLocalCluster, stopCluster } from '../../operations/apply/scoped/up.js';
 import { watchAccess } from '../../operations/credentials/observe.js';
+import { selectMembersByName } from '../../operations/deploy/deploy.js';
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
+import { ensureRootKit } from '../../operations/root-kit.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { upCommandLine } from '../../runtime/hints.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import { describeOrphans, stopOrphans } from '../../runtime/local/orphans.js';
 import { combineSignals } from '../../util/combine-signals.js';
+import { formatNames } from '../../util/format.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
@@ -19,6 +26,23 @@ import { readCluster } from '../suggestions/situation.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
 import { exampleCommandLines, suggestUpkeep } from './next-lines.js';
 import { readPlan, requirePlanFile } from './plan-file.js';
+
+function describeStopped(names: readonly string[]): string {
+  if (names.length === 0) return 'no member is running on this machine';
+  return `stopped ${formatNames(names)}; ${names.length === 1 ? 'its' : 'their'} data is kept`;
+}
+
+/** Returns the named members. Fails with advice if they don't run on this machine. */
+async function selectLocalMembers(
+  { dir }: Context,
+  plan: Plan,
+  wish: 'start' | 'stop',
+  names: readonly string[],
+): Promise<readonly Member[]> {
+  const members = selectMembersByName(plan, names);
+  if (plan.cluster.run === 'local') return members;
+  throw usageError(`only members with run: local can be named`, await adviseInstead(wish, names, dir));
+}
 
 /** Waits for Ctrl-C or a signal and then stops the members. Also returns once all members have exited. */
 async function attend(started: readonly StartedMember[], { terminal, dir, signal }: Context): Promise<ExitCode> {
@@ -38,33 +62,38 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
     dir,
     started.map(({ name }) => name),
   );
-  terminal.say(`stopped ${stopped.join(', ')}; their data is kept`);
+  terminal.say(describeStopped(stopped));
   return exitCodes.done;
 }
 
-async function bringUp(context: Context, { detach, newCluster }: Options<'up'>): Promise<ExitCode> {
+async function bringUp(context: Context, given: Options<'up'>): Promise<ExitCode> {
   const { terminal, signal } = context;
+  const { members: names = [], detach } = given;
   const plan = await readPlan(context);
+  if (names.length > 0) await selectLocalMembers(context, plan, 'start', names);
   const workspace = openWorkspace(context, plan);
   // Compare access only if members were started before, because a stopped cluster's ports may belong to another
   // program.
   const wasStarted = (await membersWithPidFiles(context.dir)).length > 0;
   const compare = wasStarted ? await watchAccess(workspace) : undefined;
   terminal.holdMessages();
-  const { started, summary, isHealthy } = await startLocalCluster(workspace, newCluster === true);
+  const options = { newCluster: given.newCluster === true, only: names.length > 0 ? names : undefined };
+  const { started, summary, isHealthy, unavailable } = await startLocalCluster(workspace, options);
+  const code = names.some((name) => unavailable.includes(name)) ? exitCodes.failed : exitCodes.done;
   if (compare !== undefined && !signal.aborted) reportDifference(terminal, await compare());
   printResult(terminal, { headline: summary, isDone: isHealthy });
-  terminal.snippet(await exampleCommandLines(plan, context), 'Connect');
+  if (names.length === 0) terminal.snippet(await exampleCommandLines(plan, context), 'Connect');
   if (detach === true) {
-    await suggestUpkeep(context, plan, started);
-    return exitCodes.done;
+    if (names.length === 0) await suggestUpkeep(context, plan, started);
+    return code;
   }
   if (started.length === 0) {
     terminal.say(`${command('down')} stops the members`);
-    return exitCodes.done;
+    return code;
   }
-  terminal.say(`Ctrl-C stops ${started.map(({ name }) => name).join(', ')}.`);
-  return attend(started, context);
+  const running = formatNames(started.map(({ name }) => name));
+  terminal.say(`Ctrl-C stops ${running}. With --detach, up returns and leaves the members running.`);
+  return (await attend(started, context)) || code;
 }
 
 export function upCommand(context: Context, options: Options<'up'>): Promise<ExitCode> {
@@ -74,8 +103,30 @@ export function upCommand(context: Context, options: Options<'up'>): Promise<Exi
   return bringUp({ ...context, signal }, options).finally(ending.release);
 }
 
-/** Runs `quorate down`. It also works with an invalid plan, and without a plan if members are running. */
-export async function downCommand(context: Context, { json }: Options<'down'>): Promise<void> {
+export const downCommand = (context: Context, given: Options<'down'>): Promise<void> =>
+  given.members?.length ? stopSome(context, given.members, given) : stopAll(context, given);
+
+async function stopSome(context: Context, names: readonly string[], { json, force }: Options<'down'>): Promise<void> {
+  const { terminal } = context;
+  const plan = await readPlan(context);
+  const members = await selectLocalMembers(context, plan, 'stop', names);
+  // Unlike a plain `down`, the check of the quorum signs in as root.
+  if (force !== true) await ensureRootKit(context);
+  terminal.holdMessages();
+  const stopped = await stopNamedMembers(openWorkspace(context, plan), members, force === true);
+  if (json === true) terminal.json({ stopped });
+  const idle = members.flatMap(({ name }) => (stopped.includes(name) ? [] : name));
+  const ofIdle = idle.length === 0 ? [] : [`${formatNames(idle)} ${idle.length === 1 ? 'was' : 'were'} not running`];
+  const [headline = '', ...notes] = [...(stopped.length === 0 ? [] : [describeStopped(stopped)]), ...ofIdle];
+  printResult(terminal, { headline, notes });
+  if (stopped.length > 0) suggestStart(context, stopped, command('up --detach', ...stopped));
+}
+
+const suggestStart = ({ terminal }: Context, stopped: readonly string[], line: string): void =>
+  terminal.next(`to start ${stopped.length === 1 ? 'it' : 'them'} again`, line);
+
+/** Stops everything. It also works with an invalid plan, and without a plan if members are running. */
+async function stopAll(context: Context, { json }: Options<'down'>): Promise<void> {
   const { terminal, dir } = context;
   terminal.holdMessages();
   const orphans = await stopOrphans(dir);
@@ -83,10 +134,9 @@ export async function downCommand(context: Context, { json }: Options<'down'>): 
   else if ((await membersWithPidFiles(dir)).length === 0) await requirePlanFile(context);
   const stopped = (await pathExists(dir)) ? await stopCluster(context) : [];
   if (json === true) terminal.json({ stopped: [...orphans.flatMap(({ member }) => member ?? []), ...stopped] });
-  const headline =
-    stopped.length === 0 ? 'no member is running on this machine' : `stopped ${stopped.join(', ')}; their data is kept`;
-  printResult(terminal, { headline });
-  if (stopped.length > 0 || ['none', 'local'].includes((await readCluster(dir)).mode)) return;
+  printResult(terminal, { headline: describeStopped(stopped) });
+  if (stopped.length > 0) return suggestStart(context, stopped, upCommandLine());
+  if (['none', 'local'].includes((await readCluster(dir)).mode)) return;
   terminal.warn('the members of this cluster were not stopped: down only stops those with run: local');
   terminal.hint(renderHint(await adviseInstead('stop', [], dir)));
 }

@@ -109,6 +109,7 @@ const byPlaceholder: Readonly<Record<string, CompletionSource>> = {
   path: 'files',
   paths: 'files',
   kit: 'files',
+  members: 'members',
   folder: 'folders',
   dir: 'folders',
   user: 'users',

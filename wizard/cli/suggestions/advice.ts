@@ -48,6 +48,14 @@ const replaceKey: Advice = ({ operands: [name = 'NAME'] }) => [
   step('for a new key and certificate', 'cert renew --new-key', name),
 ];
 
+/** Creates advice for a signing request, whose file is the value of one of `flags`, or else the first argument. */
+const approveRequest =
+  (...flags: readonly string[]): Advice =>
+  ({ operands, value }) => {
+    const file = (flags.length === 0 ? operands[0] : value(...flags)) ?? 'FILE';
+    return [step("to sign a user's request", 'user approve', file, '--role', value('--role') ?? 'ROLE')];
+  };
+
 const findUnits: Advice = ({ cluster: { mode }, dir }) => {
   if (mode === 'none') return [step('to write certificates and systemd units for hosts', 'init HOST --files-only')];
   if (mode === 'systemd' || mode === 'deployed') return [{ text: `the units are in ${join(dir, membersFolder)}` }];
@@ -66,8 +74,8 @@ const loadKit: Advice = ({ dir, operands: [name = 'NAME'] }) => [
  */
 const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   // The answer depends on who runs the members.
-  ['member start, up …', start],
-  ['stop, shutdown, member stop, down …', stop],
+  ['member start', start],
+  ['stop, shutdown, member stop', stop],
   ['destroy, teardown, uninstall, undeploy, purge, apply --destroy, down --volumes, down --purge', destroy],
   ['upgrade, member upgrade', upgrade],
   ['member add --peer-urls', addMember],
@@ -99,6 +107,10 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
     run('to put only deleted keys back from a backup', 'snapshot restore FILE --prefix PREFIX'),
   ],
   ['alarm disarm, repair', run('to see the cause, and the steps that would repair it', 'recover --dry-run')],
+
+  // A signing request is approved as a user.
+  ['cert sign, sign, user sign, cert approve, approve', approveRequest()],
+  ['user add --csr, user add --request, cert issue --csr', approveRequest('--csr', '--request')],
 
   // These are options of another command.
   ['user extend', run('to move an end date', 'user grant USER ROLE --until DATE')],

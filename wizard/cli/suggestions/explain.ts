@@ -181,8 +181,8 @@ export const explainArguments = (attempt: Attempt, { name }: CliCommand): Promis
 
 /** Returns advice for a command that exists, but does not apply to the way these members are run. */
 export const adviseInstead = (
-  wish: 'stop' | 'destroy',
+  wish: 'start' | 'stop' | 'destroy',
   members: readonly string[],
   dir: string,
 ): Promise<readonly NextStep[]> =>
-  advise({ line: { words: [wish, ...members], rest: [] }, dir, interactive: true }, [wish], wish);
+  advise({ line: { words: [wish, ...members], rest: [] }, dir, interactive: true }, [wish, `member ${wish}`], wish);

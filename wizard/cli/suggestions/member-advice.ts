@@ -48,21 +48,18 @@ function manually(action: keyof typeof manifestMoves, situation: Situation, plan
   return { text: `${where}: ${how}` };
 }
 
-export const start = forOwnMembers((situation, plan) =>
-  situation.cluster.mode === 'local'
-    ? [step('to start every member that is not running', 'up --detach')]
-    : [manually('start', situation, plan)],
-);
+export const start = forOwnMembers((situation, plan) => {
+  if (situation.cluster.mode !== 'local') return [manually('start', situation, plan)];
+  const named = namedMembers(situation, plan);
+  if (named.length === 0) return [step('to start every member that is not running', 'up --detach')];
+  return [step(`to start only ${named.join(', ')}`, 'up --detach', ...named)];
+});
 
 export const stop = forOwnMembers((situation, plan) => {
-  const { cluster } = situation;
-  if (cluster.mode !== 'local') return [manually('stop', situation, plan)];
+  if (situation.cluster.mode !== 'local') return [manually('stop', situation, plan)];
   const named = namedMembers(situation, plan);
   if (named.length === 0) return [step('to stop all members, which keep their data', 'down')];
-  return named.map((name) => {
-    const pid = cluster.pids.get(name);
-    return { text: pid === undefined ? `${name} is not running` : `to stop only ${name}: kill ${pid}` };
-  });
+  return [step(`to stop only ${named.join(', ')}`, 'down', ...named)];
 });
 
 export const destroy = forOwnMembers((situation, plan) => {

@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { readText } from '#pki';
 import { planFile } from '../../dir/layout.js';
-import { readMemberPid } from '../../dir/pid-files.js';
 import type { NextStep } from '../../errors/hints.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
@@ -15,12 +14,7 @@ import { runtimeFor } from '../../runtime/runtimes.js';
  */
 export type Cluster =
   | { readonly mode: 'none'; readonly plan?: undefined }
-  | {
-      readonly mode: Plan['cluster']['run'] | 'deployed';
-      readonly plan: Plan;
-      /** The process ids of running local members, by member name. */
-      readonly pids: ReadonlyMap<string, number | undefined>;
-    };
+  | { readonly mode: Plan['cluster']['run'] | 'deployed'; readonly plan: Plan };
 
 export interface Situation {
   readonly cluster: Cluster;
@@ -57,9 +51,8 @@ export async function readCluster(dir: string): Promise<Cluster> {
     .then((text) => parsePlanText(text, path).plan)
     .catch(() => undefined);
   if (plan === undefined) return { mode: 'none' };
-  const pids = await Promise.all(plan.members.map(async ({ name }) => [name, await readMemberPid(dir, name)] as const));
   const isDeployed = (await runtimeFor(plan).driver.manager(dir)) === 'ssh';
-  return { plan, pids: new Map(pids), mode: isDeployed ? 'deployed' : plan.cluster.run };
+  return { plan, mode: isDeployed ? 'deployed' : plan.cluster.run };
 }
 
 export const withFlag = (flag: string, value: string | undefined): string[] =>

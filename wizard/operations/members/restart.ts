@@ -18,9 +18,15 @@ const scope: ChangeScope = 'certificates';
 
 const votersIn = (observed: ObservedState): ObservedState => observed.filter(({ role }) => role === 'voter');
 
-function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
+/** `without m3, the cluster needs m1 for its quorum` */
+export function describeQuorumNeed(needed: string, observed: ObservedState): string {
   const down = votersIn(observed).flatMap((each) => (each.isServing ? [] : each.name));
-  return new WizardError('unhealthy', `without ${formatNames(down)}, the cluster needs ${name} for its quorum`, {
+  const need = `the cluster needs ${needed} for its quorum`;
+  return down.length === 0 ? need : `without ${formatNames(down)}, ${need}`;
+}
+
+function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
+  return new WizardError('unhealthy', describeQuorumNeed(name, observed), {
     hint: [{ text: 'for the cause, and how to repair it', command: ['status'] }],
   });
 }

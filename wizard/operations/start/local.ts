@@ -11,7 +11,7 @@ import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import { deferredLines } from '../../rollout/describe.js';
 import type { RolloutRequest } from '../../runtime/driver.js';
 import { movesFromLostAddress, planWithCurrentAddresses } from '../../runtime/local/addresses.js';
-import { findStartupFaults, type UpOptions } from '../../runtime/local/checks.js';
+import { findStartupFaults, isSelected, type UpOptions } from '../../runtime/local/checks.js';
 import { LocalDriver } from '../../runtime/local/driver.js';
 import { rememberMembers, wasMember } from '../../runtime/local/known-members.js';
 import { lostAddressFault } from '../../runtime/local/lost-address.js';
@@ -59,9 +59,12 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
       });
     await updatePathsAfterDirMove(plan, dir);
     await refuseLostAddress(plan, dir);
-    await stopAtLostAddresses(plan, dir);
-    const workspace = openWorkspace(options, plan);
-    const added = options.newCluster === true ? [] : await findAddedMembers(workspace);
+    await stopAtLostAddresses(options);
+    const whole = openWorkspace(options, plan);
+    const absent = options.newCluster === true ? [] : await findAddedMembers(whole);
+    const added = absent.filter((member) => isSelected(options, member));
+    const unselected = absent.filter((member) => !added.includes(member));
+    const workspace = withoutMembers(whole, unselected);
     const existing = withoutMembers(workspace, added).plan;
     const result = await startAndWait({ ...options, plan: existing }, await planWithCurrentAddresses(existing, dir));
     if (options.leaving !== undefined) return result;
@@ -88,8 +91,9 @@ async function refuseLostAddress(plan: Plan, dir: string): Promise<void> {
  * Stops the members that are moving from an address that this machine no longer has. Nothing can reach them, so a
  * rolling restart can't move them.
  */
-async function stopAtLostAddresses(plan: Plan, dir: string): Promise<void> {
-  for (const member of plan.members) {
+async function stopAtLostAddresses(options: UpOptions): Promise<void> {
+  const { plan, dir } = options;
+  for (const member of plan.members.filter((each) => isSelected(options, each))) {
     if (!(await movesFromLostAddress(plan, dir, member))) continue;
     beginWork();
     await stopMembers(dir, [member.name]);
@@ -156,8 +160,8 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
 async function restartChanged(options: UpOptions & Session, faults: readonly MemberFault[]) {
   const { plan, leaving } = options;
   // No member is restarted while one is leaving, because a membership change needs only a quorum.
-  const members =
-    leaving === undefined ? plan.members.filter(({ name }) => !faults.some((fault) => fault.name === name)) : [];
+  const selected = leaving === undefined ? plan.members.filter((member) => isSelected(options, member)) : [];
+  const members = selected.filter(({ name }) => !faults.some((fault) => fault.name === name));
   // Skip members that have stopped since they were started: they crashed, or `quorate down` stopped them.
   const request: RolloutRequest = { members, scopes: new Set(['certificates', 'settings']), skipsStopped: true };
   const driver = new LocalDriver(options, plan, request);

@@ -7,6 +7,7 @@ import type { DataState } from '../../engine/data-state.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
+import { upCommandLine } from '../hints.js';
 import { checkPorts, portFault } from '../ports.js';
 import type { MemberFault } from '../runtime.js';
 import { refuseUnmovedData } from './adopted.js';
@@ -18,6 +19,8 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   readonly plan: Plan;
   /** A member that is not started because it is being removed. */
   readonly leaving?: string;
+  /** The only members that may be started or restarted. By default, all may. */
+  readonly only?: readonly string[] | undefined;
   /** Whether the cluster is new, and so needs all of its members. */
   readonly begins?: boolean;
   /** Starts an empty cluster although its members had data before. */
@@ -25,6 +28,9 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   /** Whether to apply changes to users and roles. By default, that happens only for a new or restored cluster. */
   readonly appliesAccess?: boolean;
 }
+
+export const isSelected = ({ only }: Pick<UpOptions, 'only'>, { name }: Member): boolean =>
+  only?.includes(name) ?? true;
 
 /**
  * Finds stopped members that must not be started, and why.
@@ -43,11 +49,30 @@ export async function findStartupFaults(options: UpOptions, idle: readonly Membe
   const ofData = leaving === undefined ? known : withLeaving(known, leaving, members.length);
   if (ofData.length === members.length && states.every((state) => state === 'missing')) throw allDataLostError(options);
   if (members.length - ofData.length < quorumSize(members.length)) throw tooFewMembersError(ofData, members.length);
-  const rest = idle.filter(({ name }) => !ofData.some((fault) => fault.name === name));
+  const excluded = withUnselected(options, idle, ofData);
+  const rest = idle.filter(({ name }) => !excluded.some((fault) => fault.name === name));
   // A new cluster needs all of its members.
   const ofPorts = hasBegun ? await present(rest.map(portFault)) : [];
-  if (!hasBegun || members.length - ofData.length - ofPorts.length < quorumSize(members.length)) await checkPorts(rest);
-  return [...ofData, ...ofPorts];
+  if (!hasBegun || members.length - excluded.length - ofPorts.length < quorumSize(members.length))
+    await checkPorts(rest);
+  return [...excluded, ...ofPorts];
+}
+
+/** Adds the stopped members that `only` leaves out to the faults. Throws if the cluster can't start without them. */
+function withUnselected(
+  options: UpOptions,
+  idle: readonly Member[],
+  faults: readonly MemberFault[],
+): readonly MemberFault[] {
+  const unselected = idle.filter(
+    (each) => !isSelected(options, each) && !faults.some(({ name }) => name === each.name),
+  );
+  if (unselected.length === 0) return faults;
+  const all = [...unselected.map(({ name }) => ({ name, why: 'it is stopped', next: upCommandLine() })), ...faults];
+  const { length: size } = options.plan.members;
+  const needed = options.begins === true ? size : quorumSize(size);
+  if (size - all.length < needed) throw tooFewMembersError(all, size, needed);
+  return all;
 }
 
 const present = async (found: readonly Promise<MemberFault | undefined>[]): Promise<readonly MemberFault[]> =>

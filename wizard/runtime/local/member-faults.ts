@@ -91,14 +91,15 @@ async function errorFault(plan: Plan, dir: string, name: string): Promise<Member
 }
 
 /**
- * Creates the fault for a member that does not serve although its log and data show no reason. Killing it is suggested
+ * Creates the fault for a member that does not serve although its log and data show no reason. Stopping it is suggested
  * only if it writes no data: a member that is receiving a snapshot or catching up would have to start over.
  */
 export async function stalledFault(plan: Plan, dir: string, member: Member, why: string): Promise<MemberFault> {
   const { name } = member;
   const pid = await readMemberPid(dir, name);
   if (pid === undefined) return { name, why, next: upCommandLine() };
-  if (!(await isWritingData(plan, dir, member))) return { name, why, next: `kill -KILL ${pid}; ${upCommandLine()}` };
+  if (!(await isWritingData(plan, dir, member)))
+    return { name, why, next: `${command('down', name)}; ${upCommandLine()}` };
   return {
     name,
     why: `${why}. It is still writing data, as when it catches up with the others`,

@@ -70,7 +70,7 @@ const notes: Readonly<Record<string, string>> = {
   plan: 'Prints a diff of each file, and how users and roles of the running cluster differ from the plan.',
   apply:
     'Never replaces a key. If it is interrupted, run it again. Files that the plan no longer needs are moved to `DIR/retired/`: [plan file](plan-file.md).',
-  up: 'Waits until the members are healthy. Ctrl-C stops those that it started.',
+  up: 'Waits until the members are healthy. Ctrl-C stops those that it started. Exits with 1 if a member that you have named is unavailable.',
   adopt: 'See [take over a running etcd](../how-to/adopting.md).',
   doctor: 'Works for both engines, and for clusters that Quorate did not set up: [doctor](../how-to/doctor.md).',
   bootstrap:

@@ -54,7 +54,6 @@ test('what could mean something else does not run', (t) => {
     'set quota-backend-bytes 1',
     'backup schedule',
     'create cluster prod',
-    'start m1',
     'member update m1',
     'ca rotate',
     'role grant-permission r read /key',
@@ -124,8 +123,6 @@ requires('etcdctl').test('synonyms change a running cluster', async (t) => {
   t.is(byId.code, 2);
   t.regex(byId.stderr, /not its name\nhint: quorate member remove m1 /);
 
-  const one = await cluster.run(['stop', 'm1']);
-  t.true(one.stderr.endsWith(`to stop only m1: kill ${cluster.pid('m1')}\n`), one.stderr);
-  await run('stop');
+  await run('stop m1');
   t.is(cluster.pid('m1'), undefined);
 });

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { bothEngines } from '../../../support/engines.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
@@ -57,13 +57,50 @@ for (const engine of bothEngines)
       t.is(await etcdctlFor(asUser(cluster, 'app', clientPort))('put', '/app/a', 'x'.repeat(2000)), 'OK\n');
   });
 
-test('restart stops no member while running members are slow to respond', async (t) => {
+for (const engine of bothEngines)
+  test(`${engine}: down and up take names, and down keeps the quorum`, async (t) => {
+    const cluster = await appliedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
+    const run = async (line: string, code: number, running: string, said = /^/): Promise<void> => {
+      const ended = await cluster.run(line.split(' '));
+      t.is(ended.code, code, `${line}: ${ended.stderr}`);
+      t.regex(ended.stderr, said, line);
+      t.is(
+        cluster.members.flatMap(({ name }) => (cluster.pid(name) === undefined ? [] : name)).join(' '),
+        running,
+        line,
+      );
+    };
+    const put = () => etcdctlFor(asUser(cluster, 'app', cluster.members[0]?.clientPort))('put', '/app/a', '1');
+    await run('up -d m1 m2', 1, '', /2 of 3 members can run, but 3 are needed/);
+    await run('up -d', 0, 'm1 m2 m3');
+    await run('down m2 m3', 1, 'm1 m2 m3', /needs some of m2, m3 for its quorum/);
+    await run('down m3', 0, 'm1 m2', /^stopped m3; its data is kept\n.*quorate up --detach m3 /s);
+    await run('down m3', 0, 'm1 m2', /^m3 was not running\n$/);
+    await run('down m2 --yes', 1, 'm1 m2', /without m3, the cluster needs m2 .*\nhint: .*quorate down m2 --force/);
+    t.is(await put(), 'OK\n');
+    if (engine === 'etcd') await run('user remove app --yes', 0, 'm1 m2', /not restarted, because m3 is stopped/);
+    await run('down m2 --force', 0, 'm1');
+    await run('down m1', 0, '');
+    await run('up -d m1', 1, '', /1 of 3 members can run, but 2 are needed/);
+    await run('up -d m1 m3', 0, 'm1 m3', /^demo is running with 2 of 3 members: started m1, m3$/m);
+
+    const others = [cluster.pid('m1'), cluster.pid('m3')];
+    cluster.writePlan((text) => text.replace(`engine: ${engine}`, '$&, settings: { snapshot-count: 4321 }'));
+    await run('up -d m2', 0, 'm1 m2 m3');
+    t.deepEqual([cluster.pid('m1'), cluster.pid('m3')], others, 'an edit restarts no other member');
+    await run('down m2', 0, 'm1 m3');
+    rmSync(cluster.at('data/m2'), { recursive: true });
+    await run('up -d m2', 1, 'm1 m3', /member m2 is unavailable/);
+  });
+
+test('restart and down stop no member while running members are slow to respond', async (t) => {
   const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
   await cluster.run(['up', '--detach']);
   const before = pidsOf(cluster);
   const slow = before.slice(1).map(Number);
   for (const pid of slow) process.kill(pid, 'SIGSTOP');
   const { code, stderr } = await cluster.run(['restart']);
+  t.like(await cluster.run(['down', 'm1', 'm2']), { code: 1 });
   for (const pid of slow.filter(isAlive)) process.kill(pid, 'SIGCONT');
   t.is(code, 1, stderr);
   t.regex(stderr, /no majority of the members responds/);

@@ -42,7 +42,7 @@ test('a member that runs is still known after its host was renamed', async (t) =
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   rewritePid(cluster, 'm1', 1, () => 'the-old-name');
-  t.is((await cluster.run(['down'])).stderr, 'stopped m1; their data is kept\n');
+  t.regex((await cluster.run(['down'])).stderr, /^stopped m1; its data is kept\n/);
 });
 
 test('status says that members ended with a restart of the machine, and what starts them now and at every boot', async (t) => {

@@ -51,7 +51,7 @@ test.serial(
     for (const args of [['up', '--detach'], ['up']]) {
       const again = await cluster.run(args);
       t.is(again.code, 0);
-      t.regex(again.stderr, /^all 3 members of demo are running already\n/);
+      t.regex(again.stderr, /^demo is running already\n/);
       t.is(again.stdout, up.stdout);
     }
     t.deepEqual(
@@ -85,7 +85,10 @@ test.serial('up in the foreground starts what is missing and on Ctrl-C stops onl
   child.kill('SIGINT');
   const [code] = await once(child, 'close');
   t.is(code, 0);
-  t.regex(await said, /^demo is healthy: started m2\nCtrl-C stops m2.\nstopped m2; their data is kept\n$/m);
+  t.regex(
+    await said,
+    /^demo is healthy: started m2\nCtrl-C stops m2. With --detach, .*\nstopped m2; its data is kept\n$/m,
+  );
   t.deepEqual(
     (await statusOf(cluster)).members.map(({ name, pid }) => [name, pid]),
     [
@@ -261,9 +264,9 @@ test.serial('two runs of up at the same time start every member once', async (t)
   // The other one is at work, or is done already.
   t.regex(
     said.find((text) => !text.includes('started m1')) ?? '',
-    /^error: .* is in use by process \d+ on .*\nhint: wait until it has finished|^all 3 members of demo/,
+    /^error: .* is in use by process \d+ on .*\nhint: wait until it has finished|^demo is running already/,
   );
-  t.is((await cluster.run(['down'])).stderr, 'stopped m1, m2, m3; their data is kept\n');
+  t.regex((await cluster.run(['down'])).stderr, /^stopped m1, m2, m3; their data is kept\n.*: quorate up --detach /s);
 });
 
 test("members do not inherit the caller's ETCD_* variables", async (t) => {
@@ -319,7 +322,7 @@ test('down also stops a member that the plan does not name any more, and works w
   t.is((await cluster.run(['up', '-d'])).code, 0);
   cluster.writePlan((plan) => plan.replace('name: m1', 'name: other').replace('version: 1', 'version: 2'));
   const { code, stderr } = await cluster.run(['down']);
-  t.deepEqual([code, stderr], [0, 'stopped m1; their data is kept\n']);
+  t.deepEqual([code, stderr.split('\n')[0]], [0, 'stopped m1; its data is kept']);
 });
 
 test('down in a folder without a plan fails with a hint', async (t) => {

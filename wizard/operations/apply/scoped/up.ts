@@ -2,7 +2,9 @@
 
 import { gitExposureWarning, protectFromGit } from '../../../dir/gitignore.js';
 import type { Session } from '../../../dir/session.js';
+import { command } from '../../../errors/hints.js';
 import type { Plan } from '../../../plan/plan.js';
+import type { UpOptions } from '../../../runtime/local/checks.js';
 import type { StartedMember } from '../../../runtime/local/member-process.js';
 import { stopAllMembers } from '../../../runtime/local/member-process.js';
 import { describeOrphans, findOrphans } from '../../../runtime/local/orphans.js';
@@ -23,22 +25,27 @@ export interface LocalStart {
   /** The state of the cluster, in one sentence. */
   readonly summary: string;
   readonly isHealthy: boolean;
+  /** The members that don't run, or don't serve. */
+  readonly unavailable: readonly string[];
 }
+
+type StartOptions = Pick<UpOptions, 'newCluster' | 'only'>;
 
 /**
  * Starts the members on this machine in the background, and reports those that fail. Returns once a majority is
  * healthy.
  */
-export async function startLocalCluster(workspace: Workspace, newCluster = false): Promise<LocalStart> {
+export async function startLocalCluster(workspace: Workspace, options: StartOptions = {}): Promise<LocalStart> {
   const { started, faults, alarms } = await runPhases(workspace, {
     check: reviewEdits,
-    members: () => startMembers(workspace, newCluster),
+    members: () => startMembers(workspace, options),
     portal: unlessCancelled(resumePortal),
     records: unlessCancelled(recordPhase),
     report: unlessCancelled(reportPendingWork),
   });
   const isHealthy = faults.length === 0 && alarms.length === 0;
-  return { started, summary: summary(workspace.plan, started, faults, alarms), isHealthy };
+  const unavailable = faults.map(({ name }) => name);
+  return { started, summary: summary(workspace.plan, started, faults, alarms), isHealthy, unavailable };
 }
 
 /**
@@ -57,7 +64,7 @@ const unlessCancelled =
   };
 
 /** Starts the local members, and applies users and roles as soon as they respond. */
-async function startMembers(workspace: Workspace, newCluster: boolean): Promise<Partial<ApplyProgress>> {
+async function startMembers(workspace: Workspace, options: StartOptions): Promise<Partial<ApplyProgress>> {
   const { plan, report, dir } = workspace;
   const {
     started,
@@ -67,7 +74,7 @@ async function startMembers(workspace: Workspace, newCluster: boolean): Promise<
     alarms = [],
   } = await startCluster({
     ...workspace,
-    newCluster,
+    ...options,
     appliesAccess: true,
   });
   warnOfAlarms(workspace, alarms);
@@ -100,7 +107,7 @@ function summary(
     return started.length === 0 ? serving : `${serving}: started ${names}`;
   }
   return started.length === 0
-    ? `all ${members.length} members of ${cluster.name} are running already`
+    ? `${cluster.name} is running already`
     : `${cluster.name} is ${alarms.length === 0 ? 'healthy' : 'running'}: started ${names}`;
 }
 
@@ -118,5 +125,5 @@ export async function warnOfOrphans({ dir, report }: Session): Promise<void> {
   const orphans = await findOrphans(dir);
   if (orphans.length === 0) return;
   report.warn(`${dir} was deleted, but its cluster still runs and holds its ports: ${describeOrphans(orphans)}`);
-  report.hint(`to stop only these: kill ${orphans.map(({ identity }) => identity.pid).join(' ')}`);
+  report.hint(`to stop them: ${command('down')}`);
 }

@@ -1,0 +1,53 @@
+// `quorate down MEMBER…`: stops some of the members on this machine, while the others keep serving.
+
+import { withLock } from '../../../dir/lock.js';
+import { WizardError } from '../../../errors/errors.js';
+import type { Member } from '../../../plan/plan.js';
+import { observeCluster } from '../../../rollout/observe.js';
+import { canStop, hasQuorum, type ObservedState } from '../../../rollout/planner.js';
+import { stopMembers } from '../../../runtime/local/member-process.js';
+import { formatNames } from '../../../util/format.js';
+import type { Workspace } from '../../../workspace.js';
+import { describeQuorumNeed } from '../../members/restart.js';
+
+/**
+ * Returns which members serve. If no majority responds, every running member is assumed to serve, because it may only
+ * be busy or in an election.
+ */
+async function observeServing(workspace: Workspace): Promise<ObservedState> {
+  const { plan, dir, runtime } = workspace;
+  const { members: observed } = await observeCluster(workspace, plan.members, []);
+  if (hasQuorum(observed)) return observed;
+  const stopped = await runtime.driver.stoppedMembers(dir);
+  return observed.map((each) => ({ ...each, isServing: !stopped.includes(each.name) }));
+}
+
+async function requireQuorumWithout(workspace: Workspace, names: readonly string[]): Promise<void> {
+  const observed = await observeServing(workspace);
+  if (canStop(observed, names)) return;
+  const serving = observed.flatMap(({ name, isServing }) => (isServing && names.includes(name) ? name : []));
+  const needed = serving.length === 1 ? formatNames(serving) : `some of ${formatNames(serving)}`;
+  throw new WizardError('unhealthy', describeQuorumNeed(needed, observed), {
+    hint: [{ text: 'to interrupt its clients on purpose', command: ['down', ...names, '--force'] }],
+  });
+}
+
+/**
+ * Stops these local members. Naming all of them stops the cluster on purpose, so that needs no `force`.
+ * @returns The names of those that were running.
+ * @throws {@link WizardError} `unhealthy` if the other members would lose their quorum, unless `force` is set.
+ */
+export function stopNamedMembers(
+  workspace: Workspace,
+  members: readonly Member[],
+  force: boolean,
+): Promise<readonly string[]> {
+  const { plan, dir } = workspace;
+  const names = members.map(({ name }) => name);
+  if (force || members.length === plan.members.length) return stopMembers(dir, names);
+  // Without the lock, two commands could each count on the member that the other one stops.
+  return withLock(dir, workspace, async () => {
+    await requireQuorumWithout(workspace, names);
+    return stopMembers(dir, names);
+  });
+}
