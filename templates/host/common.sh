@@ -1,5 +1,6 @@
 # The start of each script that inspects and changes a host as root. POSIX sh, with options that GNU and BusyBox share.
 # Arguments: COMMAND SUFFIX DATA MEMBER CLIENT-PORT ACTION [ARGUMENT...]. SUFFIX is empty, or -INSTANCE.
+# COMMAND is etcd or quorate, or the path of an etcd that the host already has.
 # Every action can be repeated after an interruption.
 set -eu
 umask 077
@@ -8,6 +9,8 @@ export PATH="/usr/local/sbin:/usr/local/bin:${PATH:-/usr/bin}:/usr/sbin:/usr/bin
 # shellcheck disable=SC2034 # Not every script uses the port.
 command=$1 suffix=$2 data=$3 port=$5 action=$6
 shift 6
+# shellcheck disable=SC2034 # Only members that systemd runs have such a path.
+case $command in /*) etcd_path=$command command=etcd ;; *) etcd_path= ;; esac
 # shellcheck disable=SC2034 # kubeadm.sh has no unit.
 unit=$command$suffix
 prefix=quorate$suffix

@@ -48,6 +48,16 @@ unit_pids() {
 
 version_of() { "$1" --version 2>/dev/null | sed -n '1s/^\(etcd Version: \)\{0,1\}\([0-9]\)/\2/p'; }
 
+# The binary that a unit runs if the plan names no path.
+linked_program() { if [ -z "$suffix" ]; then command -v "$command" || true; else echo "$bin/$command"; fi; }
+
+# Reports the version of the installed unit's binary, if that is not the planned binary $1.
+unit_version_fact() {
+  unit_program=$(unit_value ExecStart)
+  case $unit_program in /*) ;; etcd) unit_program=$(linked_program) ;; *) return 0 ;; esac
+  [ "$unit_program" = "$1" ] || echo "unit-version $(version_of "$unit_program")"
+}
+
 runtime_facts() {
   echo "systemd $(systemctl --version 2>/dev/null | sed -n '1s/^systemd \([0-9]*\).*/\1/p')"
   echo "state $(systemctl is-active "$unit" 2>/dev/null || true)"
@@ -61,8 +71,9 @@ runtime_facts() {
   tr '\0' '\n' 2>/dev/null <"/proc/$(main_pid 2>/dev/null)/environ" |
     sed -n 's/^ETCD_\(INITIAL_\)*ADVERTISE_\(.*\)_URLS=/runs-at \2 /p' || true
   file_facts "$units/$unit.service" "$units/$portal.service" "$units/$prefix-certificates"* "$units/$upkeep".*
-  if [ -z "$suffix" ]; then program=$(command -v "$command" || true); else program=$bin/$command; fi
-  if [ -x "$program" ]; then
+  program=${etcd_path:-$(linked_program)}
+  [ "$command" != etcd ] || unit_version_fact "$program"
+  if [ -f "$program" ] && [ -x "$program" ]; then
     echo "program $(readlink -f "$program")"
     echo "version $(version_of "$program")"
     node_fact node "$(readlink -f "$program" | cut -d / -f 1-4)"

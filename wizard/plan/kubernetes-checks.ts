@@ -46,6 +46,7 @@ const runModesOf = {
   pod: ['static-pod', 'statefulset'],
   systemd: ['systemd'],
   etcdVersion: ['systemd', 'static-pod', 'statefulset'],
+  etcdPath: ['systemd'],
   settings: ['local', 'systemd', 'static-pod', 'statefulset'],
 } as const;
 

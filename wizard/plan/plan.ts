@@ -153,6 +153,10 @@ export const effectiveDirectives = ({ cluster }: Plan, { systemd }: Member): Non
 export const plannedEtcdVersion = ({ cluster }: Plan): string | undefined =>
   cluster.engine === 'etcd' && cluster.run === 'systemd' ? cluster.etcdVersion : undefined;
 
+/** The path of the etcd that hosts with systemd already have, if the plan names one. */
+export const plannedEtcdPath = ({ cluster }: Plan): string | undefined =>
+  cluster.engine === 'etcd' && cluster.run === 'systemd' ? cluster.etcdPath : undefined;
+
 export const quorumSize = (members: number): number => Math.floor(members / 2) + 1;
 
 /** On hosts: the name of a member's unit and default user, and of its folders in /opt, /var/lib and /var/log. */

@@ -1,4 +1,4 @@
-// Checks `systemd`, `pod` and `etcdVersion` against the engine and the run mode.
+// Checks `systemd`, `pod`, `etcdVersion` and `etcdPath` against the engine and the run mode.
 
 import { directiveValues, type UnitDirectives } from '#templates';
 import {
@@ -20,6 +20,7 @@ export const runtimeChecks: readonly PlanCheck[] = [
   checkResources,
   checkSelector,
   checkEtcdVersion,
+  checkEtcdPath,
 ];
 
 function checkRecentDirectives(directives: UnitDirectives, path: PlanPath): PlanFinding[] {
@@ -88,4 +89,12 @@ function checkEtcdVersion({ run, engine, image, etcdVersion }: PlanParts): PlanF
   if (image !== undefined) return [errorFinding(path, 'cluster.image chooses the version too', 'remove one of them')];
   const lacksProbes = /^3\.(4\.\d+|5\.(\d|10))$/.test(etcdVersion);
   return lacksProbes ? [errorFinding(path, 'pods need etcd 3.5.11 or later, for /livez and /readyz')] : [];
+}
+
+function checkEtcdPath({ run, engine, clusterFields }: PlanParts): PlanFinding[] {
+  if (run !== 'systemd' || !clusterFields.includes('etcdPath')) return [];
+  const path = ['cluster', 'etcdPath'];
+  if (engine === 'included') return [unusedFieldFinding(path, 'with engine: included')];
+  if (!clusterFields.includes('etcdVersion')) return [];
+  return [errorFinding(path, 'cluster.etcdVersion installs another etcd', 'remove one of them')];
 }

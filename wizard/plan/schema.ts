@@ -32,7 +32,14 @@ import {
   storeUserRule,
   userNameRule,
 } from './rules.js';
-import { dataDirRule, etcdVersionRule, instanceRule, listenAddressRule, withSizesInBytes } from './settings-rules.js';
+import {
+  dataDirRule,
+  etcdPathRule,
+  etcdVersionRule,
+  instanceRule,
+  listenAddressRule,
+  withSizesInBytes,
+} from './settings-rules.js';
 import { systemdSchema } from './unit-schema.js';
 import { expiryRule } from './until.js';
 import {
@@ -162,6 +169,8 @@ export const clusterSchema = z.strictObject({
   image: stringWithRule(imageRule).exactOptional(),
   /** The etcd that hosts and pods get; by default a host keeps the one that it has. */
   etcdVersion: stringWithRule(etcdVersionRule).exactOptional(),
+  /** The etcd binary that the hosts already have. Quorate then installs none. */
+  etcdPath: stringWithRule(etcdPathRule).exactOptional(),
   /** TLS 1.2 cipher suites; by default the engine's. */
   cipherSuites: z.array(z.enum(cipherSuites)).min(1).exactOptional(),
   /** Gives units and paths on hosts names of their own, so that clusters can share hosts. */

@@ -1,4 +1,5 @@
 import { isAbsolute, normalize } from 'node:path/posix';
+import type { Finding } from '../errors/finding.js';
 import { quoteValue } from '../util/format.js';
 import { isIpAddress, isUnusableAddress } from './address.js';
 import { patternRule, type ValidationRule } from './rules.js';
@@ -21,12 +22,19 @@ export const instanceRule: ValidationRule<string> = (value) => {
 /** Directories that must not be a data folder, because removing a member with its data empties the folder. */
 const sharedFolders = /^\/(?:[^/]*|var\/(?:lib|log|tmp|local|opt)|(?:bin|boot|dev|etc|lib|proc|sbin|sys|usr)\/.*)$/;
 
-export const dataDirRule: ValidationRule<string> = (value) => {
-  const hint = 'use a folder for this data only: /srv/etcd';
+/** Checks a path that appears in units and in host scripts, where it is not quoted. */
+function checkHostPath(value: string, hint: string): Finding | undefined {
   if (!isAbsolute(value) || normalize(value) !== value || (value !== '/' && value.endsWith('/')))
     return { what: `${quoteValue(value)} must be an absolute path with no . or .. and no trailing /`, hint };
   if (!/^[\w./+@-]+$/.test(value))
     return { what: `${quoteValue(value)} has other characters than letters, digits and _ . / + @ -`, hint };
+  return undefined;
+}
+
+export const dataDirRule: ValidationRule<string> = (value) => {
+  const hint = 'use a folder for this data only: /srv/etcd';
+  const finding = checkHostPath(value, hint);
+  if (finding !== undefined) return finding;
   return sharedFolders.test(value) ? { what: `${value} is a top-level or system folder`, hint } : undefined;
 };
 
@@ -43,6 +51,18 @@ export const etcdVersionRule = patternRule(
   'is not a release of etcd 3.4 or later',
   'write three numbers, without a v: 3.6.17',
 );
+
+/** The folders that the unit's sandbox hides from the member, with ProtectHome= and PrivateTmp=. */
+const hiddenFolders = /^\/(?:home|root|run\/user|tmp|var\/tmp)(?=\/)/;
+
+export const etcdPathRule: ValidationRule<string> = (value) => {
+  const hint = 'name the binary on the hosts: /opt/etcd/bin/etcd';
+  if (value.endsWith('/') || /\/s?bin$/.test(value)) return { what: `${quoteValue(value)} is a folder`, hint };
+  const finding = checkHostPath(value, hint);
+  const [hidden] = hiddenFolders.exec(value) ?? [];
+  if (finding !== undefined || hidden === undefined) return finding;
+  return { what: `the member's sandbox hides ${hidden}`, hint: 'move etcd to another folder, such as /opt/etcd/bin' };
+};
 
 type SettingValue = string | number | boolean;
 

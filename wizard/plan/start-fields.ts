@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { withValue } from './edit-text.js';
 import { readYamlValue } from './yaml-text.js';
 
-const clusterFields = ['settings', 'cipherSuites', 'systemd', 'pod', 'image', 'etcdVersion'];
+const clusterFields = ['settings', 'cipherSuites', 'systemd', 'pod', 'image', 'etcdVersion', 'etcdPath'];
 const memberFields = ['settings', 'systemd', 'listen'];
 
 type Fields = Readonly<Record<string, unknown>>;

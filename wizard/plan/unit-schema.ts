@@ -15,7 +15,7 @@ export const useSettingsHint = "etcd's flags go in cluster.settings";
 
 /** Directives that Quorate sets, or with which it could not operate the member. */
 const managedDirectives: readonly (readonly [names: RegExp, hint: string])[] = [
-  [/^(ExecStart|ExecSearchPath)$/, `${useSettingsHint}; to run another program, link it from /usr/local/bin`],
+  [/^(ExecStart|ExecSearchPath)$/, `${useSettingsHint}; to run another etcd, set cluster.etcdPath`],
   [/^DynamicUser$/, accountHint],
   [/^EnvironmentFile$/, `${useSettingsHint}, and other variables in Environment`],
   [/^(StateDirectory(Mode)?|WorkingDirectory|RootDirectory|RootImage)$/, 'use dataDir'],

@@ -5,7 +5,7 @@ import { type InstalledFile, type InstallSteps, markdownCode, quoteShellIfNeeded
 import { memberFiles, portalFiles, upkeepFiles } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
-import { hasHostUpkeep, type Plan, plannedEtcdVersion } from '../plan/plan.js';
+import { hasHostUpkeep, type Plan, plannedEtcdPath, plannedEtcdVersion } from '../plan/plan.js';
 import { customAccount, serviceAccount } from '../plan/service-account.js';
 import { imageName, version } from '../version.js';
 import { type HostLayout, hostCrlPath, startChecksFile, unitFolder } from './host-layout.js';
@@ -84,6 +84,12 @@ const releases: Readonly<Record<Plan['cluster']['engine'], ReleaseSteps>> = {
 };
 
 function releaseSteps(plan: Plan): ReleaseSteps {
+  const path = plannedEtcdPath(plan);
+  if (path !== undefined)
+    return {
+      release: `The installers contain no etcd. Each host needs it at ${markdownCode(path)}, the plan's \`cluster.etcdPath\`.`,
+      firstOptions: [],
+    };
   const planned = plannedEtcdVersion(plan);
   if (planned === undefined) return releases[plan.cluster.engine];
   const release =
@@ -99,6 +105,12 @@ const recordRows = ({ recordFile, dataLink }: HostLayout): InstalledFile[] => [
   ),
   row('from the installer: a link to the data. The member does not start while the data is missing', dataLink),
 ];
+
+const releaseRow = ({ commandFolder, service }: HostLayout): InstalledFile =>
+  row(
+    `from the installer: the binary that the member runs, which is linked from \`${commandFolder}\``,
+    `/opt/${service}/`,
+  );
 
 const toolsRow = ({ toolsLink }: HostLayout): InstalledFile =>
   row(
@@ -147,7 +159,7 @@ function healthCommand({ members }: Plan, { etc }: HostLayout): string {
 }
 
 export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: number): InstallSteps {
-  const { service, commandFolder, upkeepTimer, portalUnit } = layout;
+  const { service, upkeepTimer, portalUnit } = layout;
   const portalMember = plan.portal?.member;
   const enabled = [`${service}.service`, ...(hasHostUpkeep(plan) ? [basename(upkeepTimer)] : [])];
   return {
@@ -158,10 +170,7 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
       ...certificateRows(plan, layout),
       ...(hasHostUpkeep(plan) ? upkeepRows(layout) : []),
       ...(portalMember === undefined ? [] : portalRows(layout, portalMember)),
-      row(
-        `from the installer: the binary that the member runs, which is linked from \`${commandFolder}\``,
-        `/opt/${service}/`,
-      ),
+      ...(plannedEtcdPath(plan) === undefined ? [releaseRow(layout)] : []),
       ...(layout.toolsRelease === undefined ? [] : [toolsRow(layout)]),
       ...recordRows(layout),
     ],

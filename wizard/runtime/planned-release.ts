@@ -5,7 +5,7 @@ import { engineFor } from '../engine/engines.js';
 import { etcdImage } from '../engine/etcd-versions.js';
 import { usageError } from '../errors/usage.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
-import { type Plan, plannedEtcdVersion } from '../plan/plan.js';
+import { type Plan, plannedEtcdPath, plannedEtcdVersion } from '../plan/plan.js';
 
 /**
  * Returns the container image that the members' pods run.
@@ -19,9 +19,14 @@ export function podImage(plan: Plan, repository: string): string {
 
 /**
  * Returns the release to install on hosts. Fails if `--etcd` contradicts `cluster.etcdVersion`, because the next
- * rollout would return to the plan's version.
+ * rollout would return to the plan's version. Hosts get no etcd if the plan has `cluster.etcdPath`.
  */
 export async function hostRelease(plan: Plan, request: ReleaseRequest): Promise<Release | undefined> {
+  const path = plannedEtcdPath(plan);
+  if (path !== undefined) {
+    if (request.etcd === undefined) return engineFor(plan).release({ ...request, peerVersions: undefined });
+    throw usageError(`the members run the etcd at ${path}`, 'omit --etcd, or remove cluster.etcdPath from the plan');
+  }
   const planned = plannedEtcdVersion(plan);
   const release = await engineFor(plan).release({ ...request, etcd: request.etcd ?? planned });
   if (planned === undefined || release === undefined || release.version === planned) return release;
@@ -41,3 +46,6 @@ export const releaseCallbacks = ({
   warn: (text) => report.warnOnce(text),
   progress: report.progress,
 });
+
+/** Returns the first argument of the host scripts: the engine's command, or the path of the hosts' own etcd. */
+export const hostCommand = (plan: Plan): string => plannedEtcdPath(plan) ?? engineFor(plan).command[0];

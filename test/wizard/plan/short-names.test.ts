@@ -8,6 +8,7 @@ import { planSchema } from '../../../wizard/plan/schema.js';
 /** The last part of each path is enough for `--set`. */
 const pinned = `
 cluster.engine cluster.run cluster.filesOnly cluster.image cluster.etcdVersion cluster.cipherSuites cluster.instance
+cluster.etcdPath
 cluster.dataDir cluster.settings cluster.systemd cluster.systemd.Unit cluster.systemd.Service cluster.pod
 cluster.pod.labels cluster.pod.annotations cluster.pod.env cluster.pod.resources cluster.pod.resources.limits
 cluster.pod.securityContext cluster.pod.securityContext.privileged

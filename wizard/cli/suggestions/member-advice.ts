@@ -84,6 +84,8 @@ export const destroy = forOwnMembers((situation, plan) => {
 export const upgrade = forOwnMembers((situation, plan) => {
   const { mode } = situation.cluster;
   const isEtcd = plan.cluster.engine === 'etcd';
+  if (isEtcd && plan.cluster.etcdPath !== undefined && plan.cluster.run === 'systemd')
+    return [editPlanStep(situation, 'install the next minor version on the hosts, and set cluster.etcdPath to it')];
   if (isEtcd && plan.cluster.etcdVersion !== undefined && plan.cluster.run !== 'local')
     return [editPlanStep(situation, 'set cluster.etcdVersion to the next minor version')];
   if (isEtcd && ['static-pod', 'statefulset'].includes(plan.cluster.run))

@@ -1,10 +1,10 @@
 import { buffer } from 'node:stream/consumers';
 import { hostScript } from '#templates';
 import type { Session } from '../../dir/session.js';
-import { engineFor } from '../../engine/engines.js';
 import { type Archive, toArchive } from '../../packaging/release.js';
 import { streamTar } from '../../packaging/tar.js';
 import type { Member } from '../../plan/plan.js';
+import { hostCommand } from '../planned-release.js';
 import type { RunOptions } from '../ssh/channel.js';
 import type { HostConnection } from '../ssh/connection.js';
 import { connectionTo } from '../ssh/ssh-pool.js';
@@ -78,13 +78,7 @@ export class Host {
     this.member = member;
     this.connection = connectionTo(plan, member, dir);
     this.#script = hostScript(layout.script);
-    this.#args = [
-      engineFor(plan).command[0],
-      layout.suffix,
-      layout.dataFolder(member),
-      member.name,
-      String(member.clientPort),
-    ];
+    this.#args = [hostCommand(plan), layout.suffix, layout.dataFolder(member), member.name, String(member.clientPort)];
     this.#signal = signal;
   }
 

@@ -13,6 +13,7 @@ import { isUnspecified } from '../../plan/address.js';
 import { hasHostUpkeep, listenAddress, type Member, metricsPort } from '../../plan/plan.js';
 import { formatAccount } from '../../plan/service-account.js';
 import { type HostLayout, hostCrlPath } from '../host-layout.js';
+import { hostCommand } from '../planned-release.js';
 import { peersForRestart } from '../restart-quorum.js';
 import { equals, type HostRequirement, not, refuseIf, renderRequirements, warnIf } from './conditions.js';
 import { packFiles } from './host.js';
@@ -95,7 +96,7 @@ function valuesText(member: Member, { plan, layout, release, tools }: InstallerO
     cluster: plan.cluster.name,
     engine: plan.cluster.engine,
     run: plan.cluster.run,
-    command: engine.command[0],
+    command: hostCommand(plan),
     suffix: layout.suffix,
     member: member.name,
     port: member.clientPort,
@@ -132,7 +133,8 @@ function describeRelease({ id, archive, architecture }: Release): string {
 function describeEffects(member: Member, paths: readonly string[], options: InstallerOptions): string[] {
   const { plan, layout, release, tools } = options;
   const { account, commandFolder } = layout;
-  const commands = plan.cluster.engine === 'etcd' ? `etcd and its tools${tools ? ', quorate' : ''}` : 'quorate';
+  const ofRelease = plan.cluster.engine === 'etcd' ? 'etcd and its tools' : 'quorate';
+  const commands = [release && ofRelease, tools && 'quorate'].filter(Boolean).join(', ');
   const releases = [release, tools].filter((each) => each !== undefined);
   const ofUnit = account && [
     `- creates the system account ${formatAccount(account)}, unless it exists, and makes it the data's owner`,

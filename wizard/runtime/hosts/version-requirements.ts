@@ -6,7 +6,7 @@ import type { Engine } from '../../engine/engine.js';
 import { engineFor } from '../../engine/engines.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Release } from '../../packaging/release.js';
-import { effectiveSettings, type Member, type Plan } from '../../plan/plan.js';
+import { effectiveSettings, type Member, type Plan, plannedEtcdPath } from '../../plan/plan.js';
 import {
   below,
   type Condition,
@@ -35,15 +35,18 @@ const upTo = (count: number): number[] => [...Array(count).keys()];
 /** 3.0.0 to 3.11.49, which include every version that a rule names. Only etcd has such rules. */
 const etcdVersions = upTo(12).flatMap((minor) => upTo(50).map((patch) => `3.${minor}.${patch}`));
 
+const etcdMinorVersions = etcdVersions.filter((version) => version.endsWith('.0'));
+
 /**
  * Turns rules for one version into requirements that cover any version, because an installer is written before its
  * host's version is known. Consecutive versions with the same result form one range.
  * @param key - The key of the version in the host's report.
+ * @param versions - The versions at which the result of the rules may change.
  */
-function forAnyVersion(key: string, rules: Rules): HostRequirement[] {
-  const results = etcdVersions.map((from) => {
+function forAnyVersion(key: string, rules: Rules, versions = etcdVersions): HostRequirement[] {
+  const results = versions.map((from) => {
     // The suffix distinguishes the host's version from other versions in a message, so that it can be replaced below.
-    const marked = `${from}+host`;
+    const marked = `${from}+${key}`;
     const found = rules(marked).map((each) => ({ ...each, what: each.what.replaceAll(marked, `{${key}}`) }));
     return { from, found };
   });
@@ -74,7 +77,43 @@ function upgradeRules(engine: Engine, from: string, to: string): HostRequirement
   ];
 }
 
-export function versionRequirements({ plan, member, release, data = 'own' }: VersionGoal): HostRequirement[] {
+const binaryChangeRules = new Map<string, readonly HostRequirement[]>();
+
+/**
+ * The rules for a change between two etcd binaries that the host already has, as after an edit of `cluster.etcdPath`.
+ * They are the same for every plan, and take thousands of comparisons, so they are cached.
+ * @param fromKey - The key of the version that wrote the data.
+ */
+function forAnyBinaryChange(engine: Engine, fromKey: string): readonly HostRequirement[] {
+  const toVersion: Rules = (to) => forAnyVersion(fromKey, (from) => upgradeRules(engine, from, to));
+  const rules = binaryChangeRules.get(fromKey) ?? forAnyVersion('version', toVersion, etcdMinorVersions);
+  binaryChangeRules.set(fromKey, rules);
+  return rules;
+}
+
+/** The requirements for a host that keeps its own binary. */
+function keptBinaryRequirements({ plan, data = 'own' }: VersionGoal, rules: Rules): HostRequirement[] {
+  const engine = engineFor(plan);
+  const path = plannedEtcdPath(plan);
+  const canChange = engine.name === 'etcd' && plan.cluster.run === 'systemd' && data === 'own';
+  const ofChange = canChange ? onlyIf([has('data')], forAnyBinaryChange(engine, 'unit-version')) : [];
+  if (path === undefined) {
+    const key = data === 'foreign' ? 'foreign-version' : 'version';
+    const isAbsent = [not(has('program')), not(has(key))];
+    const ofAbsence = refuseIf(isAbsent, `it has no ${engine.command[0]}`, engine.installHint);
+    return [ofAbsence, ...forAnyVersion(key, rules), ...ofChange];
+  }
+  const hint = 'install etcd there, or correct cluster.etcdPath in the plan';
+  return [
+    refuseIf([not(has('program'))], `it has no etcd at ${path}`, hint),
+    refuseIf([has('program'), not(has('version'))], `${path} does not report a version of etcd`, hint),
+    ...forAnyVersion('version', rules),
+    ...(data === 'foreign' ? forAnyBinaryChange(engine, 'foreign-version') : ofChange),
+  ];
+}
+
+export function versionRequirements(goal: VersionGoal): HostRequirement[] {
+  const { plan, member, release, data = 'own' } = goal;
   const engine = engineFor(plan);
   const settings = Object.keys(effectiveSettings(plan, member));
   const ignoredSettings = (version: string, when: (variable: string) => Condition): HostRequirement[] =>
@@ -89,11 +128,8 @@ export function versionRequirements({ plan, member, release, data = 'own' }: Ver
     ),
   ];
 
+  if (release === undefined) return keptBinaryRequirements(goal, rules);
   const key = data === 'foreign' ? 'foreign-version' : 'version';
-  if (release === undefined) {
-    const isAbsent = [not(has('program')), not(has(key))];
-    return [refuseIf(isAbsent, `it has no ${engine.command[0]}`, engine.installHint), ...forAnyVersion(key, rules)];
-  }
   const { version, archive } = release;
   if (typeof data === 'object') return [...rules(version)];
   const keepsData = data === 'own' ? [has('data'), has('program')] : [];
@@ -103,5 +139,11 @@ export function versionRequirements({ plan, member, release, data = 'own' }: Ver
     // An image whose tag is not a version can't be checked.
     ...(archive === undefined ? [] : onlyIf([not(has(key))], upgradeRules(engine, '', version))),
   ];
-  return [...rules(version), ...onlyIf([...keepsData, not(equals(key, version))], ofChange)];
+  // The installed unit runs another binary than the linked one if cluster.etcdPath was removed from the plan.
+  const ofUnit = forAnyVersion('unit-version', (from) => upgradeRules(engine, from, version));
+  return [
+    ...rules(version),
+    ...onlyIf([...keepsData, not(has('unit-version')), not(equals(key, version))], ofChange),
+    ...onlyIf([has('data')], ofUnit),
+  ];
 }

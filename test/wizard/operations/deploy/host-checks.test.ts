@@ -36,6 +36,7 @@ interface Setup {
   readonly run?: Plan['cluster']['run'];
   readonly version?: string;
   readonly keepsRelease?: boolean;
+  readonly etcdPath?: string;
   /** A minor version that other members run. */
   readonly running?: string;
   readonly member?: Partial<Member>;
@@ -68,7 +69,9 @@ function installerVerdict({ plan, layout, member, release, tools }: HostCheckInp
 function judgeHost(lines: string, setup: Setup = {}): Verdict {
   const { engine = 'included', version = '0.1.0', libraries = ['libc.so.6'], isAdopted = false } = setup;
   const own = { ...member, ...setup.member };
-  const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine, run: setup.run ?? 'systemd' }, members: [own] };
+  const { run = 'systemd', etcdPath } = setup;
+  const cluster = { name: 'demo', engine, run, ...(etcdPath !== undefined && { etcdPath }) };
+  const plan: Plan = { ...defaultPlan, cluster, members: [own] };
   const release: Release = {
     id: '/opt/quorate/new',
     version,
@@ -224,6 +227,15 @@ const keepsEtcd: Setup = { engine: 'etcd', keepsRelease: true };
 const getsEtcd = (version: string): Setup => ({ engine: 'etcd', version });
 test(refuses, 'a host without etcd', '', /^it has no etcd; .*--etcd VERSION/, keepsEtcd);
 test(refuses, "a host's own etcd 3.3", etcdAt('3.3.25'), /^etcd 3\.3\.25 is older than 3\.4/, keepsEtcd);
+const atPath: Setup = { ...keepsEtcd, etcdPath: '/opt/e' };
+const changes = (from: string, to: string): string => `${etcdAt(to)}unit-version ${from}\n`;
+test(refuses, 'a host without the planned etcd', '', /^it has no etcd at \/opt\/e; .*cluster\.etcdPath/, atPath);
+test(refuses, 'another program at the planned path', etcdAt(''), /^\/opt\/e does not report a version/, atPath);
+test(refuses, 'a path that skips a version', changes('3.4.23', '3.6.14'), /from etcd 3\.4\.23 to 3\.6\.14/, atPath);
+test(refuses, 'a path to an older etcd', changes('3.6.14', '3.5.33'), /can't be downgraded/, atPath);
+test(refuses, 'an older etcd in place of the path', changes('3.6.14', '3.5.33'), /can't be downgraded/, keepsEtcd);
+test(refuses, 'an older release in place of the path', changes('3.6.14', '3.5.33'), /downgraded/, getsEtcd('3.5.33'));
+test(passes, 'a path to the next version', changes('3.5.33', '3.6.14'), atPath);
 test(refuses, 'data of an unknown version', etcdAt(''), /wrote its data is unknown/, getsEtcd('3.6.14'));
 test(passes, 'any version without data', 'program /usr/bin/etcd\nversion 3.4.23\n', getsEtcd('3.6.14'));
 test(passes, 'the undoing of an unfinished upgrade', etcdAt('3.6.14'), { ...getsEtcd('3.5.33'), running: '3.5' });
