@@ -130,6 +130,7 @@ export const hostRows: readonly Row[] = [
 export const withoutRow: Readonly<Record<string, readonly string[]>> = {
   'it needs a DIR without a cluster or a CA': [
     'init --files-only',
+    'init --installers',
     'init --static-pods',
     'cert ca-import',
     'cert ca-install',

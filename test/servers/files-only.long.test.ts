@@ -18,6 +18,7 @@ import { nodeAddress, startKubelet } from './node.js';
 import { adminAt, adminIn, programOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { assertNoProblems, clientOf, folderWithPlan } from './site.js';
+import { fireTimers } from './timers.js';
 import { installQuorate } from './workstation.js';
 
 // Only etcd needs the steps for its binary, auth and upkeep.
@@ -50,27 +51,6 @@ async function copyFiles(guide: string, laptop: Server, host: Server): Promise<n
   const files = filesFor(guide, host.address);
   for (const file of files) await copyFile(join(laptop.disk, guideFolder, file), join(host.disk, inbox, file));
   return files.length;
-}
-
-/**
- * Makes each active timer of Quorate elapse now, and waits for its service.
- * @returns their number
- */
-async function fireTimers(machine: Server): Promise<number> {
-  const listed = await machine.run("systemctl list-units --plain --no-legend --state=active 'quorate*.timer'");
-  const names = listed.match(/^\S+(?=\.timer)/gm) ?? [];
-  for (const name of names) {
-    const lastExit = (): Promise<string> => machine.run(`systemctl show -P InactiveEnterTimestampMonotonic ${name}`);
-    const before = await lastExit();
-    const folder = `/run/systemd/system/${name}.timer.d`;
-    const soon = String.raw`[Timer]\nOnActiveSec=1\nAccuracySec=1ms\nRandomizedDelaySec=0\n`;
-    await machine.run(`mkdir -p ${folder} && printf '${soon}' >${folder}/soon.conf`);
-    await machine.run(`systemctl daemon-reload && systemctl restart ${name}.timer`);
-    await until(`${name} has run`, async () => (await lastExit()) !== before);
-    // Otherwise each reload would make it elapse again.
-    await machine.run(`rm -r ${folder} && systemctl daemon-reload`);
-  }
-  return names.length;
 }
 
 /** An administrator's machine on which ssh only records that it was run, and four hosts. */

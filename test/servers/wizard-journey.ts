@@ -43,6 +43,7 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   await choose(shell, 'Engine', engine);
   await shell.reply(/after ssh:/, `admin@${h1.address}, admin@fd78::12 db3`);
   for (const host of [h1.address, 'fd78::12', h3.address]) await acceptHost(shell, host, host === h1.address);
+  if (engine === 'etcd') await choose(shell, 'Where do the servers get etcd', 'a download', slowMs);
   // An impatient Enter during the checks answers nothing.
   await shell.shows(/ok +db3/, slowMs);
   shell.press('Enter');

@@ -89,6 +89,7 @@ atTerminal.test(
     await shell.shows(/can't become root.*sudo.*not found/s);
     await server.run('mv /root/sudo /usr/bin/');
     await after(/hint: install sudo/, 'Try again');
+    await choose(shell, 'Where do the servers get etcd', 'a download', slowMs);
     await after(/can't download\s+http:/, 'Use a file or another version of etcd');
     await shell.reply(/\(automatic\)/, '/srv/etcd');
     t.regex(await choose(shell, 'Install it now', 'Install', slowMs), /Certificates .*valid until/);

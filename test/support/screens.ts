@@ -49,7 +49,7 @@ export function film(
       .replace(/^\[\d+\/\d+\] .*\n/gm, '')
       .replace(/^warning: this machine's Node\.js \d+ gets no[^\n]*\n/m, '')
       .replace(/,\s+which\s+is\s+not\s+running\s+here$/gm, '')
-      .replace(/^note: this machine can't build .*\n/gm, '')
+      .replace(/^note: the included store's image .*?nodejs\.org\n/gms, '')
       .replace(
         /needs an image from another machine(.*\n.*\n.*Enter: )2/g,
         (_, rest) => `nothing else to install${rest}1`,

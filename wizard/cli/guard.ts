@@ -46,7 +46,9 @@ export function runGuarded(
     if (!mayChange) return run();
     // Import the guard lazily, because it loads every runtime, which read-only commands do not need.
     const { guardChange } = await import('../operations/guard.js');
-    const change = (): Promise<ExitCode> => guardChange(context, effects, run);
+    const { watchInstallers } = await import('./outdated-installers.js');
+    const watched = reportsInstallers.test(command.name) ? run : () => watchInstallers(context, run);
+    const change = (): Promise<ExitCode> => guardChange(context, effects, watched);
     if (!isChanging || effects.dryRun || skipsEndDates.test(command.name)) return change();
     const options = { mayAsk: given.yes !== true && given.json !== true, coversPlan: command.name === 'apply' };
     return (await import('./end-dates.js')).watchEndDates(context, options, change);
@@ -66,6 +68,9 @@ const leavesRootKit =
  * reports its own dates. `upkeep` enforces them.
  */
 const skipsEndDates = /^(init|upkeep)$/;
+
+/** Matches the commands that name outdated installers in their own result. */
+const reportsInstallers = /^(init|apply)$/;
 
 type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts'>;
 

@@ -4,12 +4,12 @@ import type { Context } from '../cli/command.js';
 import { ignoreTypeAhead } from '../cli/prompts/ask.js';
 import type { SetupChecks } from '../cli/prompts/machine-facts.js';
 import { runsLocally } from '../cli/prompts/offers.js';
-import { waitOptions } from '../dir/session.js';
+import { silentReporter, waitOptions } from '../dir/session.js';
 import { engineFor } from '../engine/engines.js';
 import { readLocalEtcd } from '../engine/etcd-tools.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
 import { WizardError } from '../errors/errors.js';
-import type { ReleaseOptions } from '../packaging/release.js';
+import type { InstallerRelease, ReleaseOptions } from '../packaging/release.js';
 import { hasHostUpkeep, type Plan } from '../plan/plan.js';
 import { publicAddress } from '../plan/server-addresses.js';
 import { parseServerList } from '../plan/server-list.js';
@@ -53,9 +53,25 @@ export async function missingLocalEtcd(
   }
 }
 
-async function canBuildImage(): Promise<boolean> {
-  const { findImageObstacle } = await import('../packaging/image.js');
-  return findImageObstacle() === undefined;
+async function findNodeObstacle(architecture: string | undefined): Promise<string | undefined> {
+  const { checkOwnNode } = await import('../packaging/own-platform.js');
+  const { ownArchitecture } = await import('../packaging/platform.js');
+  return checkOwnNode(architecture ?? ownArchitecture());
+}
+
+/** Omits `--etcd VERSION` if the plan has recorded it. The plan then selects the download, or the pods' image. */
+export const withoutPlannedEtcd = ({ cluster }: Plan, release: InstallerRelease): InstallerRelease =>
+  release.etcd?.replace(/^v/, '') === cluster.etcdVersion ? { ...release, etcd: undefined } : release;
+
+/** Fetches what the installers will contain. Its messages are left to the step that writes them. */
+export async function fetchInstallerRelease(
+  context: Context,
+  plan: Plan,
+  release: InstallerRelease,
+): Promise<undefined> {
+  const { fetchInstallerReleases } = await import('../operations/deploy/deploy.js');
+  const report = { ...silentReporter, progress: context.terminal.progress };
+  await fetchInstallerReleases({ ...openWorkspace(context, plan), report }, withoutPlannedEtcd(plan, release));
 }
 
 async function preflight(context: Context, plan: Plan, release: ReleaseOptions): Promise<undefined> {
@@ -111,7 +127,11 @@ export function createSetupChecks(context: Context): SetupChecks {
       once(['ca', files, plan.cluster, plan.members, plan.access], () =>
         checkOwnCa(context, files, plan).catch(asFailure),
       ),
-    canBuildImage: () => once(['image'], canBuildImage),
+    installerRelease: (plan, release) =>
+      once(['installers', plan.cluster, plan.pki, hasHostUpkeep(plan), plan.portal?.member, release], () =>
+        fetchInstallerRelease(context, plan, release).catch(asFailure).finally(ignoreTypeAhead),
+      ),
+    findNodeObstacle: (architecture) => once(['node', architecture], () => findNodeObstacle(architecture)),
     forgetFailures() {
       for (const [key, result] of results) if (result instanceof WizardError) results.delete(key);
     },

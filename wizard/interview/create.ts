@@ -86,8 +86,13 @@ export async function writeFolder(
     await runPhases(openWorkspace(context, found ?? fitted), wholePlanPhases({ passwords, reviewRevocations }));
     return found ?? fitted;
   });
-  terminal.say(
-    isNew ? `created the folder ${terminal.path(dir)}` : `the files in ${terminal.path(dir)} match the plan`,
-  );
   return plan;
 }
+
+/** Describes the work of `writeFolder`. */
+export const describeFolder = ({ terminal, dir }: Context, isNew: boolean): string =>
+  isNew ? `created the folder ${terminal.path(dir)}` : `the files in ${terminal.path(dir)} match the plan`;
+
+/** Reports the work of `writeFolder`, before a result that is about running members. */
+export const announceFolder = (context: Context, isNew: boolean): void =>
+  context.terminal.say(describeFolder(context, isNew));

@@ -22,11 +22,18 @@ import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
 import { pluralize } from '../util/format.js';
 import { readAtMost } from '../util/input.js';
 import { openWorkspace } from '../workspace.js';
-import { nothingWritten, planDiffers, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
+import {
+  announceFolder,
+  nothingWritten,
+  planDiffers,
+  previewFolder,
+  refuseUnusableInputs,
+  writeFolder,
+} from './create.js';
 import { applyEditOptions, hasEditOptions } from './given-answers.js';
 import { installOnServers, startOnThisMachine } from './install.js';
 import { summarizePlan } from './questions/summary.js';
-import { printInstallInstructions } from './written-files.js';
+import { concludeWrittenFiles, prepareInstallers } from './written-files.js';
 
 const stdin = '-';
 
@@ -94,18 +101,23 @@ export async function initFromPlan(
   const isNew = existing === undefined;
   const chosen = await choosePlan(context, given, existing);
   if (isNew && hasEditOptions(given)) await refuseUnusableInputs(context, chosen);
+  const installers = await prepareInstallers(context, given, chosen);
   if (given.dryRun === true) return previewFolder(context, chosen);
   if (isNew) terminal.facts(summarizePlan(chosen));
   if (!shouldEncryptCaKey(chosen)) passphrases.stopAskingForNew();
   if (asks) await confirmPlan(context, chosen, isNew);
   const plan = await writeFolder(context, chosen, { isNew, asks });
   if (runsLocally(plan)) {
+    announceFolder(context, isNew);
     await startOnThisMachine(context, plan, terminal.isOnScreen ? {} : { printConnection: printExampleCommands });
     return exitCodes.done;
   }
   if (!isNew) await printPendingAccess(openWorkspace(context, plan));
   const question = `Install on ${pluralize(plan.members.length, 'host')} now, as root, and schedule renewal?`;
-  if (asks && canDeployOverSsh(plan) && (await confirm(question))) return installOnServers(context, plan, [], asks);
-  printInstallInstructions(context, plan);
+  if (asks && canDeployOverSsh(plan) && (await confirm(question))) {
+    announceFolder(context, isNew);
+    return installOnServers(context, plan, [], asks);
+  }
+  await concludeWrittenFiles(context, plan, { isNew, installers });
   return exitCodes.done;
 }

@@ -8,6 +8,7 @@ import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
 import { isVersion } from '../packaging/downloads.js';
+import { parseArchitecture } from '../packaging/platform.js';
 import { editedValue, parseAssignment, splitAssignments } from '../plan/field-edits.js';
 import { type ParsedPlan, parsePlan } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
@@ -89,10 +90,29 @@ function addressAnswers({ listen, port }: Given): Answers {
   return definedAnswers({ listen: listen && address, port: port ?? ownPort });
 }
 
+function etcdAnswers(given: Given): Answers {
+  const { etcd } = given;
+  const etcdPath = clusterField(given, 'etcdPath');
+  if (etcd === undefined && etcdPath !== undefined) return definedAnswers({ etcdSource: 'installed', etcdPath });
+  if (etcd !== undefined && !isVersion(etcd)) return { etcdSource: 'file', etcdFile: etcd, etcd };
+  const namesVersion = (etcd ?? clusterField(given, 'etcdVersion')) !== undefined;
+  return namesVersion ? definedAnswers({ etcdSource: 'download', etcd }) : {};
+}
+
+/** Returns the answers for the options that select the Node.js and the processor of installers. */
+function installerAnswers({ installers, node, program, arch }: Given): Answers {
+  if (installers !== true) return {};
+  const ofNode =
+    node === undefined ? {} : isVersion(node) ? { nodeSource: 'download' } : { nodeSource: 'file', nodeFile: node };
+  const ofRelease = program === undefined ? ofNode : { nodeSource: 'program', program };
+  return { installers, ...definedAnswers({ ...ofRelease, arch: arch && parseArchitecture(arch) }) };
+}
+
 export function answersFromOptions(given: Given): Answers {
-  const { name, engine, for: purpose, members: count, etcd, node, caCert, caKey = '' } = given;
-  const namesEtcd = (etcd ?? clusterField(given, 'etcdVersion')) !== undefined;
-  return definedAnswers({
+  const { name, engine, for: purpose, members: count, node, caCert, caKey = '' } = given;
+  const ofEtcd = etcdAnswers(given);
+  const namesEtcd = ofEtcd.etcdSource !== undefined;
+  const answers = definedAnswers({
     ...placementAnswers(given),
     ...addressAnswers(given),
     ...editAnswers(given),
@@ -103,9 +123,9 @@ export function answersFromOptions(given: Given): Answers {
     image: clusterField(given, 'image'),
     purpose,
     count,
-    etcd,
     node,
   });
+  return { ...answers, ...ofEtcd, ...installerAnswers(given) };
 }
 
 export const hasEditOptions = (given: Given): boolean => Object.keys(editAnswers(given)).length > 0;
@@ -134,12 +154,14 @@ function refuseIneffective(given: Given): void {
     '--listen': listen,
     '--port': port,
     '--ca-cert': caCert,
+    '--arch': given.arch,
   };
   for (const [flag, value] of Object.entries(values))
     if (value === '') throw usageError(`${flag} is empty`, 'give it a value, or omit it');
   if (caKey !== undefined && caCert === undefined)
     throw usageError('--ca-key needs --ca-cert', "add the CA's certificate: --ca-cert FILE");
-  if (given.answers !== undefined && Object.keys(answersFromOptions(others)).length > 0)
+  const { installers, etcd, node, ...withoutRelease } = others;
+  if (given.answers !== undefined && Object.keys(answersFromOptions(installers ? withoutRelease : others)).length > 0)
     throw usageError('--answers excludes hosts and other answers', 'put them in the file, or use --set');
   if (listen !== undefined && placementAnswers(given).run !== 'local')
     throw usageError(
@@ -148,20 +170,36 @@ function refuseIneffective(given: Given): void {
     );
 }
 
+/** Rejects `--installers` without written files, and the options of installers without `--installers`. */
+function refuseInstallerMixtures(given: Given): void {
+  const { installers, filesOnly, staticPods, etcd, node, program, arch } = given;
+  const hasEtcdFile = etcd !== undefined && !isVersion(etcd);
+  if (installers !== true) {
+    if ((program ?? arch) !== undefined)
+      throw usageError(`${program === undefined ? '--arch' : '--program'} needs --files-only --installers`);
+    if (filesOnly && (hasEtcdFile || node !== undefined))
+      throw usageError('--files-only installs no programs', 'add --installers, which takes --etcd FILE and --node');
+    return;
+  }
+  if (given.answers === undefined && placementAnswers(given).run !== 'files')
+    throw usageError('--installers needs --files-only', command('init HOST… --files-only --installers'));
+  if (program !== undefined && node !== undefined)
+    throw usageError('the file of --program has its Node.js', 'omit --node');
+  if (staticPods && hasEtcdFile)
+    throw usageError('static pods get etcd from an image', 'name a version with --etcd, or set cluster.image');
+}
+
 /**
  * Rejects options of `init` that contradict each other, are incomplete, or would have no effect.
  * @param asks - Whether the wizard can prompt for missing values.
  */
 export function refuseMixtures(given: Options<'init'>, asks: boolean): void {
   refuseIneffective(given);
-  const { hosts = [], filesOnly, staticPods, members, engine, etcd, node } = given;
+  const { hosts = [], filesOnly, staticPods, members, engine, etcd } = given;
   if (etcd !== undefined && engine === 'included') throw usageError('--etcd needs --engine etcd');
-  const hasEtcdFile = etcd !== undefined && !isVersion(etcd);
-  if (filesOnly && (hasEtcdFile || node !== undefined))
-    throw usageError(
-      '--files-only installs no programs',
-      '--etcd takes only a version here; --etcd FILE and --node are for the next step, which generates the installers',
-    );
+  if (etcd !== undefined && clusterField(given, 'etcdPath') !== undefined)
+    throw usageError('--etcd installs an etcd, and cluster.etcdPath names one that the hosts have', 'omit one of them');
+  refuseInstallerMixtures(given);
   if ((filesOnly || staticPods) && hosts.length === 0 && !asks) {
     const options = [...(filesOnly ? ['--files-only'] : []), ...(staticPods ? ['--static-pods'] : [])];
     throw usageError(`${options[0]} needs the hosts' addresses`, command('init HOST…', ...options));

@@ -17,9 +17,9 @@ import { isLongLived } from '../plan/validity.js';
 import { openWorkspace } from '../workspace.js';
 import { printConnectionSettings } from './connection-settings.js';
 import { concludeInstallation, setUpRenewal } from './install.js';
+import { installersTask } from './questions/installers-task.js';
 import type { MenuTask } from './questions/task.js';
 import {
-  installersTask,
   scheduleTask,
   settingsGroup,
   statusTask,

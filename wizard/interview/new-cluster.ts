@@ -1,22 +1,23 @@
 // `quorate init` with the wizard's questions, or with answers from the command line.
 
-import { type Options, parseReleaseOptions, releaseWords } from '../cli/catalogue/options.js';
+import { type Options, parseReleaseOptions } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { runsLocally } from '../cli/prompts/offers.js';
 import { waitOptions } from '../dir/session.js';
 import { installEtcdTools } from '../engine/etcd-tools.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
+import { releaseWords } from '../packaging/release.js';
 import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
 import { missingLocalEtcd } from './checks.js';
 import { interviewForSetup } from './conversation.js';
-import { nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
+import { announceFolder, nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
 import { requireSamePlan } from './existing-plan.js';
 import { installOnServers, startOnThisMachine } from './install.js';
 import { checkPortalPort } from './local-checks.js';
 import { importChosenCa } from './own-ca.js';
 import type { Setup } from './setup.js';
-import { printInstallInstructions } from './written-files.js';
+import { concludeWrittenFiles, prepareInstallers } from './written-files.js';
 
 /** Asks for everything, including the passphrase of the CA key, before anything is written. */
 async function decide(context: Context, given: Options<'init'>, asks: boolean): Promise<Setup | ExitCode> {
@@ -46,7 +47,7 @@ async function settlePorts({ terminal }: Context, { plan, hasChosenPorts }: Setu
 export async function setUpNewCluster(context: Context, given: Options<'init'>, asks: boolean): Promise<ExitCode> {
   const setup = await decide(context, given, asks);
   if (typeof setup === 'number') return setup;
-  const { passwords, release, starts } = setup;
+  const { passwords, release, installers, starts } = setup;
   const chosen = runsLocally(setup.plan) ? await settlePorts(context, setup) : setup.plan;
   await refuseUnusableInputs(context, chosen);
   if (given.dryRun === true) return previewFolder(context, chosen);
@@ -55,7 +56,8 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
     context.terminal.done(`installed etcd in ${await installEtcdTools(etcd, waitOptions(context))}`);
   if (setup.ca !== undefined) await importChosenCa(context, setup.ca);
   const plan = await writeFolder(context, chosen, { isNew: true, asks, passwords });
-  if (!starts) printInstallInstructions(context, plan, release);
+  if (starts) announceFolder(context, true);
+  if (!starts) await concludeWrittenFiles(context, plan, { isNew: true, release, installers });
   else if (runsLocally(plan))
     await startOnThisMachine(context, plan, {
       portal: setup.startsPortal ? plan.portal : undefined,
@@ -75,9 +77,14 @@ export async function resumeSetup(
   await requireSamePlan(context, given, plan);
   if (given.dryRun === true) return previewFolder(context, plan);
   context.passphrases.stopAskingForNew();
+  const installers = await prepareInstallers(context, given, plan);
   await writeFolder(context, plan, { isNew: false, asks });
-  if (isFilesOnly(plan) || plan.cluster.run === 'statefulset') printInstallInstructions(context, plan);
-  else if (runsLocally(plan))
+  if (isFilesOnly(plan) || plan.cluster.run === 'statefulset') {
+    await concludeWrittenFiles(context, plan, { isNew: false, installers });
+    return exitCodes.done;
+  }
+  announceFolder(context, false);
+  if (runsLocally(plan))
     await startOnThisMachine(context, plan, { portal: given.listen === undefined ? undefined : plan.portal });
   else
     return installOnServers(

@@ -4,12 +4,13 @@ import type { SuppliedCa } from '../certificates/ca.js';
 import type { SetupChecks } from '../cli/prompts/machine-facts.js';
 import { canDeployOverSsh, runsLocally } from '../cli/prompts/offers.js';
 import type { Answers } from '../cli/prompts/question.js';
-import type { ReleaseOptions } from '../packaging/release.js';
+import type { InstallerRelease, ReleaseOptions } from '../packaging/release.js';
 import type { Plan } from '../plan/plan.js';
 import { isReachable } from './questions/addresses.js';
 import { editsFromAnswers, hasAnswer } from './questions/answer-edits.js';
 import { releaseFromAnswers, uncheckedId } from './questions/answers.js';
 import { chosenCa } from './questions/ca-questions.js';
+import { installersFromAnswers } from './questions/installer-questions.js';
 import { chosenPasswords, firstAddedUser } from './questions/user-groups.js';
 
 export interface Setup {
@@ -17,6 +18,8 @@ export interface Setup {
   /** The passwords that were entered in the wizard, by user name. */
   readonly passwords: ReadonlyMap<string, string>;
   readonly release: ReleaseOptions;
+  /** What the installers contain. Undefined if none are written. */
+  readonly installers: InstallerRelease | undefined;
   readonly encryptsCa: boolean;
   /** The user's own CA, which is imported. Undefined if none was supplied. */
   readonly ca: SuppliedCa | undefined;
@@ -36,6 +39,7 @@ export async function setupFromAnswers(plan: Plan, answers: Answers, checks: Set
     plan,
     passwords: chosenPasswords(answers),
     release: releaseFromAnswers(answers),
+    installers: installersFromAnswers(answers),
     encryptsCa: answers.encryptCa === true,
     starts: runsLocally(plan) || (canDeployOverSsh(plan) && wereServersChecked),
     startsPortal: isReachable(answers),

@@ -6,6 +6,7 @@ import { command } from '../errors/hints.js';
 import { imageName, version } from '../version.js';
 import { executableLinkPath, releaseInstallPath } from './archive.js';
 import { nativeRequirements, type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
+import { describeImageObstacle } from './node-versions.js';
 import { checkOwnNode, ownLibraries } from './own-platform.js';
 import { choosePlatform, ownArchitecture, type PlatformOptions } from './platform.js';
 import { gzipFast, parentFolderEntries, streamTar, type TarEntry } from './tar.js';
@@ -16,14 +17,15 @@ export const imageArchitectures: Readonly<Record<string, string>> = { x86_64: 'a
 /** An unprivileged user, unless a manifest overrides it. */
 const user = '65532:65532';
 
-const imageObstacle = (architecture: string): Finding => ({
-  what: `a container image can only be built on Linux for ${architecture}, by an official Node.js`,
-  hint: `run quorate program FILE.image.tar there, then ${command('deploy --program FILE.image.tar')}; or set cluster.image`,
-});
-
 /** Why this machine can't build an image, which gets the C libraries of the running Node.js. */
-export const findImageObstacle = (architecture = ownArchitecture()): Finding | undefined =>
-  checkOwnNode(architecture) === undefined ? undefined : imageObstacle(architecture);
+function findImageObstacle(architecture: string): Finding | undefined {
+  const reason = checkOwnNode(architecture);
+  if (reason === undefined) return undefined;
+  return {
+    what: describeImageObstacle(reason),
+    hint: `on Linux for ${architecture}, with a Node.js from nodejs.org, run quorate program FILE.image.tar; then ${command('deploy --program FILE.image.tar')}; or set cluster.image`,
+  };
+}
 
 /** @throws {@link WizardError} `engine-missing` */
 export async function chooseImagePlatform(options: PlatformOptions): Promise<Platform> {

@@ -24,3 +24,7 @@ export const wantedNodeVersion = (installed: string | undefined): string =>
 
 export const satisfiesNode = (version: string, wanted: string): boolean =>
   isKnownPatchedNode(version) && !isOlderNode(version, wanted);
+
+/** @param reason - why the running Node.js does not run elsewhere */
+export const describeImageObstacle = (reason: string): string =>
+  `the included store's image can't be built with this machine's Node.js: ${reason}`;

@@ -55,7 +55,7 @@ export const ownArchitecture = (): string => (machine() === 'arm64' ? 'aarch64' 
 export interface PlatformOptions extends DownloadOptions {
   /** As `uname -m` prints it. By default that of the archive `node`, or else of this machine. */
   readonly architecture?: string | undefined;
-  /** The path of an official archive, or a version to download. */
+  /** The path of an official archive or of the running Node.js, or a version to download. */
   readonly node?: string | undefined;
   /** What the host has now. */
   readonly installed?: { readonly nodeVersion: string } | undefined;
@@ -95,9 +95,18 @@ export function warnOfOutdatedNode(version: string, { warn }: Pick<PlatformOptio
 async function namedPlatform(node: string, options: PlatformOptions): Promise<Platform> {
   const platform = await (isVersion(node)
     ? officialPlatform(node.replace(/^v/, ''), options)
-    : platformOfArchive(node, options));
+    : platformOfFile(node, options));
   warnOfOutdatedNode(platform.nodeVersion, options);
   return platform;
+}
+
+async function platformOfFile(path: string, options: PlatformOptions): Promise<Platform> {
+  if (path !== process.execPath) return platformOfArchive(path, options);
+  const { architecture = ownArchitecture() } = options;
+  const reason = checkOwnNode(architecture);
+  if (reason === undefined) return ownPlatform();
+  const what = `this Node.js can't be used for Linux on ${architecture}: ${reason}`;
+  throw new WizardError('engine-missing', what, { path, hint: 'name a version or an archive from https://nodejs.org' });
 }
 
 async function officialOrOwnPlatform(wanted: string, options: PlatformOptions): Promise<Platform> {

@@ -33,8 +33,18 @@ export interface ReleaseOptions {
   readonly etcd?: string | undefined;
   /** The path of a file that `quorate program` wrote. */
   readonly program?: string | undefined;
-  /** The path of an official Node.js archive, or a version to download. */
+  /** The path of an official Node.js archive or of the running Node.js, or a version to download. */
   readonly node?: string | undefined;
+}
+
+/** Converts release options back to command-line words, such as `--etcd 3.6.17`. */
+export const releaseWords = (release: ReleaseOptions): readonly string[] =>
+  Object.entries(release).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
+
+/** The options that select what installers contain. */
+export interface InstallerRelease extends ReleaseOptions {
+  /** The hosts' processor, as `uname -m` prints it. By default that of a named file, or else of this machine. */
+  readonly architecture?: string | undefined;
 }
 
 export interface ReleaseRequest extends ReleaseOptions {

@@ -1,9 +1,8 @@
 // Members on hosts whose files the user copies: `cluster.filesOnly`.
 
-import { join } from 'node:path';
 import { publicMode } from '#pki';
-import { installGuide, quoteShellIfNeeded } from '#templates';
-import { installGuideFile, membersFolder, memberTree } from '../dir/layout.js';
+import { installGuide } from '#templates';
+import { installGuideFile } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import { hasHostUpkeep, type Plan } from '../plan/plan.js';
@@ -37,25 +36,13 @@ function guideFile(plan: Plan, layout: HostLayout): RuntimeFile {
   return { path: installGuideFile, mode: publicMode, title: 'installation guide', content };
 }
 
-function textsOf(plan: Plan, layout: HostLayout, texts: RuntimeTexts): RuntimeTexts {
-  const guideIn = (dir: string): string => quoteShellIfNeeded(join(dir, installGuideFile));
+function textsOf(texts: RuntimeTexts): RuntimeTexts {
   return {
     ...texts,
     start: `follow ${installGuideFile} in the cluster's folder`,
     startRestored: `on all hosts, stop the member, and move the contents of its data folder away. Copy the contents of each folder above into it, and give them the owner of the data folder. Then start all members, and run ${command('bootstrap')}`,
     reloadHint: `${installerHint('DIR')}; then run the same command again`,
     deliver: installerHint,
-    firstStart: (dir) => ({
-      intro: [
-        `each host's files are in ${join(dir, memberTree('NAME'))}/. What is left to you:`,
-        `  1. generate the installers: ${command('deploy --script', join(dir, membersFolder), ...layout.installSteps().firstOptions)}`,
-        '  2. copy each to its host, and run it there as root',
-        `  3. ${engineFor(plan).readsInitialAccess ? 'verify' : 'enable'} auth: ${command('bootstrap')}`,
-        ...(hasHostUpkeep(plan) ? [] : [`  4. schedule backups: ${command('upkeep --install')}`]),
-        'the README has the commands, and explains each file:',
-      ].join('\n'),
-      lines: [`cat ${guideIn(dir)}`],
-    }),
   };
 }
 
@@ -86,7 +73,7 @@ function driverOf(plan: Plan, driver: MemberDriver, hint: string): MemberDriver 
  */
 export function filesOnlyRuntime(plan: Plan, overSsh: Runtime): Runtime {
   const layout = overSsh.layout.hostLayout();
-  const texts = textsOf(plan, layout, overSsh.texts);
+  const texts = textsOf(overSsh.texts);
   return {
     layout: { ...overSsh.layout, clusterFiles: () => [guideFile(plan, layout)] },
     driver: driverOf(plan, overSsh.driver, texts.start),

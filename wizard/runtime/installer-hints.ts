@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { membersFolder } from '../dir/layout.js';
 import { command } from '../errors/hints.js';
+import { type InstallerRelease, releaseWords } from '../packaging/release.js';
 import type { Member } from '../plan/plan.js';
 
 /** Says how to write and run the installers. It names no member, so that identical hints are printed only once. */
@@ -18,4 +19,13 @@ export function installerLine({ name, host }: Member, dir: string, isReplaced: b
   const release = etcdVersion === undefined ? [] : ['--etcd', etcdVersion];
   const write = command('deploy', name, '--script', join(dir, membersFolder), ...release);
   return `${write}    # then run install-${name}.sh as root on ${host}${emptied}`;
+}
+
+/** Returns the words of the command that writes all installers to a folder. */
+export function writeInstallersWords(
+  folder: string,
+  { architecture, ...release }: InstallerRelease,
+): readonly string[] {
+  const processor = architecture === undefined ? [] : ['--arch', architecture];
+  return ['deploy', '--script', folder, ...releaseWords(release), ...processor];
 }

@@ -65,7 +65,7 @@ const installs = (given: Options<'init'>, fields: object, release: object = {}):
   async (t) => {
     const interview = new Interview(
       { ask: async (question) => question.default },
-      environmentWith(),
+      { ...environmentWith(), isUnattended: true },
       answersFromOptions(given),
     );
     const { answers } = await interview.finish();
@@ -122,6 +122,18 @@ const usesAnswersFile: Check = async (t, dir) => {
   writePlan(folder, { ...plan, pki: { ...plan.pki, certDays: 30 } });
   t.regex((await runHere(['init', '--answers', file, '--dir', dir])).stderr, /already exists and differs/);
   t.deepEqual(readPlan(dir), plan);
+};
+
+const addsInstallers: Check = async (t, dir) => {
+  const line = `init ${filesOnly} --engine etcd --yes`;
+  const { stdout, stderr } = await run(t, dir, line);
+  t.is(stdout, `cat ${dir}/members/README.md\n`);
+  t.regex(stderr, /Next\n.*deploy --script.*\n.*copy each.*\n.*quorate bootstrap.*\n$/);
+  t.false(existsSync(join(dir, 'members/install-m1.sh')));
+  t.is((await run(t, dir, `${line} --installers`)).stdout, stdout);
+  const other = temporaryFolder(t);
+  await run(t, other, 'init --installers --answers', join(dir, 'quorate.yaml'));
+  for (const folder of [dir, other]) t.true(existsSync(join(folder, 'members/install-m1.sh')));
 };
 
 const resumesSameSetup: Check = async (t, dir) => {
@@ -289,6 +301,45 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     ),
     rejects('--files-only', /needs the hosts' addresses/),
   ],
+  '--installers': [
+    writes(
+      `${filesOnly} --installers --static-pods --etcd 3.6.1`,
+      ['members/install-m1.sh'],
+      [
+        /created the folder \S+\nwrote the files and installers of m1\n/,
+        /Next\n.*copy each.*\n.*auth.*\n.*backups.*\n$/,
+      ],
+    ),
+    writes(
+      `${filesOnly} --installers --set etcdPath=/opt/etcd/bin/etcd upkeep.onHosts=false`,
+      ['members/install-m1.sh'],
+      [/demo: etcd/, /each host needs etcd at \/opt\/etcd\/bin\/etcd/],
+    ),
+    installs(
+      { hosts: [host], filesOnly: true, installers: true, engine: 'etcd' },
+      { cluster: { etcdVersion: undefined, etcdPath: undefined }, upkeep: { onHosts: true } },
+    ),
+    ['adds them to an existing folder, or to a plan from --answers', addsInstallers],
+    rejects(`${host} --installers --yes`, /--installers needs --files-only/),
+    rejects(`${filesOnly} --installers --etcd ./missing`, /does not exist/),
+    rejects(`${filesOnly} --installers --etcd package.json`, /can't be used as etcd/, 1),
+    rejects(`${filesOnly} --installers --static-pods --etcd package.json`, /get etcd from an image/),
+    rejects(`${filesOnly} --installers --etcd 3.6.1 --set etcdPath=/opt/e`, /omit one of them/),
+    rejects(
+      `${filesOnly} --installers --engine etcd --node 24.1.0 --set upkeep.onHosts=false`,
+      /are for engine: included/,
+    ),
+  ],
+  '--program': [
+    rejects(`${filesOnly} --program a.tar.gz`, /--program needs --files-only --installers/),
+    rejects(`${filesOnly} --installers --program package.json`, /not a complete \.tar\.gz/, 1),
+    rejects(`${filesOnly} --installers --program package.json --node 24.1.0`, /omit --node/),
+  ],
+  '--arch': [
+    rejects(`${filesOnly} --arch arm64`, /--arch needs --files-only --installers/),
+    rejects(`${filesOnly} --installers --arch mips`, /unknown processor/),
+    writes(`${filesOnly} --installers --arch arm64 --static-pods --engine etcd`, [], [/--arch has no effect/]),
+  ],
   '--static-pods': [
     installs(
       { hosts: ['db1'], staticPods: true },
@@ -441,6 +492,11 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
       [],
       [/^(?!.*debug).*log-level\W+warn/s],
     ),
+    rejects(`${filesOnly} --set etcdPath=/opt/etcd/bin`, /is a folder/),
+    rejects(`${filesOnly} --set etcdPath=bin/etcd`, /must be an absolute path/),
+    rejects(`${filesOnly} --set etcdPath=/home/ann/etcd`, /sandbox hides \/home/),
+    rejects(`${filesOnly} --set etcdPath=/opt/$x/etcd`, /other characters/),
+    rejects(`${filesOnly} --set etcdPath=/opt/e etcdVersion=3.6.1`, /installs another etcd/),
     rejects(`${filesOnly} --set pki.certdays=9`, /did you mean pki.certDays\?/),
     rejects(`${filesOnly} --set pki.certDays=soon`, /pki.certDays: must be a number/),
     rejects(`${filesOnly} --set cluster.settings.log-levl=warn`, /did you mean log-level/),

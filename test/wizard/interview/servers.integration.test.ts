@@ -1,8 +1,12 @@
 import test from 'ava';
 import type { SetupChecks } from '../../../wizard/cli/prompts/machine-facts.js';
+import type { Answer, Answers } from '../../../wizard/cli/prompts/question.js';
+import { defaultEtcdVersion } from '../../../wizard/engine/etcd-versions.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
 import { planFromAnswers, serversText } from '../../../wizard/interview/questions/answers.js';
 import { nextQuestion } from '../../../wizard/interview/questions/catalogue.js';
+import { nodeChoices } from '../../../wizard/interview/questions/engine-source.js';
+import { installersFromAnswers } from '../../../wizard/interview/questions/installer-questions.js';
 import { Interview } from '../../../wizard/interview/questions/interview.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
 import { chooseAddresses } from '../../../wizard/plan/server-addresses.js';
@@ -61,23 +65,27 @@ for (const [title, servers, expected] of [
   });
 
 /** @param typed - the answers in their order; Enter for empty ones and after the last */
-async function interview(typed: string[], checks: Partial<SetupChecks> = {}): Promise<{ plan: Plan; asked: string[] }> {
+async function interview(
+  typed: Answer[],
+  checks: Partial<SetupChecks> = {},
+): Promise<{ plan: Plan; asked: string[]; answers: Answers }> {
   const asked: string[] = [];
   const { answers } = await new Interview(
     {
       async ask(question) {
         asked.push(question.id);
-        return typed.shift() || question.default;
+        const answer = typed.shift() ?? '';
+        return answer === '' ? question.default : answer;
       },
     },
     environmentWith(checks),
   ).finish();
-  return { plan: planFromAnswers(answers, factsOf(serversText(answers) ?? '')).plan, asked };
+  return { plan: planFromAnswers(answers, factsOf(serversText(answers) ?? '')).plan, asked, answers };
 }
 
-test('servers behind NAT take six questions, and need no renewal', async (t) => {
+test('servers behind NAT take seven questions, and need no renewal', async (t) => {
   const { plan, asked } = await interview(['systemd', 'etcd', 'me@203.0.113.1']);
-  t.deepEqual(asked, ['run', 'engine', 'servers', 'network', 'purpose', 'cluster']);
+  t.deepEqual(asked, ['run', 'engine', 'servers', 'network', 'etcdSource', 'purpose', 'cluster']);
   t.like(plan, {
     cluster: { ssh: { user: 'me' } },
     members: [{ host: '10.0.0.1', ssh: 'me@203.0.113.1', addresses: ['203.0.113.1'], listen: undefined }],
@@ -95,7 +103,7 @@ test('a member with a public address listens on its private one', async (t) => {
 
 test('after a failed check, only the corrected answer is asked again', async (t) => {
   const { plan, asked } = await interview(
-    ['systemd', 'etcd', 'typo', 'servers', 'db', 'member1 db', 'm1 10.0.0.1:12379'],
+    ['systemd', 'etcd', 'typo', 'servers', 'db', '', 'member1 db', 'm1 10.0.0.1:12379'],
     {
       survey: async (text) => (text === 'typo' ? new WizardError('host-failed', 'unknown') : factsOf(text)),
       preflight: async ({ members }) =>
@@ -108,6 +116,7 @@ test('after a failed check, only the corrected answer is asked again', async (t)
     'servers',
     'unchecked typo',
     'servers',
+    'etcdSource',
     'unchecked db',
     'member1 db',
     'purpose',
@@ -123,24 +132,87 @@ test('a service on this machine does not replace the installed command', async (
 
 test('the choice of an engine for pods says if this machine cannot build the image', async (t) => {
   const explanation = async (run: string, canBuild: boolean): Promise<string> =>
-    (await nextQuestion({ run, cluster: 'demo' }, environmentWith({ canBuildImage: async () => canBuild })))
-      ?.explanation ?? '';
-  t.regex(await explanation('statefulset', false), /can't build .* image/);
-  t.regex(await explanation('static-pod', false), /can't build .* image/);
+    (
+      await nextQuestion(
+        { run, cluster: 'demo' },
+        environmentWith({ findNodeObstacle: async () => (canBuild ? undefined : 'it needs libnode.so') }),
+      )
+    )?.explanation ?? '';
+  t.regex(
+    await explanation('statefulset', false),
+    /image can't be built with this machine's Node.js: it needs libnode.so/,
+  );
+  t.regex(
+    await explanation('static-pod', false),
+    /image can't be built with this machine's Node.js: it needs libnode.so/,
+  );
   t.is(await explanation('static-pod', true), '');
   t.is(await explanation('systemd', false), '');
 });
 
 test('a user who cannot build the image is offered etcd, and a script keeps its engine', async (t) => {
   const answers = { run: 'statefulset', cluster: 'demo' };
-  const environment = environmentWith({ canBuildImage: async () => false });
+  const environment = environmentWith({ findNodeObstacle: async () => 'it needs libnode.so' });
   t.like(await nextQuestion(answers, environment), { default: 'etcd' });
   t.like(await nextQuestion(answers, { ...environment, isUnattended: true }), { default: 'included' });
 });
 
 test('"Only write the files" after a failed login gives a plan that needs no deployment', async (t) => {
-  const { plan } = await interview(['systemd', 'etcd', 'db', 'files'], {
+  const { plan } = await interview(['systemd', 'etcd', 'db', 'files', 'none'], {
     survey: async () => new WizardError('host-failed', 'refused'),
   });
   t.like(plan, { cluster: { name: 'main', filesOnly: true }, upkeep: undefined });
+});
+
+const forFiles = ['files', 'systemd', 'etcd', '10.0.0.1'];
+
+for (const [title, typed, cluster, installers] of [
+  ['a download', ['download'], { etcdVersion: defaultEtcdVersion }, { etcd: defaultEtcdVersion }],
+  ['a file', ['file', 'package.json'], { etcdVersion: undefined }, { etcd: 'package.json' }],
+  ['their own path', ['installed', '/opt/etcd/bin/etcd'], { etcdPath: '/opt/etcd/bin/etcd' }, { etcd: undefined }],
+] as const)
+  test(`servers with files get etcd from ${title}, and save backups`, async (t) => {
+    const { plan, answers } = await interview([...forFiles, ...typed, '', 'own']);
+    t.like(plan, { cluster, upkeep: { onHosts: true } });
+    t.like(installersFromAnswers(answers), { ...installers, node: process.execPath });
+  });
+
+test('without backups, installers of etcd need no Node.js', async (t) => {
+  const { plan, asked } = await interview([...forFiles, 'download', false]);
+  t.deepEqual(asked.slice(forFiles.length), ['etcdSource', 'hostBackups', 'purpose', 'cluster']);
+  t.is(plan.upkeep, undefined);
+});
+
+test('a failed download offers the other sources, and keeps the other answers', async (t) => {
+  const fetched: unknown[] = [];
+  const { plan, asked } = await interview([...forFiles, 'download', '', 'own', 'etcdSource', 'installed'], {
+    async installerRelease(_, { etcd }) {
+      fetched.push(etcd);
+      return etcd === undefined ? undefined : new WizardError('engine-missing', "can't download");
+    },
+  });
+  t.deepEqual(asked.slice(forFiles.length + 3), ['unavailableRelease', 'etcdSource', 'etcdPath', 'purpose', 'cluster']);
+  t.like(plan, { cluster: { etcdVersion: undefined, etcdPath: '/usr/local/bin/etcd' }, upkeep: { onHosts: true } });
+  t.deepEqual([...new Set(fetched)], [defaultEtcdVersion, undefined]);
+});
+
+test('nothing is fetched for a user who wants no installers', async (t) => {
+  const installerRelease = async (): Promise<undefined> => void t.fail('fetched a release');
+  for (const typed of [
+    [...forFiles, 'none'],
+    ['files', 'systemd', 'included', '10.0.0.1', '', 'none'],
+  ])
+    t.is(installersFromAnswers((await interview(typed, { installerRelease })).answers), undefined);
+});
+
+test("this machine's Node.js is offered only if it runs on the servers", (t) => {
+  const offered = (obstacle?: string): string[] => nodeChoices(obstacle).map(([value]) => value);
+  t.true(offered().includes('own'));
+  t.deepEqual(offered('it needs libnode.so'), ['download', 'file', 'program']);
+});
+
+test('servers that are installed over SSH can keep their own etcd', async (t) => {
+  const { plan, answers } = await interview(['systemd', 'etcd', 'db', 'installed', '/opt/etcd/bin/etcd']);
+  t.like(plan, { cluster: { etcdPath: '/opt/etcd/bin/etcd', filesOnly: undefined } });
+  t.is(installersFromAnswers(answers), undefined);
 });

@@ -9,6 +9,7 @@ export const setupCommands = {
     },
     options: {
       '--files-only': "only write the hosts' certificates and systemd units",
+      '--installers': 'with --files-only: also write an installer per host',
       '--static-pods': 'static pod manifests instead of systemd units',
       '--members <count>': 'members on this machine: 1, 3 (default), 5 or 7',
       '--listen <address>':
@@ -27,6 +28,8 @@ export const setupCommands = {
         'any field of the plan, as in Helm; repeatable. Such as cluster.settings.quota-backend-bytes=8G (etcd flags), cluster.systemd.Service.MemoryMax=4G (any directive), cluster.pod.resources.limits.memory=4Gi, pki.certDays=90, pki.caDays=1825, members[0].name=a, upkeep.backups.keep=30, cluster.run=statefulset',
       '--etcd <file>': 'the etcd to install: a version, archive or binary',
       '--node <file>': 'the Node.js for the servers: a version or archive',
+      '--program <file>': 'with --installers: a release from quorate program',
+      '--arch <cpu>': "with --installers: the hosts' processor, x64 or arm64",
       '--answers <file>': 'take the answers from a plan file; - reads stdin',
       ...yesOption,
       '--dry-run': 'only check the servers, if any, and show the plan',
@@ -40,6 +43,8 @@ export const setupCommands = {
         'installs a cluster for Patroni on three servers',
       'quorate init 10.0.0.1 10.0.0.2 10.0.0.3 --files-only --set pki.certDays=90':
         'writes systemd units and 90-day certificates for you to copy',
+      'quorate init 10.0.0.1 10.0.0.2 10.0.0.3 --files-only --installers':
+        'also writes a script that installs each host',
       'quorate init --answers plan.yaml --dry-run': 'shows what a plan would create',
     },
     changesCluster: ({ dryRun }) => dryRun !== true,

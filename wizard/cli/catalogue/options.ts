@@ -35,7 +35,3 @@ export const parseReleaseOptions = ({
   program: resolveOptionalPath(program),
   node,
 });
-
-/** Converts release options back to command-line words, such as `--etcd 3.6.17`. */
-export const releaseWords = (release: ReleaseOptions): readonly string[] =>
-  Object.entries(release).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));

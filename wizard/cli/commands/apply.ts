@@ -9,7 +9,6 @@ import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { applyChanges, planApply } from '../../operations/apply/apply.js';
 import type { PlannedApply } from '../../operations/apply/changes.js';
-import { reportManualSteps } from '../../operations/apply/changes.js';
 import { applyFilesOnly, reportChangesNotInEffect } from '../../operations/apply/scoped/files.js';
 import { warnOfOpenConnections } from '../../operations/credentials/connections.js';
 import { watchAccess } from '../../operations/credentials/observe.js';
@@ -17,19 +16,22 @@ import { releaseHeldNames, verifyAllRevocations } from '../../operations/credent
 import { uploadCertificates } from '../../operations/deliver-certificates.js';
 import { isAutomatic } from '../../operations/edits/change.js';
 import { warnOfAlarms } from '../../operations/start/alarms.js';
-import type { Plan } from '../../plan/plan.js';
+import { releaseWords } from '../../packaging/release.js';
+import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { verificationsJson } from '../../probes/verification.js';
 import { formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
-import { parseReleaseOptions, releaseWords } from '../catalogue/options.js';
+import { parseReleaseOptions } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { chooseOne, confirmChange } from '../prompts/ask.js';
 import { reportError } from '../report.js';
-import { printResult } from '../result.js';
+import { printResult, type Result } from '../result.js';
+import type { Terminal } from '../terminal.js';
 import { type ApplyTarget, editWords, readApplyTarget } from './apply-edits.js';
 import { describeMatch, printChanges, printChangeWarnings } from './changes.js';
 import { revocationPrompt } from './confirm.js';
+import { reportLeftChanges } from './installation-steps.js';
 import { offerToCloseConnections } from './open-connections.js';
 
 export async function applyCommand(context: Context, given: Options<'apply'>): Promise<ExitCode> {
@@ -80,13 +82,30 @@ async function applyEverything(
   sayNewKits(context, workspace.plan, planned.steps);
   if (left.length > 0) {
     const { name } = workspace.plan.cluster;
-    printResult(terminal, { headline: `${name} does not match its plan yet`, isDone: false, verifications });
-    reportManualSteps(terminal, left);
+    const result = { headline: `${name} does not match its plan yet`, isDone: false, verifications };
+    await printPending(terminal, workspace, result, () =>
+      reportLeftChanges(terminal, workspace, { changes: left, live: planned.live }),
+    );
     return exitCodes.pending;
   }
   // An alarm stays raised after the quota was increased.
   warnOfAlarms(workspace, alarmKinds(planned.live?.serving ?? []));
   return printResult(terminal, { ...describeMatch(workspace.plan, verifications), verifications });
+}
+
+/**
+ * Prints a result, and what is still pending. With `filesOnly` that is the normal outcome, and so part of the result.
+ * Otherwise it follows the result, because each of its lines has a hint below it.
+ */
+async function printPending(
+  terminal: Terminal,
+  { plan }: Workspace,
+  result: Result,
+  report: () => Promise<void>,
+): Promise<void> {
+  if (isFilesOnly(plan)) await report();
+  printResult(terminal, result);
+  if (!isFilesOnly(plan)) await report();
 }
 
 function sayNewKits({ terminal, dir }: Context, plan: Plan, steps: readonly ApplyStep[]): void {
@@ -146,8 +165,10 @@ async function writeFiles(context: Context, given: Options<'apply'>, workspace: 
   const folder = terminal.path(context.dir);
   const headline =
     steps.length === 0 ? `no file in ${folder} needs a change` : `made ${formatChangeCount(steps)} in ${folder}`;
-  printResult(terminal, { headline });
-  await reportChangesNotInEffect(workspace, command(terminal.interactive ? 'apply --live' : 'apply --live --yes'));
+  const apply = command(terminal.interactive ? 'apply --live' : 'apply --live --yes');
+  await printPending(terminal, workspace, { headline }, () =>
+    reportChangesNotInEffect(workspace, apply, (current, pending) => reportLeftChanges(terminal, current, pending)),
+  );
   // Other pending changes do not affect the exit code, so that `apply && deploy` continues.
   return isPortalOutdated ? exitCodes.pending : exitCodes.done;
 }

@@ -6,13 +6,12 @@ import { usageError } from '../../errors/usage.js';
 import type { DeployPlanOptions } from '../../operations/apply/scoped/deploy.js';
 import { deployPlan, writeFilesToDeploy } from '../../operations/apply/scoped/deploy.js';
 import { removeFromHosts, selectMembersByName, writeInstallers } from '../../operations/deploy/deploy.js';
-import { stepAfterInstallers } from '../../operations/deploy/installer-steps.js';
 import {
   findRevokedUsersAndMembers,
   recoverRevocationsFromCrl,
   recoverRevocationsFromHosts,
 } from '../../operations/deploy/recover.js';
-import { parseArchitecture } from '../../packaging/platform.js';
+import type { InstallerRelease } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
 import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
@@ -20,12 +19,14 @@ import { formatNames, pluralize } from '../../util/format.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
 import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.js';
 import type { Context } from '../command.js';
+import { parseInstallerOptions } from '../installer-options.js';
 import { confirmChange } from '../prompts/ask.js';
 import { printResult } from '../result.js';
 import { adviseInstead } from '../suggestions/explain.js';
 import { authOptions } from './bootstrap.js';
 import { requireConfirmation, revocationPrompt } from './confirm.js';
 import { checkPreview, reviewRollout } from './deploy-review.js';
+import { suggestRunningInstallers } from './installation-steps.js';
 import { readPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
 
@@ -96,9 +97,9 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   };
   if (given.dryRun !== true) terminal.holdMessages();
   if (given.script === undefined) return deployOverSsh(context, workspace, options);
-  const architecture = given.arch === undefined ? undefined : parseArchitecture(given.arch);
+  const release = parseInstallerOptions(given);
   if (given.dryRun === true) await previewRemovals(context, workspace, options);
-  return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, architecture);
+  return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, release);
 }
 
 async function deployOverSsh({ terminal }: Context, workspace: Workspace, options: DeployPlanOptions): Promise<void> {
@@ -185,18 +186,15 @@ async function writeScripts(
   given: Options<'deploy'>,
   workspace: Workspace,
   members: readonly Member[],
-  architecture: string | undefined,
+  release: InstallerRelease,
 ): Promise<void> {
   const folder = resolve(String(given.script));
   const what = `the installers of ${members.map(({ name }) => name).join(', ')} to ${terminal.path(folder)}`;
   if (given.dryRun === true) return terminal.say(`would write ${what}`);
-  for (const path of await writeInstallers(workspace, members, folder, parseReleaseOptions(given), architecture))
-    terminal.resultForScripts(path);
-  const last = await stepAfterInstallers(workspace, members);
+  for (const path of await writeInstallers(workspace, members, folder, release)) terminal.resultForScripts(path);
   printResult(terminal, {
     headline: `wrote ${what}`,
     notes: ['with --dry-run, an installer only prints what it would change'],
   });
-  terminal.next('copy each install-NAME.sh to its host, run it there as root, and delete it: it holds private keys');
-  if (last !== undefined) terminal.next(last);
+  await suggestRunningInstallers(terminal, workspace, members);
 }

@@ -129,9 +129,13 @@ export function sayCertificates(terminal: Terminal, certificates: readonly Certi
   terminal.result(parts.filter(Boolean).join('; '));
 }
 
-export function sayTables(terminal: Terminal, report: StatusReport, { now }: Context): void {
+/** @param isNew - Whether the cluster is not installed yet. */
+export function sayTables(terminal: Terminal, report: StatusReport, { now }: Context, isNew: boolean): void {
   const { cluster, engine, certificates } = report;
-  terminal.result(`${cluster} (${engine}): ${healthOf(report, terminal)}`);
+  // Scripts get the released line.
+  const state =
+    isNew && terminal.isOnScreen ? terminal.paint('yellow', 'not installed yet') : healthOf(report, terminal);
+  terminal.result(`${cluster} (${engine}): ${state}`);
   terminal.result('');
   sayMembers(terminal, report, true);
   terminal.result('');

@@ -8,11 +8,12 @@ import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { collectEndpointStatus } from '../../operations/health/collect.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
+import { isNotInstalled } from '../../operations/health/members.js';
 import { observeHealth } from '../../operations/health/observe.js';
 import { areOperational, isRenewalDue } from '../../operations/health/report.js';
 import { findEndpointProblems, type HealthSummary, summarizeHealth } from '../../operations/health/summary.js';
 import type { HostInstallation } from '../../operations/upkeep/on-host/installation.js';
-import { type Plan, portalUrl } from '../../plan/plan.js';
+import { portalUrl } from '../../plan/plan.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
@@ -101,9 +102,10 @@ function withFilesCounted(findings: readonly DoctorFinding[]): readonly DoctorFi
   return [...findings.filter(({ code }) => code !== first.code), counted];
 }
 
-async function saySummary(context: Context, plan: Plan, summary: HealthSummary): Promise<void> {
+async function saySummary(context: Context, health: Health, summary: HealthSummary): Promise<void> {
+  const { plan } = health;
   const { terminal } = context;
-  sayTables(terminal, summary, context);
+  sayTables(terminal, summary, context, isNotInstalled(health));
   // Show the status even if state.json is damaged.
   const restores = await readRestoreHistory(context.dir).catch(() => []);
   sayBackup(context, summary, summary.lastBackup, restores.length > 0);
@@ -131,7 +133,7 @@ export async function statusCommand(context: Context, given: Options<'status'>):
   const summary = summarizeHealth(health, now());
   if (typeof html === 'string') await writePage(context, health, summary, html);
   else if (json === true) terminal.json({ ...summary, findings: summary.findings.map(findingJson) });
-  else await saySummary(context, plan, summary);
+  else await saySummary(context, health, summary);
   // Disabled auth does not count here: scripts wait for this command to succeed before they run `bootstrap`.
   return areOperational(summary.members) ? exitCodes.done : exitCodes.failed;
 }

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import type { SuppliedCa } from '../../certificates/ca.js';
 import { findEtcdTool } from '../../engine/etcd-tools.js';
 import type { WizardError } from '../../errors/errors.js';
-import type { ReleaseOptions } from '../../packaging/release.js';
+import type { InstallerRelease, ReleaseOptions } from '../../packaging/release.js';
 import type { Plan } from '../../plan/plan.js';
 import type { PortProbe } from '../../runtime/ports.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
@@ -37,7 +37,13 @@ export interface SetupChecks {
   /** Fetches the release, and runs the preflight checks on the hosts. Returns the error if that fails. */
   preflight(plan: Plan, release: ReleaseOptions): Promise<WizardError | undefined>;
   ownCa(files: CaFiles, plan: Plan): Promise<CheckedCa | WizardError>;
-  canBuildImage(): Promise<boolean>;
+  /** Reads or downloads what the installers will contain. Returns the error if that fails. */
+  installerRelease(plan: Plan, release: InstallerRelease): Promise<WizardError | undefined>;
+  /**
+   * Returns why this machine's Node.js does not run on servers or in an image. Undefined if it does.
+   * @param architecture - By default this machine's.
+   */
+  findNodeObstacle(architecture?: string): Promise<string | undefined>;
   forgetFailures(): void;
 }
 

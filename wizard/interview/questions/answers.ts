@@ -61,14 +61,21 @@ export function chosenRunMode(answers: Answers): string {
  */
 function etcdFields(answers: Answers, runsInPods: boolean): object {
   const { etcd } = releaseFromAnswers(answers);
-  if (answers.run === 'files' && etcd !== undefined) return { etcdVersion: etcd.replace(/^v/, '') };
+  if (answers.etcdSource === 'installed' && answers.etcdPath !== undefined) return { etcdPath: answers.etcdPath };
+  if (answers.run === 'files' && answers.etcdSource !== 'file' && etcd !== undefined)
+    return { etcdVersion: etcd.replace(/^v/, '') };
   const hasVersion = editedValue(editsFromAnswers(answers), 'cluster', 'etcdVersion') !== undefined;
   return runsInPods && !hasVersion ? { image: newEtcdImage } : {};
 }
 
 export function releaseFromAnswers(answers: Answers): ReleaseOptions {
-  const [etcd, node] = ['etcd', 'node'].map((id) => expandHome(textAnswer(answers, id, automaticRelease)));
-  return { ...(etcd !== automaticRelease && { etcd }), ...(node !== automaticRelease && { node }) };
+  const { etcdSource = 'download', nodeSource = 'download' } = answers;
+  const text = (id: string): string => expandHome(textAnswer(answers, id, automaticRelease));
+  const etcd = { download: text('etcd'), file: text('etcdFile') }[String(etcdSource)];
+  const node = { download: text('node'), file: text('nodeFile'), own: process.execPath }[String(nodeSource)];
+  const program = nodeSource === 'program' ? text('program') : undefined;
+  const named = Object.entries({ etcd, node, program });
+  return Object.fromEntries(named.filter(([, source = automaticRelease]) => source !== automaticRelease));
 }
 
 const indexesUpTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
@@ -114,7 +121,7 @@ export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] 
   // Without an instance, the member's release would replace this machine's own quorate command in /usr/local/bin.
   const needsInstance = run === 'systemd' && answers.engine === 'included' && members.some(({ local }) => local);
   // Upkeep on the hosts requires Quorate there. Don't impose that on users who install etcd themselves.
-  const onHosts = run === 'systemd' && (!filesOnly || answers.engine === 'included');
+  const onHosts = run === 'systemd' && (answers.hostBackups ?? (!filesOnly || answers.engine === 'included')) === true;
   const plan = {
     version: planVersion,
     cluster: {

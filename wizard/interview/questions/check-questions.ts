@@ -1,30 +1,32 @@
 // Checks the answers so far, and asks how to go on after a failure.
 
 import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machine-facts.js';
-import { type Answers, assumed, type Choice, createTextQuestion, type Question } from '../../cli/prompts/question.js';
-import { defaultEtcdVersion } from '../../engine/etcd-versions.js';
+import { type Answers, assumed, type Choice, type Question } from '../../cli/prompts/question.js';
 import type { WizardError } from '../../errors/errors.js';
-import { isVersion } from '../../packaging/downloads.js';
-import { defaultNodeVersion } from '../../packaging/node-versions.js';
+import { describeImageObstacle } from '../../packaging/node-versions.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
 import { hasAnswer } from './answer-edits.js';
-import {
-  automaticRelease,
-  chosenRunMode,
-  memberIds,
-  planFromAnswers,
-  releaseFromAnswers,
-  serversText,
-  uncheckedId,
-} from './answers.js';
-import { checkPathExists } from './task.js';
+import { chosenRunMode, memberIds, planFromAnswers, releaseFromAnswers, serversText, uncheckedId } from './answers.js';
+import { etcdOverSshQuestions, type Program, programs, releaseQuestion } from './engine-source.js';
 
-const reopening = (id: string, label: string): Choice => ({
+export const reopening = (id: string, label: string): Choice => ({
   value: id,
   label,
   description: 'your other answers are kept',
   reopens: [id],
 });
+
+export const otherEtcdSource: Choice = {
+  ...reopening('etcdSource', 'Get etcd in another way'),
+  reopens: ['etcdSource', 'etcdPath', 'etcdFile'],
+};
+
+export const retryChoice: Choice = {
+  value: 'retry',
+  label: 'Try again',
+  description: 'after you have fixed it in another terminal',
+  reopens: [],
+};
 
 const uncheckedChoices: readonly Choice[] = [
   { value: 'files', label: 'Only write the files', description: 'as with --files-only: you copy them to the servers' },
@@ -43,7 +45,7 @@ export function failureQuestion(answers: Answers, failure: WizardError, correcti
   const isOfHosts = failure.code !== 'engine-missing' && answers.servers !== undefined;
   const choices = [
     ...(isOfHosts ? [reopening('servers', 'Change the servers')] : []),
-    { value: 'retry', label: 'Try again', description: 'after you have fixed it in another terminal', reopens: [] },
+    retryChoice,
     ...corrections,
     ...(serversText(answers) === undefined ? [] : uncheckedChoices),
   ];
@@ -57,25 +59,12 @@ export function failureQuestion(answers: Answers, failure: WizardError, correcti
   };
 }
 
-const programs = {
-  etcd: { title: 'etcd', example: defaultEtcdVersion },
-  node: { title: 'Node.js', example: defaultNodeVersion },
-} as const;
-
 /** The programs that may have to be downloaded. */
-function programsFor({ run, engine }: Answers, hasEtcd: boolean): readonly (keyof typeof programs)[] {
+function programsFor({ run, engine }: Answers, hasEtcd: boolean): readonly Program[] {
   if (run === 'local') return engine === 'etcd' && !hasEtcd ? ['etcd'] : [];
   // The kubelet pulls etcd's image.
   if (engine === 'etcd') return run === 'static-pod' ? [] : ['etcd', 'node'];
   return ['node'];
-}
-
-function releaseQuestion(id: keyof typeof programs): Question {
-  const { title, example } = programs[id];
-  return createTextQuestion(id, `${title}: a file, or a version such as ${example}`, automaticRelease, (value) => {
-    const source = releaseFromAnswers({ [id]: value })[id];
-    return source === undefined || isVersion(source) ? undefined : checkPathExists(source);
-  });
 }
 
 const checkedAnswers = {
@@ -96,21 +85,28 @@ const hostCorrections = (answers: Answers): readonly Choice[] => [
 /** Asks which releases to use and runs the preflight checks. If they fail, asks how to continue. */
 export async function* preflightQuestions(
   answers: Answers,
-  { checks, observed }: InterviewEnvironment,
+  { checks, observed, isUnattended = false }: InterviewEnvironment,
   facts: readonly ServerFacts[] = [],
 ): AsyncGenerator<Question> {
   const needed = programsFor(answers, observed.hasEtcd);
-  for (const id of needed) yield assumed(releaseQuestion(id));
+  const asksSource = (id: Program): boolean => id === 'etcd' && answers.run !== 'local';
+  for (const id of needed)
+    if (asksSource(id)) yield* etcdOverSshQuestions(answers, isUnattended);
+    else yield assumed(releaseQuestion(id));
   const failure = await checks.preflight(planFromAnswers(answers, facts).plan, releaseFromAnswers(answers));
   if (failure === undefined) return;
   const corrections = failure.code === 'engine-missing' ? [] : hostCorrections(answers);
-  const releases = needed.map((id) => reopening(id, `Use a file or another version of ${programs[id].title}`));
+  const releases = needed.flatMap((id) => [
+    ...(answers[id] === undefined ? [] : [reopening(id, `Use a file or another version of ${programs[id].title}`)]),
+    ...(asksSource(id) ? [otherEtcdSource] : []),
+  ]);
   yield failureQuestion(answers, failure, [...corrections, ...releases, reopening('engine', 'Change the engine')]);
 }
 
 /** Returns a warning if the members run in pods and this machine can't build the included store's image. */
 export async function imageObstacle(answers: Answers, checks: SetupChecks): Promise<string | undefined> {
   const runsInPods = ['static-pod', 'statefulset'].includes(chosenRunMode(answers));
-  if (!runsInPods || (await checks.canBuildImage())) return undefined;
-  return "this machine can't build the included store's image, which takes Linux and a Node.js from nodejs.org: choose etcd, or build the image on such a machine";
+  const reason = runsInPods ? await checks.findNodeObstacle() : undefined;
+  if (reason === undefined) return undefined;
+  return `${describeImageObstacle(reason)}. Choose etcd, or build the image on Linux with a Node.js from nodejs.org`;
 }

@@ -9,9 +9,10 @@ import { publicAddress } from '../../plan/server-addresses.js';
 import { memberNames, parseServerList, serverListExample } from '../../plan/server-list.js';
 import type { ServerFacts } from '../../runtime/ssh/survey.js';
 import { chosenPorts } from './addresses.js';
-import { automaticRelease, choseFilesOnly, memberIds, planQuestion, serversText } from './answers.js';
+import { choseFilesOnly, memberIds, planQuestion, serversText } from './answers.js';
 import { failureQuestion, preflightQuestions } from './check-questions.js';
 import { clusterEditQuestions } from './edit-questions.js';
+import { installerQuestions } from './installer-questions.js';
 
 /** Returns what the servers reported over SSH. Empty if there are no servers to log in to, or a login failed. */
 export async function serverFacts(answers: Answers, checks: SetupChecks): Promise<readonly ServerFacts[]> {
@@ -85,10 +86,9 @@ export async function* serverQuestions(answers: Answers, environment: InterviewE
     });
     yield assumed(planQuestion(answers, id, `Member ${at + 1} of ${servers.length}: name and address`, line));
   }
-  if (answers.run === 'files' && answers.engine === 'etcd')
-    yield assumed(planQuestion(answers, 'etcd', 'Version of etcd', automaticRelease));
   yield* clusterEditQuestions(answers);
   if (facts.length > 0) yield* preflightQuestions(answers, environment, facts);
+  if (choseFilesOnly(answers)) yield* installerQuestions(answers, environment);
 }
 
 export const validityQuestion = (answers: Answers): Question =>

@@ -1,8 +1,6 @@
-import { join } from 'node:path';
 import { parseMemberLine } from '../../cli/prompts/member-line.js';
 import { canDeployOverSsh, runsLocally } from '../../cli/prompts/offers.js';
 import { type ChoiceRow, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
-import { membersFolder } from '../../dir/layout.js';
 import type { RotationStage } from '../../dir/rotation-stage.js';
 import type { Finding } from '../../errors/finding.js';
 import { withMember } from '../../plan/edit-text.js';
@@ -160,13 +158,6 @@ const restartTask = ({ members }: Plan): MenuTask => ({
 });
 
 const logsTask = commandTask('show their logs', 'the last lines of each member', ['logs']);
-
-/** The task that writes an install script for each host, for clusters whose files the user copies. */
-export function installersTask(plan: Plan, dir: string): MenuTask {
-  const { firstOptions } = runtimeFor(plan).layout.hostLayout().installSteps();
-  const words = ['deploy', '--script', join(dir, membersFolder), ...firstOptions];
-  return commandTask('write the installers', 'one script for each host, to run there as root', words);
-}
 
 function runTasks(plan: Plan): readonly MenuTask[] {
   const restart = restartTask(plan);

@@ -4,6 +4,7 @@ import { sep } from 'node:path';
 import type { RotationStage } from '../../dir/rotation-stage.js';
 import { type DoctorFinding, explainFinding, groupFindings } from '../../doctor/finding.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
+import { isNotInstalled } from '../../operations/health/members.js';
 import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
 import { commandTask, type MenuTask } from './task.js';
@@ -33,11 +34,13 @@ const knownTasks: readonly MenuTask[] = [
 export const awaitsInstallers = (plan: Plan, problems: readonly DoctorFinding[]): boolean =>
   isFilesOnly(plan) && problems.some(({ code }) => code === 'not-deployed');
 
-export function stateLine({ plan, cluster }: Health): string {
+export function stateLine(health: Health): string {
+  const { plan, cluster } = health;
+  if (isNotInstalled(health)) return `${plan.cluster.name} is not installed yet`;
   const { members = [], healthy = false } = ifReadable(cluster)?.report ?? {};
   const responding = members.filter(({ state }) => state !== 'unreachable').length;
-  const health = healthy ? 'is healthy' : responding === 0 ? 'does not respond' : 'is not healthy';
-  return `${plan.cluster.name} ${health}: ${responding} of ${pluralize(plan.members.length, 'member')} up`;
+  const state = healthy ? 'is healthy' : responding === 0 ? 'does not respond' : 'is not healthy';
+  return `${plan.cluster.name} ${state}: ${responding} of ${pluralize(plan.members.length, 'member')} up`;
 }
 
 /** One line for each kind of problem. */

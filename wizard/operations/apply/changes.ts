@@ -35,6 +35,9 @@ export interface PlannedApply extends AccessChangeList {
   readonly steps: readonly ApplyStep[];
 }
 
+/** What an apply has left undone, and the state of the members in which that was found. */
+export type PendingChanges = Pick<PlannedApply, 'changes' | 'live'>;
+
 /**
  * Summarizes the pending files in one change. Reissued server certificates are also listed by name, because members
  * serve them without a restart. So are renewed kits, because their copies have to be replaced.
@@ -170,15 +173,22 @@ function findSilentMembers({ plan }: Workspace, { serving }: LiveMembers): Wizar
 export const describeNotInEffect = (changes: readonly Change[], apply = command('apply --live')): string =>
   `not in effect yet: ${summarizeChanges(changes)}. To apply everything: ${apply}`;
 
+/** Prints changes that an apply does not make. Those with the same effect share a line. */
+export function sayManualChanges(report: Reporter, changes: readonly Change[]): void {
+  for (const effect of new Set(changes.map((change) => change.effect))) {
+    const alike = changes.filter((change) => change.effect === effect);
+    const prefix = alike[0]?.outcome === 'refused' ? 'refused' : 'left to you';
+    report.say(`${prefix}: ${alike.map(({ subject }) => subject).join(', ')}: ${effect}`);
+  }
+}
+
 /** Prints the changes that an apply does not make, and how to make them. Changes with the same hint are grouped. */
 export function reportManualSteps(report: Reporter, changes: readonly Change[]): void {
   for (const hint of new Set(changes.flatMap((change) => change.hint ?? []))) {
-    const own = changes.filter((change) => change.hint === hint);
-    for (const effect of new Set(own.map((change) => change.effect))) {
-      const alike = own.filter((change) => change.effect === effect);
-      const prefix = alike[0]?.outcome === 'refused' ? 'refused' : 'left to you';
-      report.say(`${prefix}: ${alike.map(({ subject }) => subject).join(', ')}: ${effect}`);
-    }
+    sayManualChanges(
+      report,
+      changes.filter((change) => change.hint === hint),
+    );
     report.hint(hint);
   }
 }

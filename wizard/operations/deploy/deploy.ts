@@ -6,7 +6,7 @@ import { withLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import type { Release, ReleaseOptions } from '../../packaging/release.js';
+import type { InstallerRelease, Release, ReleaseOptions } from '../../packaging/release.js';
 import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.js';
 import {
   blockedSteps,
@@ -23,6 +23,7 @@ import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/rem
 import { findDropIns } from '../../runtime/hosts/tree.js';
 import { releaseCallbacks } from '../../runtime/planned-release.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
+import { recordInstaller } from '../../runtime/written-installers.js';
 import type { Workspace } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
@@ -147,42 +148,69 @@ function requireArchitecture(release: Release | undefined, wanted: string | unde
   );
 }
 
+interface InstallerReleases {
+  readonly release: Release | undefined;
+  /** The release of Quorate for the portal and upkeep. */
+  readonly toolsRelease: Release | undefined;
+}
+
 /**
- * Writes an installer for each member, for hosts without SSH.
- * @param wanted - The hosts' architecture. Defaults to the architecture of a file in `options`, or else of this
- * machine.
- * @returns The paths of the installers.
+ * Reads or downloads the releases that installers contain. DIR need not exist yet.
+ * @throws {@link WizardError} `engine-missing` if one is unavailable, or `usage` if an option does not fit the plan.
  */
-export async function writeInstallers(
+export async function fetchInstallerReleases(
   workspace: Workspace,
-  members: readonly Member[],
-  folder: string,
-  options: ReleaseOptions,
-  wanted?: string,
-): Promise<readonly string[]> {
-  const { plan, dir, runtime } = workspace;
-  const adopted = await adoptedMembers(dir);
-  if (members.some(({ name }) => adopted?.has(name)))
-    throw usageError('an etcd that was set up by other means can only be taken over by ssh', [{ command: ['deploy'] }]);
-  const layout = runtime.layout.hostLayout();
+  options: InstallerRelease,
+): Promise<InstallerReleases> {
+  const layout = workspace.runtime.layout.hostLayout();
+  const wanted = options.architecture;
   const request = { ...options, architecture: wanted, ...releaseCallbacks(workspace) };
   const release = await layout.release(request);
   requireArchitecture(release, wanted);
   const chosen = release?.architecture ?? wanted;
   const toolsRelease = await layout.toolsRelease?.({ ...request, architecture: chosen });
   requireArchitecture(toolsRelease, chosen);
+  return { release, toolsRelease };
+}
+
+/**
+ * Writes an installer for each member, for hosts without SSH.
+ * @returns The paths of the installers.
+ */
+export async function writeInstallers(
+  workspace: Workspace,
+  members: readonly Member[],
+  folder: string,
+  options: InstallerRelease,
+): Promise<readonly string[]> {
+  const { plan, dir, runtime } = workspace;
+  const adopted = await adoptedMembers(dir);
+  if (members.some(({ name }) => adopted?.has(name)))
+    throw usageError('an etcd that was set up by other means can only be taken over by ssh', [{ command: ['deploy'] }]);
+  const layout = runtime.layout.hostLayout();
+  const { release, toolsRelease } = await fetchInstallerReleases(workspace, options);
   const architecture = release?.architecture ?? toolsRelease?.architecture;
   if (architecture !== undefined)
     workspace.report.say(`the installers are for Linux on ${architecture}; --arch chooses another processor`);
-  else if (wanted !== undefined) workspace.report.warn('--arch has no effect: the installers contain no release');
+  else if (options.architecture !== undefined)
+    workspace.report.warn('--arch has no effect: the installers contain no release');
   await ensureFolder(folder);
   const lineage = await advanceLineage(plan, dir);
   const paths: string[] = [];
   for (const member of members) {
     const tools = hasHostUpkeep(plan) || member.name === plan.portal?.member ? toolsRelease : undefined;
-    paths.push(
-      await writeInstaller(member, { plan, dir, layout, folder, release, tools, requested: options, lineage }),
-    );
+    const path = await writeInstaller(member, {
+      plan,
+      dir,
+      layout,
+      folder,
+      release,
+      tools,
+      requested: options,
+      lineage,
+    });
+    await recordInstaller(dir, member.name, path, options);
+    paths.push(path);
   }
   return paths;
 }

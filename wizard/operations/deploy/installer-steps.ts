@@ -1,7 +1,7 @@
 // Supplies the hints about what to do before and after running an installer.
 
 import { command } from '../../errors/hints.js';
-import { type Member, plannedEtcdVersion } from '../../plan/plan.js';
+import { type Member, plannedEtcdPath, plannedEtcdVersion } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { hasRun } from '../member-state/has-run.js';
 import { observeLiveMembers } from '../member-state/live.js';
@@ -12,18 +12,28 @@ import { observeLiveMembers } from '../member-state/live.js';
  */
 export async function etcdVersionForNewHost(workspace: Workspace): Promise<string | undefined> {
   const { plan } = workspace;
-  const installsEtcd = plan.cluster.engine === 'etcd' && plan.cluster.run === 'systemd';
+  const installsEtcd =
+    plan.cluster.engine === 'etcd' && plan.cluster.run === 'systemd' && plannedEtcdPath(plan) === undefined;
   if (!installsEtcd || plannedEtcdVersion(plan) !== undefined) return undefined;
   const { serving } = await observeLiveMembers(workspace);
   return serving[0]?.status.version;
 }
 
+interface FinalStep {
+  readonly why: string;
+  readonly command: string;
+}
+
 export async function stepAfterInstallers(
   workspace: Workspace,
   [first, ...others]: readonly Member[],
-): Promise<string | undefined> {
+): Promise<FinalStep | undefined> {
   if (first?.joins === true && others.length === 0)
-    return `if ${first.name} is still a learner, then promote it: ${command('member add', first.name, first.host)}`;
+    return {
+      why: `if ${first.name} is still a learner, then promote it`,
+      command: command('member add', first.name, first.host),
+    };
   const needsBootstrap = !workspace.engine.readsInitialAccess && !(await hasRun(workspace));
-  return needsBootstrap ? `when all run: ${command('bootstrap')}` : undefined;
+  const why = 'when all run, enable auth; until then, etcd enforces no permissions';
+  return needsBootstrap ? { why, command: command('bootstrap') } : undefined;
 }

@@ -7,6 +7,7 @@ import type { Hint } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Verification } from '../../probes/verification.js';
 import type { Manager, PendingChange } from '../../runtime/runtime.js';
+import type { OutdatedInstallers } from '../../runtime/written-installers.js';
 import type { PlannedApply } from '../apply/changes.js';
 import type { OpenConnections } from '../credentials/connections.js';
 import type { EnforcementGap } from '../timer/grant-expiry.js';
@@ -56,6 +57,7 @@ export interface Health {
   readonly manager: Manager;
   /** Whether the cluster is known to have run. */
   readonly hasRun?: boolean;
+  readonly outdatedInstallers?: OutdatedInstallers | undefined;
   /** Whether adopted members still run with their own units and files. */
   readonly awaitsTakeover?: boolean;
   readonly pendingOnHosts: readonly PendingChange[];

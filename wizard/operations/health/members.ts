@@ -9,7 +9,7 @@ import {
   doctorInfoFinding,
   doctorWarningFinding,
 } from '../../doctor/finding.js';
-import type { Hint, NextStep } from '../../errors/hints.js';
+import { type Hint, type NextStep, renderCommand } from '../../errors/hints.js';
 import { isFilesOnly, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { unplannedMembersHint } from '../member-state/unplanned.js';
@@ -59,14 +59,30 @@ const repairWithoutSsh = (plan: Plan): Hint => [
   { text: 'a member stays down while its data is gone, as when its disk is not mounted' },
 ];
 
-function runningProblems({ plan, cluster, manager, hasRun, awaitsTakeover }: Health): DoctorFinding[] {
-  const { members = [], absentMembers = [] } = ifReadable(cluster)?.report ?? {};
-  const awaitsDeployment = manager !== 'ssh' && ['systemd', 'static-pod'].includes(plan.cluster.run);
-  const deploy: Hint = isFilesOnly(plan) ? runtimeFor(plan).texts.start : [{ command: ['deploy'] }];
+const isUndeployed = ({ plan, manager }: Health): boolean =>
+  manager !== 'ssh' && ['systemd', 'static-pod'].includes(plan.cluster.run);
+
+/** Whether the members belong on hosts, none of them responds, and none is known to have run. */
+export function isNotInstalled(health: Health): boolean {
+  const { members = [] } = ifReadable(health.cluster)?.report ?? {};
+  const isSilent = members.every(({ state }) => state === 'unreachable');
+  return isUndeployed(health) && !health.awaitsTakeover && !health.hasRun && isSilent;
+}
+
+function installationProblems({ plan, outdatedInstallers }: Health, deploy: Hint): DoctorFinding[] {
   // No member of a new cluster serves until all of them run.
   const notRunning = `not installed yet${isFilesOnly(plan) ? ' on all hosts' : ''}, or not running`;
-  if (awaitsDeployment && !awaitsTakeover && !hasRun && members.every(({ state }) => state === 'unreachable'))
+  if (outdatedInstallers === undefined)
     return [doctorAdvisoryFinding('not-deployed', 'the cluster', notRunning, deploy)];
+  const { what, command } = outdatedInstallers;
+  return [doctorAdvisoryFinding('not-deployed', 'the cluster', `${notRunning}; ${what}`, renderCommand(command))];
+}
+
+function runningProblems(health: Health): DoctorFinding[] {
+  const { plan, cluster } = health;
+  const { members = [], absentMembers = [] } = ifReadable(cluster)?.report ?? {};
+  const deploy: Hint = isFilesOnly(plan) ? runtimeFor(plan).texts.start : [{ command: ['deploy'] }];
+  if (isNotInstalled(health)) return installationProblems(health, deploy);
   if (members.length > 0 && areStopped(members))
     return [doctorInfoFinding('store-unreachable', 'the cluster', 'no member is running', start)];
   // A member that has not joined is not expected to respond.
@@ -75,7 +91,7 @@ function runningProblems({ plan, cluster, manager, hasRun, awaitsTakeover }: Hea
   const repair = hasStopped ? [...start, { text: 'if that is not enough', command: ['recover'] }] : recover;
   const isDownWithoutSsh = isFilesOnly(plan) && joined.some(({ state }) => state === 'unreachable');
   const found = availabilityProblems(joined, isDownWithoutSsh ? repairWithoutSsh(plan) : repair);
-  if (!awaitsDeployment || isFilesOnly(plan)) return found;
+  if (!isUndeployed(health) || isFilesOnly(plan)) return found;
   return [
     ...found,
     doctorInfoFinding('not-deployed', 'the cluster', 'Quorate does not manage its members yet', deploy),

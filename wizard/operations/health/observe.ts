@@ -18,10 +18,11 @@ import { overdueTasks } from '../../dir/upkeep-record.js';
 import type { DoctorFinding } from '../../doctor/finding.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
-import { hasHostUpkeep } from '../../plan/plan.js';
+import { hasHostUpkeep, isFilesOnly } from '../../plan/plan.js';
 import { enforcementSteps, probeRevocations } from '../../probes/revocations.js';
 import { withAddressesInEffect } from '../../runtime/in-effect.js';
 import { hasMemberTree } from '../../runtime/written.js';
+import { findOutdatedInstallers } from '../../runtime/written-installers.js';
 import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
@@ -82,6 +83,7 @@ async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
     services,
     manager,
     hasRun: await hasRun(workspace),
+    outdatedInstallers: isFilesOnly(plan) ? await findOutdatedInstallers(dir) : undefined,
     awaitsTakeover:
       runtime.driver.control === 'ssh'
         ? (await runtime.driver.foreignMembers(dir)).length > 0

@@ -1,7 +1,7 @@
 // test/servers/files-only.long.test.ts installs these files on booted hosts.
 
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { parseEnv } from 'node:util';
 import type { ExecutionContext } from 'ava';
@@ -11,6 +11,7 @@ import { hasStartedBeforeChange } from '../../../../wizard/operations/member-sta
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
 import { codeBlocks } from '../../../support/markdown.js';
 import { runHere } from '../../../support/quorate.js';
+import { etcdPath, requires } from '../../../support/required-tools.js';
 
 const init = ['init', '127.0.0.91', '--files-only'];
 
@@ -42,7 +43,7 @@ test.serial('no command but deploy runs ssh or suggests deploy, even while no me
   ] as const) {
     const { code, stdout, stderr } = await run(...words);
     t.is(code, expected, stderr);
-    t.regex(stdout + stderr, /members\/README\.md/);
+    t.regex(stdout + stderr, /members\/README\.md|quorate deploy --script/);
     t.notRegex(stdout + stderr, /quorate deploy(?! --script)/);
   }
   t.false(existsSync(join(bin, 'ssh.ran')));
@@ -83,10 +84,43 @@ test('a changed setting is named, with one instruction for all hosts', async (t)
   await runHere(['--dir', dir, 'init', 'm1.invalid', 'm2.invalid', 'm3.invalid', '--files-only']);
   const plan = join(dir, 'quorate.yaml');
   writeFileSync(plan, readFileSync(plan, 'utf8').replace(/^cluster:/m, '$&\n  settings: { max-txn-ops: 64 }'));
-  const { stderr } = await runHere(['--dir', dir, 'apply', '--live', '--yes']);
-  t.regex(stderr, /member m1, member m2, member m3: .* a restart, for max-txn-ops 64\nhint: quorate deploy --script /);
-  t.is(stderr.match(/^hint:/gm)?.length, 1);
+  const { stdout, stderr } = await runHere(['--dir', dir, 'apply', '--live', '--yes']);
+  t.regex(stdout, /member m3 +not installed yet.* a restart, for max-txn-ops 64\n/);
+  t.regex(stderr, /one host at a time/);
+  t.is(stderr.match(/quorate deploy --script /g)?.length, 1);
 });
+
+requires('etcd').test(
+  'installers that a change has outdated are named, with the command that wrote them',
+  async (t) => {
+    const dir = join(temporaryFolder(t), 'quorate');
+    const run = async (...words: string[]): Promise<string> => {
+      const { stdout, stderr } = await runHere(['--dir', dir, ...words]);
+      return stdout + stderr;
+    };
+    const outdated = /the installer of m1 is outdated/;
+    const rewrite = ['deploy', '--script', join(dir, 'members'), '--etcd', etcdPath];
+    await run(...init, '--installers', '--etcd', etcdPath, '--set', 'upkeep.onHosts=false');
+    t.notRegex(await run('apply', '--yes'), /outdated|deploy --script/);
+    // etcd's hosts have no file that names the users.
+    t.notRegex(await run('role', 'add', 'reader', '--read', '/a/'), outdated);
+
+    const plan = join(dir, 'quorate.yaml');
+    writeFileSync(plan, readFileSync(plan, 'utf8').replace('0.0.91', '0.0.92'));
+    for (const words of [['apply', '--yes'], ['status']]) {
+      const printed = await run(...words);
+      t.regex(printed, /not installed yet/);
+      t.notRegex(printed, /not respond/);
+      t.regex(printed, outdated);
+      t.true(printed.includes(`quorate ${rewrite.join(' ')} --dir`), printed);
+    }
+    await run(...rewrite);
+    t.notRegex(await run('status'), outdated);
+    t.regex(await run('cert', 'revoke', 'app', '--yes'), outdated);
+    rmSync(join(dir, 'members/install-m1.sh'));
+    t.notRegex(await run('status'), outdated);
+  },
+);
 
 test('a member needs a restart if it started while DIR had other settings, also after an edit is undone', async (t) => {
   const { dir, run } = await filesFor(t, 'etcd');

@@ -102,7 +102,7 @@ test('a Mac downloads nothing for a local etcd or a container image', async (t) 
   t.false(existsSync(dir));
   t.regex(
     (await quorate(['program', `${dir}.image.tar`], '', environment)).stderr,
-    /^error: a container image can only/,
+    /^error: the included store's image can't be built/,
   );
 });
 

@@ -18,6 +18,7 @@ import type { Workspace } from '../../../workspace.js';
 import type { Change } from '../../edits/change.js';
 import { manualChange, refusedChange } from '../../edits/change.js';
 import { describeChangedSettings } from '../../member-state/changed-settings.js';
+import { awaitsInstallation } from '../../member-state/has-run.js';
 import type { LiveMembers } from '../../member-state/live.js';
 import { listEntryOf } from '../../member-state/live.js';
 import { changesSettings, hasStartedBeforeChange } from '../../member-state/settings-record.js';
@@ -71,9 +72,10 @@ async function taskOfSilentMember(workspace: Workspace, member: Member, observed
   const { plan, runtime } = workspace;
   const { live, steps } = observed;
   const deliver = deliveryHint(workspace, member);
-  if (!isFilesOnly(plan)) return task(member, 'does not respond', deliver);
+  const state = (await awaitsInstallation(workspace, live)) ? 'not installed yet, or unreachable' : 'does not respond';
+  if (!isFilesOnly(plan)) return task(member, state, deliver);
   const move = await describeMove(workspace, member, live);
-  const ifInstalled = 'does not respond; if it is installed, it';
+  const ifInstalled = `${state}; if it is installed, it`;
   if (await changesSettings(workspace, member, steps))
     return task(
       member,
@@ -82,7 +84,7 @@ async function taskOfSilentMember(workspace: Workspace, member: Member, observed
     );
   if (stepsOfMember(steps, member.name).some(({ action }) => action !== 'create'))
     return task(member, `${ifInstalled} needs its new files`, deliver);
-  return task(member, 'does not respond', move + runtime.texts.start);
+  return task(member, state, move + runtime.texts.start);
 }
 
 function listUnverified({ plan, engine }: Workspace, { name }: Member, running: RunningSettings): Verification[] {

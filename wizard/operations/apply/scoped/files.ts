@@ -8,10 +8,11 @@ import { usersMissingFromPlan } from '../../../access/records/roster.js';
 import { describeWithdrawnAccess } from '../../../access/withdrawn.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
 import { withRootClient } from '../../../client/client.js';
+import { recordRun } from '../../../dir/has-run.js';
 import type { Session } from '../../../dir/session.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
-import type { Plan } from '../../../plan/plan.js';
+import { isFilesOnly, type Plan } from '../../../plan/plan.js';
 import { isStopped } from '../../../runtime/runtimes.js';
 import { formatNames } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
@@ -23,7 +24,7 @@ import { findMissingMembers, throwRefusals } from '../../edits/refusals.js';
 import { hasRun } from '../../member-state/has-run.js';
 import { type LiveMembers, observeLiveMembers, reachablePlan } from '../../member-state/live.js';
 import type { FileOptions } from '../../plan-files.js';
-import { describeNotInEffect, listChanges, reportManualSteps } from '../changes.js';
+import { describeNotInEffect, listChanges, type PendingChanges } from '../changes.js';
 import { type ApplyProgress, filePhase, type Phases, runPhases } from '../phases.js';
 
 export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'deletesUsers'> {
@@ -71,7 +72,8 @@ export async function applyFilesOnly(workspace: Workspace, options: WholePlanOpt
  */
 async function applyAccessOfFiles(workspace: Workspace, { steps }: ApplyProgress): Promise<Partial<ApplyProgress>> {
   const { plan, dir, signal, runtime, report } = workspace;
-  const install = runtime.texts.deliver(dir);
+  // With `filesOnly`, the result lists the members that need their new files.
+  const install = isFilesOnly(plan) ? undefined : runtime.texts.deliver(dir);
   if (steps.length > 0 && install !== undefined && (await runtime.driver.manager(dir)) === 'user')
     report.sayOnce(`to install the changed files: ${install}`);
   const users = await reconcileUsersAndReport(workspace, { updatesPortal: true });
@@ -80,6 +82,8 @@ async function applyAccessOfFiles(workspace: Workspace, { steps }: ApplyProgress
       `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with ${command('user list')}`,
     );
   const live = await readLiveAccess(plan, dir, signal, plan.access.users);
+  // The included store needs no `bootstrap`, so this may be the first command that sees it run.
+  if ('facts' in live && live.authIsOn) await recordRun(plan, dir);
   for (const line of await setPasswords(plan, dir, live, signal)) report.say(line);
   return { isPortalOutdated: users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0) };
 }
@@ -109,12 +113,17 @@ async function warnOfWithdrawnAccess(workspace: Workspace, live: LiveMembers, ap
  * Reports the changes that are still pending after a command that ran only some phases. If the cluster can't be
  * observed, it only warns.
  * @param apply - The command that runs the remaining phases.
+ * @param reportManual - Prints the changes that are left to the user.
  */
-export async function reportChangesNotInEffect(session: Session, apply: string): Promise<void> {
+export async function reportChangesNotInEffect(
+  session: Session,
+  apply: string,
+  reportManual: (workspace: Workspace, pending: PendingChanges) => Promise<void>,
+): Promise<void> {
   try {
     const workspace = await reopenWorkspace(session);
     const { changes, live, storeUsers } = await listChanges(workspace, { depth: 'quick' }, []);
-    reportManualSteps(session.report, changes);
+    await reportManual(workspace, { changes, live });
     if (changes.some(isAutomatic)) session.report.say(describeNotInEffect(changes.filter(isAutomatic), apply));
     const isAsPlanned = storeUsers !== undefined && !changes.some(({ kind }) => kind === 'role' || kind === 'user');
     if (!isAsPlanned) await warnOfWithdrawnAccess(workspace, live, apply);
