@@ -121,6 +121,7 @@ const rows = {
   Users: /^(purpose|accessFields)$/,
   Certificates: /^(ca|ca[A-Z].*|encryptCa|validity|san|keyType)$/,
   Service: /^(dataDir|settings|unit|pod|fields)$/,
+  Programs: /^(etcd.*|node.*|program|arch|installers|unavailableRelease)$/,
   Backups: /backups/i,
 } as const;
 
@@ -142,7 +143,7 @@ function describeRow({ answers }: InterviewState, label: string, summary: readon
         .join('; ') || 'only root'
     );
   const [, ...lines] = summary.find(([each]) => each === label) ?? [label];
-  return lines.join(', ') || 'data folder, settings, limits';
+  return lines.join(', ') || (label === 'Programs' ? 'where they come from' : 'data folder, settings, limits');
 }
 
 /** Lets the user select a row of the summary, and change one of its answers. */

@@ -19,13 +19,7 @@ import { printConnectionSettings } from './connection-settings.js';
 import { concludeInstallation, setUpRenewal } from './install.js';
 import { installersTask } from './questions/installers-task.js';
 import type { MenuTask } from './questions/task.js';
-import {
-  scheduleTask,
-  settingsGroup,
-  statusTask,
-  type TaskGroup,
-  taskGroups,
-} from './questions/tasks.js';
+import { scheduleTask, settingsGroup, statusTask, type TaskGroup, taskGroups } from './questions/tasks.js';
 import { awaitsInstallers, installTask, problemLines, stateLine, suggestTasks } from './questions/unfinished.js';
 import { attempt, runCommands } from './run-task.js';
 

@@ -8,19 +8,19 @@ import { runsLocally } from '../cli/prompts/offers.js';
 import { createChoiceQuestion, type Question } from '../cli/prompts/question.js';
 import { pkiFolder } from '../dir/layout.js';
 import { type FieldEdit, formatFieldEdit } from '../plan/field-edits.js';
-import { type Plan, portalUrl } from '../plan/plan.js';
+import { type Plan, plannedEtcdPath, portalUrl } from '../plan/plan.js';
 import { defaultPki } from '../plan/values.js';
 import { escapeInvisible, pluralize } from '../util/format.js';
 import { summarizePlan } from './questions/summary.js';
 import type { Setup } from './setup.js';
 
-export function reviewQuestion({ plan, starts }: Setup): Question {
+export function reviewQuestion({ plan, starts, installers }: Setup): Question {
   const [verb, how] = runsLocally(plan) ? ['Start', 'starts the members'] : ['Install', 'installs the members as root'];
   const later = runsLocally(plan) ? 'Only write the files' : 'Install later';
   const files = [
     'files',
     starts ? later : 'Write the files',
-    'the plan, certificates and settings; nothing is started',
+    `the plan, certificates${installers === undefined ? ' and settings' : ', settings and installers'}; nothing is started`,
   ] as const;
   return createChoiceQuestion('review', starts ? `${verb} it now?` : 'Write it now?', [
     starts ? ['start', verb, `writes the files, and ${how}`] : files,
@@ -57,6 +57,18 @@ function describeValidity({ pki }: Plan, ca: ExistingCa | undefined, now: Date):
   return `valid until ${day}; people's last ${period}`;
 }
 
+const describeNode = (source: string): string =>
+  source === process.execPath ? "this machine's Node.js" : `Node.js ${source}`;
+
+/** Lists the sources of the servers' programs that the user has chosen. */
+function programFacts({ plan, release, installers }: Setup): readonly Fact[] {
+  const { etcd, node, program } = installers ?? release;
+  const path = plannedEtcdPath(plan);
+  const sources = [path && `the servers' own ${path}`, etcd && `etcd ${etcd}`, node && describeNode(node), program];
+  const line = escapeInvisible(sources.filter(Boolean).join('; '));
+  return line === '' ? [] : [['Programs', line]];
+}
+
 /** The most plan edits that the summary lists. More would scroll it off the screen. */
 const maxEditsShown = 5;
 
@@ -77,6 +89,7 @@ export async function summarizeSetup(
   return [
     ...summarizePlan(plan),
     ...portal,
+    ...programFacts(setup),
     ['Certificates', `${describeCa(setup, ca)}; ${describeValidity(plan, ca, now())}`],
     ...editFacts(edits),
     ['Folder', dir],
