@@ -16,8 +16,7 @@ function collectNames(part: 'month' | 'weekday', samples: readonly Date[]): Read
     for (const [index, date] of samples.entries()) {
       const value = format.formatToParts(date).find(({ type }) => type === part)?.value ?? '';
       const name = value.toLowerCase().replace('.', '');
-      // Spreadsheets shorten names to three letters, which is not always the language's own abbreviation.
-      for (const each of [name, name.slice(0, 3)]) names.set(each, (names.get(each) ?? new Set<number>()).add(index));
+      names.set(name, (names.get(name) ?? new Set<number>()).add(index));
     }
   return names;
 }
@@ -32,7 +31,11 @@ function monthsNamed(word: string): number[] {
     Array.from({ length: 12 }, (_, month) => new Date(2001, month, 15)),
   );
   // German Excel's abbreviation of März.
-  return word === 'mrz' ? [3] : [...(monthNames.get(word) ?? [])].map((index) => index + 1);
+  if (word === 'mrz') return [3];
+  // A language's own abbreviation comes first, or `mar` would also be Finnish `marraskuuta`.
+  const indexes =
+    monthNames.get(word) ?? [...monthNames].flatMap(([name, months]) => (name.startsWith(word) ? [...months] : []));
+  return [...new Set(indexes)].map((index) => index + 1);
 }
 
 function isWeekday(word: string): boolean {

@@ -234,6 +234,7 @@ function mistakeOf(
   users: ReadonlySet<string>,
   now: Date,
 ): string | undefined {
+  if (name === '') return 'the name is missing';
   if (earlier.has(name)) return `${name} is listed twice`;
   const finding = userNameRule(name);
   if (finding !== undefined) return [finding.what, finding.hint ?? []].flat().join('; ');

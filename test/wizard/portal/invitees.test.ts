@@ -108,6 +108,7 @@ test('all mistakes in a file are reported with their lines', async (t) => {
   await t.throwsAsync(read(t, 'name\nzoe\nann\nAnn\n'), {
     message: /line 2: zoe .* Zoe only in case.*\n.*line 4: Ann /,
   });
+  await t.throwsAsync(read(t, 'name,role\n,a\n,b\n'), { message: /line 3: the name is missing/ });
   await t.throwsAsync(read(t, 'name,role\n'), { message: /lists no users/ });
   await t.throwsAsync(read(t, 'name\n"ann\n'), { message: /not valid CSV/ });
   await t.throwsAsync(read(t, Buffer.from('504b030414000000', 'hex')), { message: /is a workbook/ });
@@ -148,6 +149,16 @@ test('a date is read in every spelling that has one meaning', async (t) => {
   ];
   for (const cell of spellings.flat()) t.deepEqual(await readDates(t, cell), ['2030-03-31'], cell);
   t.deepEqual(await readDates(t, '01.02.2031', '05/05/2031'), ['2031-02-01', '2031-05-05']);
+});
+
+test("the months' names of one language do not hide those of another", async (t) => {
+  const months = Array.from({ length: 12 }, (_, month) => new Date(Date.UTC(2031, month, 15)));
+  const expected = months.map((date) => date.toISOString().slice(0, 10));
+  for (const language of ['en-US', 'en-GB', 'de', 'fr', 'es', 'it', 'pt', 'nl', 'sv', 'da', 'nb', 'pl', 'tr'])
+    for (const month of ['long', 'short'] as const) {
+      const format = new Intl.DateTimeFormat(language, { day: 'numeric', month, year: 'numeric', timeZone: 'UTC' });
+      t.deepEqual(await readDates(t, ...months.map((date) => format.format(date))), expected, language);
+    }
 });
 
 test('the whole column decides whether the day or the month comes first', async (t) => {
