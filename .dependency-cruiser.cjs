@@ -98,7 +98,8 @@ const layersByFolder = {
     ['portal'],
     ['deploy'],
     ['start', 'edits'],
-    ['member-state', 'adopt', 'rotation', 'sharing', 'timer', 'restore', 'deliver-certificates'],
+    ['timer'],
+    ['member-state', 'adopt', 'rotation', 'sharing', 'restore', 'deliver-certificates'],
   ],
 };
 

@@ -74,7 +74,7 @@ access: { users: [{ name: ann, roles: [root] }, { name: bob, roles: [root], unti
 upkeep: { onHosts: true }
 `;
   await writeFile(join(dir, 'quorate.yaml'), plan);
-  t.regex(await done('deploy', '--yes', ...programOf('etcd')), /hosts' upkeep revokes the role within an hour/);
+  t.regex(await done('deploy', '--yes', ...programOf('etcd')), /hosts' upkeep revokes the role of bob within an hour/);
   const [timer, dropIns] = ['quorate-upkeep.timer', '/run/systemd/system/quorate-upkeep.timer.d'];
   await host.run(
     `systemctl stop ${timer}; mkdir -p ${dropIns}; printf '[Unit]\\nConditionPathExists=/none' >${dropIns}/a.conf`,
@@ -89,7 +89,7 @@ upkeep: { onHosts: true }
   await host.run('systemctl stop quorate-upkeep.timer');
   t.regex(
     await done('user', 'grant', 'bob', 'root', '--until', '10s'),
-    /hosts' upkeep revokes the role within an hour/,
+    /hosts' upkeep revokes the role of bob within an hour/,
   );
   await done('user', 'grant', 'bob', 'root', '--until', '1h');
   await done('user', 'grant', 'ann', 'root', '--until', '10s');

@@ -220,7 +220,7 @@ access: { users: [{ name: ann, roles: [root], until: { root: 2099-01-31 } }] }
 
   await shell.start('quorate user grant bob root --until 3d');
   await shell.reply(offer, 'y');
-  t.regex(await shell.ends(), /first run succeeded.*upkeep revokes the role on its first run after/s);
+  t.regex(await shell.ends(), /first run succeeded.*upkeep revokes the role of bob on its first run/s);
   t.notRegex(await shell.run('quorate status'), warning);
   await shell.run('quorate user grant bob root --until 5s && sleep 5 && systemctl --user start quorate-upkeep-demo');
   t.regex(await shell.run('(. quorate/users/bob/bob.env && etcdctl put /a 1)', 1), /permission denied/);

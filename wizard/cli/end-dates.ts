@@ -21,11 +21,17 @@ import type { Context } from './command.js';
 import { reportError } from './report.js';
 
 export interface EndDateOptions {
+  /** The command's name, such as `user grant`. */
+  readonly name: string;
   /** Whether the command may ask a question if there is a terminal. */
   readonly mayAsk: boolean;
-  /** Whether the command is about the whole plan, including dates that were written there by hand. */
-  readonly coversPlan: boolean;
 }
+
+/** The commands that are about the whole plan, including dates that were written there by hand and stay pending. */
+const coversPlan: readonly string[] = ['init', 'apply'];
+
+/** The commands whose output continues after the result, so that a note can't be indented below its headline. */
+const endsWithInstructions: readonly string[] = ['init', 'invite'];
 
 /** Set while a command is watched. The commands that it runs, such as the wizard's `deploy`, leave the report to it. */
 const watched = new AsyncLocalStorage<true>();
@@ -44,7 +50,11 @@ async function offerUpkeep(context: Context, { what }: EnforcementGap): Promise<
   }
 }
 
-async function reportEndDates(context: Context, isNew: (date: EndDate) => boolean, mayAsk: boolean): Promise<void> {
+async function reportEndDates(
+  context: Context,
+  isNew: (date: EndDate) => boolean,
+  options: EndDateOptions,
+): Promise<void> {
   const { terminal } = context;
   const plan = await validPlan(context);
   const dates = plan === undefined ? [] : (await listEndDates(plan, context)).filter(isNew);
@@ -52,11 +62,13 @@ async function reportEndDates(context: Context, isNew: (date: EndDate) => boolea
   const { gap, notes } = await observeEnforcement(openWorkspace(context, plan), dates);
   terminal.releaseMessages();
   if (gap !== undefined) terminal.dropNextStep(command(...scheduleUpkeep));
-  if (mayAsk && gap?.needsScheduler && terminal.interactive && terminal.isOnScreen && (await canManageTimers())) {
+  const asks = options.mayAsk && terminal.interactive && terminal.isOnScreen;
+  if (asks && gap?.needsScheduler && (await canManageTimers())) {
     await offerUpkeep(context, gap);
-    return reportEndDates(context, isNew, false);
+    return reportEndDates(context, isNew, { ...options, mayAsk: false });
   }
-  for (const note of notes) terminal.say(`  ${note}`);
+  if (!endsWithInstructions.includes(options.name)) for (const note of notes) terminal.say(`  ${note}`);
+  else if (notes.length > 0) terminal.say(`\n${notes.join('\n')}`);
   if (gap !== undefined) terminal.warn(enforcementWarning(gap));
 }
 
@@ -71,7 +83,7 @@ function unlessDamaged(error: unknown): void {
  */
 export async function watchEndDates(
   context: Context,
-  { mayAsk, coversPlan }: EndDateOptions,
+  options: EndDateOptions,
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
   if (watched.getStore()) return run();
@@ -81,10 +93,12 @@ export async function watchEndDates(
   const wasSet = (date: EndDate): boolean =>
     date.appliedAt === undefined ? !planned.has(endDateKey(date)) : date.appliedAt >= startedAt;
   const code = await watched.run(true, run).catch(async (error: unknown) => {
-    if (!context.signal.aborted) await reportEndDates(context, wasSet, false).catch(() => undefined);
+    if (!context.signal.aborted)
+      await reportEndDates(context, wasSet, { ...options, mayAsk: false }).catch(() => undefined);
     throw error;
   });
-  const isNew = (date: EndDate): boolean => wasSet(date) || (coversPlan && date.appliedAt === undefined);
-  await reportEndDates(context, isNew, mayAsk).catch(unlessDamaged);
+  const isNew = (date: EndDate): boolean =>
+    wasSet(date) || (coversPlan.includes(options.name) && date.appliedAt === undefined);
+  await reportEndDates(context, isNew, options).catch(unlessDamaged);
   return code;
 }

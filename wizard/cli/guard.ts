@@ -50,7 +50,7 @@ export function runGuarded(
     const watched = reportsInstallers.test(command.name) ? run : () => watchInstallers(context, run);
     const change = (): Promise<ExitCode> => guardChange(context, effects, watched);
     if (!isChanging || effects.dryRun || skipsEndDates.test(command.name)) return change();
-    const options = { mayAsk: given.yes !== true && given.json !== true, coversPlan: command.name === 'apply' };
+    const options = { name: command.name, mayAsk: given.yes !== true && given.json !== true };
     return (await import('./end-dates.js')).watchEndDates(context, options, change);
   };
   return withSshPool(poolOptions(context, given), () => trackWork(isChanging, guarded));

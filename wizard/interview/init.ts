@@ -34,11 +34,12 @@ export async function initCommand(context: Context, given: Options<'init'>): Pro
   if (existing === undefined) await warnOfOrphans(context);
   const isGuided = asks && file === undefined;
   if (existing !== undefined && isGuided && !hasAnswers && !dryRun) return (await import('./menu.js')).runMenu(context);
-  return watchEndDates(context, { mayAsk: asks, coversPlan: !dryRun }, async () => {
+  const setUp = async (): Promise<ExitCode> => {
     if (existing === undefined && (hasAnswers || isGuided))
       return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);
     if (existing !== undefined && hasAnswers)
       return (await import('./new-cluster.js')).resumeSetup(context, given, existing, asks);
     return (await import('./from-plan.js')).initFromPlan(context, given, existing, asks);
-  });
+  };
+  return dryRun ? setUp() : watchEndDates(context, { name: 'init', mayAsk: asks }, setUp);
 }

@@ -29,9 +29,10 @@ const afterStart = 'once the cluster runs, schedule upkeep: quorate upkeep --ins
 const writtenPlans: Readonly<Record<string, readonly [options: string, step: string]>> = {
   'systemd units': ['10.0.0.1 --files-only --set upkeep.onHosts=false', afterStart],
   'static pods': ['10.0.0.1 --files-only --engine etcd --set cluster.run=static-pod', afterStart],
+  'a StatefulSet': ['--engine etcd --set cluster.run=statefulset', afterStart],
   'hosts with upkeep of their own': [
     '10.0.0.1 --files-only --set upkeep.onHosts=true',
-    'apply the plan to the running cluster: quorate access apply',
+    'once the cluster runs, apply the plan to it: quorate access apply',
   ],
 };
 
@@ -54,7 +55,8 @@ test('every command that sets an end date on a running cluster warns, until upke
   const onDir = (line: string, ...more: string[]): string[] => [...line.split(' '), ...more, '--dir', cluster.dir];
   const editPlan = (name: string): void =>
     cluster.writePlan((text) => text.replace(/users:\s+\[/, `users: [${entryOf(name)}, `));
-  const warnsOf = (name: string, words: readonly string[]) => warnsOnce(t, words, `warning: ${warningFor(name)}; `);
+  const warnsOf = (name: string, words: readonly string[]) =>
+    warnsOnce(t, words, `warning: ${warningFor(name)}; schedule upkeep: quorate upkeep --install`);
 
   for (const [name, line] of Object.entries({
     ann: 'init --yes',
@@ -80,7 +82,8 @@ test('every command that sets an end date on a running cluster warns, until upke
   const kit = (name: string): string => cluster.at(`users/root/${name}`);
   const endpoint = `https://127.0.0.1:${cluster.members[0]?.clientPort}`;
   const credentials = ['--cacert', kit('ca.crt'), '--cert', kit('root.crt'), '--key', kit('root.key')];
-  await warnsOf('ida', ['access', 'apply', '--file', file, '--endpoints', endpoint, ...credentials]);
+  const withoutDir = ['access', 'apply', '--file', file, '--endpoints', endpoint, ...credentials];
+  await warnsOnce(t, withoutDir, `warning: ${warningFor('ida')}; repeat this command after that date`);
 
   t.deepEqual(await endDateLines(t, onDir('user grant gus root --until never')), [], 'sets no end date');
   await warnsOnce(t, onDir('status'), 'users: nothing enforces the end date of ');
@@ -88,7 +91,7 @@ test('every command that sets an end date on a running cluster warns, until upke
   // A run without a terminal, as from cron.
   await runHere(onDir('upkeep'));
   t.deepEqual(await endDateLines(t, onDir('status')), []);
-  await warnsOnce(t, onDir('user grant gus root --until 1h'), 'upkeep revokes the role on its first run after');
+  await warnsOnce(t, onDir('user grant gus root --until 1h'), 'upkeep revokes the role of gus on its first run after');
   t.is((await endDateLines(t, onDir('status'), 3)).length, 1, 'upkeep has stopped running');
   await runHere(onDir('upkeep'), 1);
   t.deepEqual(await rootClient(t, cluster).auth.userGet('gus'), ['writer']);

@@ -191,7 +191,7 @@ async function findUnenforcedEndDates(
   // A damaged history is reported with the users and roles.
   const dates = ifReadable(await listEndDates(plan, workspace).catch(asUnreadable)) ?? [];
   if (dates.length === 0) return undefined;
-  return findEnforcementGap(dates, await observeEnforcers(plan, workspace, portal?.running === true));
+  return findEnforcementGap(dates, await observeEnforcers(workspace, portal?.running === true));
 }
 
 async function findNewerCopy(workspace: Workspace): Promise<Finding | undefined> {

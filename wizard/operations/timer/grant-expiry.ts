@@ -13,6 +13,7 @@ import { backupSettings, hasHostUpkeep, type Plan } from '../../plan/plan.js';
 import { formatEndDate, grantExpiry, parseExpiry } from '../../plan/until.js';
 import { formatNames, pluralize } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
+import { hasRun } from '../member-state/has-run.js';
 import { observeTimerRun } from './last-run.js';
 import { hasTimer, isTimerActive } from './timer.js';
 
@@ -27,6 +28,8 @@ export interface EndDate {
    */
   readonly appliedAt?: number;
 }
+
+const isApplied = ({ appliedAt }: EndDate): boolean => appliedAt !== undefined;
 
 export const endDateKey = ({ user, role, endsAt }: EndDate): string => JSON.stringify([user, role, endsAt]);
 
@@ -56,6 +59,8 @@ export interface Enforcers {
   readonly hasHostUpkeep: boolean;
   /** The hours between the scheduled runs of `quorate upkeep`. Undefined if it is not scheduled. */
   readonly upkeepHours: number | undefined;
+  /** Whether the cluster is known to have run. Until then, the first run of upkeep would fail. */
+  readonly hasRun: boolean;
 }
 
 async function isUpkeepScheduled(plan: Plan, { dir, now }: Pick<Session, 'dir' | 'now'>): Promise<boolean> {
@@ -67,16 +72,14 @@ async function isUpkeepScheduled(plan: Plan, { dir, now }: Pick<Session, 'dir' |
   return now().getTime() - Date.parse(grants.ranAt) < 2 * backupSettings(plan).everyHours * 3_600_000;
 }
 
-export async function observeEnforcers(
-  plan: Plan,
-  session: Pick<Session, 'dir' | 'now'>,
-  hasRunningPortal: boolean,
-): Promise<Enforcers> {
+export async function observeEnforcers(workspace: Workspace, hasRunningPortal: boolean): Promise<Enforcers> {
+  const { plan } = workspace;
   const idlePortal = plan.portal === undefined ? 'none' : 'stopped';
   return {
     portal: hasRunningPortal ? 'running' : idlePortal,
     hasHostUpkeep: hasHostUpkeep(plan),
-    upkeepHours: (await isUpkeepScheduled(plan, session)) ? backupSettings(plan).everyHours : undefined,
+    upkeepHours: (await isUpkeepScheduled(plan, workspace)) ? backupSettings(plan).everyHours : undefined,
+    hasRun: await hasRun(workspace),
   };
 }
 
@@ -86,12 +89,14 @@ export const scheduleUpkeep = ['upkeep', '--install'] as const;
 export interface EnforcementGap {
   readonly what: string;
   readonly steps: readonly NextStep[];
-  /** Whether one of the dates was applied to the cluster, and so lacks only a scheduler. */
+  /** Whether scheduling upkeep now would close the gap. */
   readonly needsScheduler: boolean;
 }
 
+const usersOf = (dates: readonly EndDate[]): string => formatNames([...new Set(dates.map(({ user }) => user))]);
+
 function describeUnenforced(first: EndDate, dates: readonly EndDate[]): string {
-  const users = formatNames([...new Set(dates.map(({ user }) => user))]);
+  const users = usersOf(dates);
   const day = formatEndDate(new Date(first.endsAt).toISOString());
   return dates.every(({ endsAt }) => endsAt === first.endsAt)
     ? `nothing enforces the end date of ${users} (${day})`
@@ -102,24 +107,27 @@ function describeUnenforced(first: EndDate, dates: readonly EndDate[]): string {
 export function findEnforcementGap(dates: readonly EndDate[], enforcers: Enforcers): EnforcementGap | undefined {
   if (enforcers.upkeepHours !== undefined) return undefined;
   const enforcesApplied = enforcers.portal === 'running' || enforcers.hasHostUpkeep;
-  const unenforced = dates.filter(({ appliedAt }) => appliedAt === undefined || !enforcesApplied);
+  const unenforced = dates.filter((date) => !isApplied(date) || !enforcesApplied);
   const [first] = unenforced;
   if (first === undefined) return undefined;
   const what = describeUnenforced(first, unenforced);
   if (enforcesApplied) {
-    const step = { text: 'apply the plan to the running cluster', command: ['access', 'apply'] };
-    return { what, steps: [step], needsScheduler: false };
+    const text = enforcers.hasRun ? 'apply the plan to the cluster' : 'once the cluster runs, apply the plan to it';
+    return { what, steps: [{ text, command: ['access', 'apply'] }], needsScheduler: false };
   }
-  const needsScheduler = unenforced.some(({ appliedAt }) => appliedAt !== undefined);
+  const areApplied = unenforced.every(isApplied);
+  const needsScheduler = enforcers.hasRun || areApplied;
   const schedule = needsScheduler ? 'schedule upkeep' : 'once the cluster runs, schedule upkeep';
-  const text = needsScheduler && enforcers.portal === 'stopped' ? `start the portal, or ${schedule}` : schedule;
+  const text = areApplied && enforcers.portal === 'stopped' ? `start the portal, or ${schedule}` : schedule;
   return { what, steps: [{ text, command: scheduleUpkeep }], needsScheduler };
 }
 
-function describeEnforcer({ portal, hasHostUpkeep, upkeepHours = 0 }: Enforcers, isApplied: boolean): string {
-  if (isApplied && portal === 'running') return 'the portal revokes the role at the end date, if it is running then';
-  if (isApplied && hasHostUpkeep) return "the hosts' upkeep revokes the role within an hour after the end date";
-  return `upkeep revokes the role on its first run after the end date; it runs every ${pluralize(upkeepHours, 'hour')}`;
+function describeEnforcer({ portal, hasHostUpkeep, upkeepHours = 0 }: Enforcers, dates: readonly EndDate[]): string {
+  const revokes = `revokes the ${dates.length === 1 ? 'role' : 'roles'} of ${usersOf(dates)}`;
+  const areApplied = dates.every(isApplied);
+  if (areApplied && portal === 'running') return `the portal ${revokes} at the end date, if it is running then`;
+  if (areApplied && hasHostUpkeep) return `the hosts' upkeep ${revokes} within an hour after the end date`;
+  return `upkeep ${revokes} on its first run after the end date; it runs every ${pluralize(upkeepHours, 'hour')}`;
 }
 
 export interface Enforcement {
@@ -130,10 +138,9 @@ export interface Enforcement {
 
 export async function observeEnforcement(workspace: Workspace, dates: readonly EndDate[]): Promise<Enforcement> {
   const { plan } = workspace;
-  const enforcers = await observeEnforcers(plan, workspace, await isPortalRunning(plan, workspace));
+  const enforcers = await observeEnforcers(workspace, await isPortalRunning(plan, workspace));
   const gap = findEnforcementGap(dates, enforcers);
-  const areApplied = dates.every(({ appliedAt }) => appliedAt !== undefined);
-  const notes = gap === undefined ? [describeEnforcer(enforcers, areApplied)] : [];
+  const notes = gap === undefined ? [describeEnforcer(enforcers, dates)] : [];
   if (!engineFor(plan).closesRevokedConnections)
     notes.push('watches that are open at the end date continue until their connection closes, or the members restart');
   return { gap, notes };
