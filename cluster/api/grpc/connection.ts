@@ -10,7 +10,7 @@ import type { PartialRequestCounter, UnfinishedRequests } from '../flow/unfinish
 import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
 import { cancellationLimit, canRaiseResetLimit, connectionWindowBytes, maxCallsPerConnection } from '../limits.js';
-import { TerminationDetector } from './termination.js';
+import { isDisconnected, TerminationDetector } from './termination.js';
 
 /** A long-running call that the server can abort. */
 interface LastingCall {
@@ -149,6 +149,10 @@ export class Connection {
       this.destroy();
     }, withinMs);
     this.#session.ping(() => clearTimeout(timer));
+  }
+
+  closeIfDisconnected(): void {
+    if (isDisconnected(this.#socket)) this.destroy();
   }
 
   closeIfTerminated(): void {

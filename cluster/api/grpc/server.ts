@@ -159,6 +159,7 @@ export class GrpcServer {
     const checkMs = Math.max(minCheckMs, Math.min(timeoutMs, usualKeepalive.timeoutMs));
     this.#terminationChecks = setInterval(() => {
       for (const connection of this.#connections) {
+        connection.closeIfDisconnected();
         connection.logIfUnread();
         connection.closeIfTerminated();
       }
@@ -194,7 +195,11 @@ export class GrpcServer {
     const graceOver = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, graceMs);
     });
+    const disconnectChecks = setInterval(() => {
+      for (const connection of this.#connections) connection.closeIfDisconnected();
+    }, drainLimits.lingerMs);
     await Promise.race([this.#disconnected().then(() => this.#endless.cleanedUp()), graceOver]);
+    clearInterval(disconnectChecks);
     clearTimeout(timer);
     for (const connection of this.#connections) connection.destroy();
   }

@@ -8,10 +8,20 @@ const maxPendingProbes = 5;
 /** Node writes HTTP/2 past the socket's stream, so only the TCP handle knows whether a write is blocked. */
 interface SocketInternals extends Socket {
   readonly _parent?: SocketInternals | null;
-  readonly _handle?: { readonly writeQueueSize?: number } | null;
+  readonly _handle?: { readonly writeQueueSize?: number; getpeername?(address: object): number } | null;
 }
 
 const isDrained = (socket: SocketInternals): boolean => (socket._parent ?? socket)._handle?.writeQueueSize === 0;
+
+/**
+ * Whether the kernel has ended the TCP connection, usually after a reset. Node emits no event if an HTTP/2 write over TLS
+ * is the first to notice: that write never completes, and the socket is not read any more.
+ */
+export function isDisconnected(socket: SocketInternals): boolean {
+  // Not `remoteAddress`, which is cached.
+  const errorNumber = (socket._parent ?? socket)._handle?.getpeername?.({}) ?? 0;
+  return errorNumber !== 0;
+}
 
 /**
  * Detects a session that nghttp2 has terminated, for example after an oversized frame or too many stream resets. Node

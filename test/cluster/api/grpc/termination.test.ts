@@ -1,11 +1,16 @@
 import { once } from 'node:events';
 import { createSecureServer, type ServerHttp2Session } from 'node:http2';
-import type { AddressInfo, Socket } from 'node:net';
+import { type AddressInfo, createConnection, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { TerminationDetector } from '../../../../cluster/api/grpc/termination.js';
+import type { WatchHub } from '../../../../cluster/watch/watch-hub.js';
+import { watchMethods } from '../../../../cluster/wire/services.js';
+import { bytes } from '../../../support/bytes.js';
 import { testAuthority } from '../../../support/certificates.js';
 import { callFrames, frame, opening, rawConnection } from '../../../support/raw-http2.js';
-import { until } from '../../../support/wait.js';
+import { until, within } from '../../../support/wait.js';
+import { startFront } from '../http/front.js';
+import { framed } from '../raw-calls.js';
 
 const settingsAck = frame('settings', 1, 0, Buffer.of());
 
@@ -73,4 +78,19 @@ test('a session whose client does not read is not taken for terminated', async (
   stream.end(Buffer.alloc(32 << 20));
   t.false(await checkRepeatedly(detector));
   t.not(session.state.outboundQueueSize, 0);
+});
+
+test('a stop does not wait for a client whose reset was noticed by a write', async (t) => {
+  const authority = await testAuthority(t);
+  const { url, front, state } = await startFront(t, { authority });
+  const socket = createConnection(Number(new URL(url).port), '127.0.0.1');
+  const client = await rawConnection(url, { ...(await authority.client('root')), socket });
+  const { path, requestSerialize } = watchMethods.watch;
+  const watch = framed(requestSerialize({ createRequest: { key: bytes('key') } }));
+  client.write(Buffer.concat([opening('largest'), callFrames(1, path, watch, false)]));
+  await until('the watch is open', () => (state.watches as WatchHub).size.watchers === 1);
+  // The member acknowledges the PING before it reads the reset.
+  client.write(frame('ping', 0, 0, Buffer.alloc(8)));
+  socket.resetAndDestroy();
+  await t.notThrowsAsync(within('the stop ends', front.close(3_600_000), 20_000));
 });
