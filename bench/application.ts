@@ -1,6 +1,6 @@
 // What an application on etcd's Go client notices of restarts and failures, and how much memory its members use.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Application, type ApplicationReport, failedWrites } from '../test/interop/application.js';
+import { Application, type ApplicationReport, totalOf } from '../test/interop/application.js';
 import { leaderOutage, rollingRestarts } from '../test/interop/faults.js';
 import { LocalCluster } from '../test/interop/local-cluster.js';
 import { readMemberPid } from '../wizard/dir/pid-files.js';
@@ -35,7 +35,7 @@ export async function withCluster<Result>(
 
 const columns: Readonly<Record<string, (report: ApplicationReport) => number>> = {
   writes: ({ writes }) => writes,
-  failed: failedWrites,
+  failed: ({ failures }) => totalOf(failures),
   'runs with a step back': ({ backwards }) => Math.min(backwards, 1),
   'applied twice': ({ appliedTwice }) => appliedTwice,
   'lost events': ({ lostEvents }) => lostEvents,
@@ -103,7 +103,7 @@ async function useLightly(cluster: LocalCluster, minutes: number): Promise<(stri
   const found = await Promise.all(cluster.members.map((member) => readMemberPid(cluster.dir, member)));
   const pids = found.filter((pid) => pid !== undefined);
   const atStart = memoryMegabytes(pids).now;
-  const { writes } = await Application.run(cluster, lightPauseMs, () => sleep(minutes * 60_000));
+  const { writes } = await Application.run(cluster, { pauseMs: lightPauseMs }, () => sleep(minutes * 60_000));
   const { now, peak } = memoryMegabytes(pids);
   return [String(writes), atStart, now, anonymousMegabytes(pids), peak];
 }

@@ -82,7 +82,10 @@ export const grpcOverheadBytes = 512 * kibibyte;
 export const drainLimits = {
   /** How long a stopping member waits for its clients' calls. With the time to close them, that is less than 5 s. */
   graceMs: 4000,
-  /** How long it waits for a connection without calls: more than a round trip, in which a request may be on its way. */
+  /**
+   * How long it waits for a request that may be on its way, on a connection without calls or on a stream of renewals.
+   * This is more than a round trip.
+   */
   lingerMs: 250,
 } as const;
 

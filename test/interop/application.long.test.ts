@@ -7,6 +7,7 @@ import { asRoot, requires } from '../support/required-tools.js';
 import { sized } from '../support/size.js';
 import type { ApplicationReport } from './application.js';
 import { leaderOutage, type Outage, rollingRestarts } from './faults.js';
+import { renewThroughGateway } from './gateway-renewals.js';
 import { LocalCluster } from './local-cluster.js';
 
 async function startCluster(t: ExecutionContext, engine: EngineName, program = main): Promise<LocalCluster> {
@@ -19,13 +20,19 @@ const intact = { lostEvents: 0, repeatedEvents: 0, expiredLeases: 0, lockOverlap
 
 function checkUnnoticed(t: ExecutionContext, { writes, ...noticed }: ApplicationReport): void {
   t.log(`${writes} writes`);
-  t.deepEqual(noticed, { ...intact, failures: {}, backwards: 0, appliedTwice: 0 });
+  t.deepEqual(noticed, { ...intact, failures: {}, failedRenewals: {}, backwards: 0, appliedTwice: 0 });
 }
 
 const rolls = Array<string>(sized(2, 10)).fill(main);
 
-requires('go-with-etcd').serial('rolling restarts fail no write, lose no event and expire no lease', async (t) => {
-  checkUnnoticed(t, await rollingRestarts(await startCluster(t, 'included'), rolls));
+requires('go-with-etcd').serial('rolling restarts fail no write or renewal, and lose no event or lease', async (t) => {
+  const cluster = await startCluster(t, 'included');
+  const { renewed, failures } = await renewThroughGateway(cluster, async () => {
+    checkUnnoticed(t, await rollingRestarts(cluster, rolls));
+  });
+  t.log(`${renewed} renewals through the gateway`);
+  t.true(renewed > 0);
+  t.deepEqual(failures, []);
 });
 
 requires('go-with-etcd', 'etcd').serial('on etcd, rolling restarts lose no event and expire no lease', async (t) => {

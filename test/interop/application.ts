@@ -1,13 +1,11 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir, rename } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { kitFiles } from '../../wizard/dir/layout.js';
-import { execute } from '../support/programs.js';
 import { until } from '../support/wait.js';
+import { compileGoProgram } from './go-programs.js';
 import type { LocalCluster } from './local-cluster.js';
 
 export interface ApplicationReport {
@@ -15,6 +13,8 @@ export interface ApplicationReport {
   readonly writes: number;
   /** The number of failed writes, by call and error. */
   readonly failures: Readonly<Record<string, number>>;
+  /** The number of failed `KeepAliveOnce` calls, by error. */
+  readonly failedRenewals: Readonly<Record<string, number>>;
   /** How often a count replaced a higher one. */
   readonly backwards: number;
   /** Counts that were written twice. etcd's client can cause that, by retrying a put just as its deadline passes. */
@@ -28,21 +28,15 @@ export interface ApplicationReport {
   readonly lockOverlaps: number;
 }
 
-export const failedWrites = ({ failures }: ApplicationReport): number =>
-  Object.values(failures).reduce((sum, count) => sum + count, 0);
-
-async function compile(): Promise<string> {
-  const folder = resolve('node_modules', '.cache', 'quorate-application');
-  // Go finds Debian's sources by their /v3 paths only for a module within GOPATH.
-  await mkdir(join(folder, 'src'), { recursive: true });
-  await cp(resolve('test', 'interop', 'application'), join(folder, 'src', 'application'), { recursive: true });
-  // Another test file may be running the program.
-  const built = join(folder, `application-${process.pid}`);
-  await execute('go-with-etcd', ['build', '-o', built, 'application'], { cwd: folder });
-  const program = join(folder, 'application');
-  await rename(built, program);
-  return program;
+export interface Workload {
+  /** After each count and each single renewal; ten times as long after each use of the lock. */
+  readonly pauseMs: number;
+  /** How many workers renew a lease with `KeepAliveOnce`. Default: 0. */
+  readonly renewers?: number;
 }
+
+export const totalOf = (failures: Readonly<Record<string, number>>): number =>
+  Object.values(failures).reduce((sum, count) => sum + count, 0);
 
 let compiled: Promise<string> | undefined;
 let runs = 0;
@@ -55,17 +49,14 @@ export class Application {
   #counts = 0;
   #lastLine = '';
 
-  /**
-   * Runs the application as the user `app` during `work`.
-   * @param pauseMs - after each count; ten times as long after each use of the lock
-   */
+  /** Runs the application as the user `app` during `work`. */
   static async run(
     cluster: LocalCluster,
-    pauseMs: number,
+    workload: Workload,
     work: (application: Application) => Promise<void>,
   ): Promise<ApplicationReport> {
-    compiled ??= compile();
-    const application = new Application(await compiled, cluster, pauseMs);
+    compiled ??= compileGoProgram('test/interop/application');
+    const application = new Application(await compiled, cluster, workload);
     try {
       await application.progress(20);
       await work(application);
@@ -75,7 +66,7 @@ export class Application {
     }
   }
 
-  private constructor(program: string, cluster: LocalCluster, pauseMs: number) {
+  private constructor(program: string, cluster: LocalCluster, { pauseMs, renewers = 0 }: Workload) {
     const { ca, certificate, key } = kitFiles('app');
     runs += 1;
     const args = [
@@ -85,6 +76,7 @@ export class Application {
       `-key=${key}`,
       `-prefix=/app/run-${runs}/`,
       `-pause=${pauseMs}ms`,
+      `-renewers=${renewers}`,
     ];
     this.#process = spawn(program, args, { cwd: cluster.dir, stdio: 'pipe' });
     // The exit code reports a process that has exited early.

@@ -39,7 +39,7 @@ export async function startAgain(cluster: LocalCluster, member: string, program:
  * @param programs - the Quorate builds that start the members again
  */
 export function rollingRestarts(cluster: LocalCluster, programs: readonly string[]): Promise<ApplicationReport> {
-  return Application.run(cluster, pauseMs, async (application) => {
+  return Application.run(cluster, { pauseMs, renewers: 4 }, async (application) => {
     for (const program of programs) {
       for (const member of cluster.members) {
         await cluster.kill([member], 'SIGTERM');
@@ -70,7 +70,7 @@ export type Outage = keyof typeof outages;
  * @param run - its number, which varies the length of the outage
  */
 export function leaderOutage(cluster: LocalCluster, outage: Outage, run: number): Promise<ApplicationReport> {
-  return Application.run(cluster, pauseMs, async (application) => {
+  return Application.run(cluster, { pauseMs }, async (application) => {
     await outages[outage](cluster, await cluster.leader(), () => delay(outageMsOf(run)));
     await untilHealthy(cluster);
     await application.progress(20);

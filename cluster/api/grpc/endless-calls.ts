@@ -1,54 +1,75 @@
+import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
 import type { ServedMethod, ServerCall } from '../context.js';
 import type { Status } from '../grpc-headers.js';
+import { drainLimits } from '../limits.js';
+
+const stopped = toGrpcStatus(new ClusterError('stopped', 'this member is stopping'));
+
+/** Not etcd's text: its Go client converts `server stopped` to an error that `KeepAliveOnce` does not retry. */
+const renewElsewhere: Status = { code: grpcCodes.UNAVAILABLE, text: 'this member is stopping' };
+
+/** How a stop ends each kind of call. */
+const endings = {
+  stream: (call: ServerCall): void => call.abandon(stopped),
+
+  /**
+   * A waiter first deletes its key. If it responded earlier, the client could find that key through another member, get
+   * the lock, and then lose it unnoticed.
+   */
+  wait: (call: ServerCall): void => call.interrupt(stopped),
+
+  /**
+   * Many clients open a stream for a single renewal, and do not retry it. So the stream accepts the requests that are
+   * on their way, and its handler answers them before it ends.
+   */
+  renewals(call: ServerCall): void {
+    // Timers run before sockets are read, so a request may have arrived during a long turn of the event loop.
+    setTimeout(() => setImmediate(() => call.interrupt(renewElsewhere)), drainLimits.lingerMs).unref();
+  },
+} as const;
+
+export type EndlessKind = keyof typeof endings;
+
+interface RunningCall {
+  readonly kind: EndlessKind;
+  /** The end of its handler. */
+  readonly done: Promise<void>;
+}
 
 /**
  * The calls that a stopping member cannot wait for, over gRPC or the gateway: watches, lease renewals, observers of
  * elections, and waits for a lock or an election. Their clients are told to continue at another member.
  */
 export class EndlessCalls {
-  readonly #streams = new Set<ServerCall>();
-  /** Each with the end of its handler. */
-  readonly #waits = new Map<ServerCall, Promise<void>>();
-  #dismissal: Status | undefined;
+  readonly #running = new Map<ServerCall, RunningCall>();
+  #isDismissed = false;
 
   /** Wraps a method, so that `dismiss` reaches its calls. */
-  track(method: ServedMethod): ServedMethod {
+  track(method: ServedMethod, kind: EndlessKind): ServedMethod {
     if (method.kind === 'bidirectional') {
-      const serve: typeof method.serve = (messages, call) => this.#runStream(call, method.serve(messages, call));
+      const serve: typeof method.serve = (messages, call) => this.#run(call, kind, method.serve(messages, call));
       return { ...method, serve };
     }
-    const serve: typeof method.serve = (message, call) => {
-      const done = method.serve(message, call);
-      return method.kind === 'stream' ? this.#runStream(call, done) : this.#runWait(call, done);
-    };
+    const serve: typeof method.serve = (message, call) => this.#run(call, kind, method.serve(message, call));
     return { ...method, serve };
   }
 
-  /** Ends these calls with the status, including any that begin later. */
-  dismiss(status: Status): void {
-    this.#dismissal = status;
-    for (const call of this.#streams) call.abandon(status);
-    // A waiter first deletes its key. If it responded earlier, the client could find that key through another member,
-    // get the lock, and then lose it unnoticed.
-    for (const call of this.#waits.keys()) call.interrupt(status);
+  /** Ends these calls, including any that begin later. */
+  dismiss(): void {
+    this.#isDismissed = true;
+    for (const [call, { kind }] of this.#running) endings[kind](call);
   }
 
   /** Resolves once the current waiters have deleted their keys, including those whose client has disconnected. */
   async cleanedUp(): Promise<void> {
-    await Promise.all(this.#waits.values());
+    const waits = [...this.#running.values()].filter(({ kind }) => kind === 'wait');
+    await Promise.all(waits.map(({ done }) => done));
   }
 
-  async #runStream(call: ServerCall, done: Promise<void>): Promise<void> {
-    this.#streams.add(call);
-    if (this.#dismissal !== undefined) call.abandon(this.#dismissal);
+  async #run(call: ServerCall, kind: EndlessKind, done: Promise<void>): Promise<void> {
+    this.#running.set(call, { kind, done });
+    if (this.#isDismissed) endings[kind](call);
     await done;
-    this.#streams.delete(call);
-  }
-
-  async #runWait(call: ServerCall, done: Promise<void>): Promise<void> {
-    this.#waits.set(call, done);
-    if (this.#dismissal !== undefined) call.interrupt(this.#dismissal);
-    await done;
-    this.#waits.delete(call);
+    this.#running.delete(call);
   }
 }

@@ -28,7 +28,7 @@ import { RequestRunner } from '../services/request-runner.js';
 import { SlowRequestLog, type SlowRequestThresholds } from '../services/slow-requests.js';
 import { watchHandler } from '../services/watch.js';
 import type { ApiState } from '../state.js';
-import type { EndlessCalls } from './endless-calls.js';
+import type { EndlessCalls, EndlessKind } from './endless-calls.js';
 import { serveBidirectional, serveServerStream, serveUnary } from './method-kinds.js';
 
 interface MethodsOptions {
@@ -45,12 +45,12 @@ type AnyMethod = Method<never, object, never, unknown>;
 type AnyHandler = Handler<never, unknown>;
 
 /** Snapshots and streamed ranges finish, and so does a health watch, which reports the stop itself. */
-const endlessPaths: ReadonlySet<string> = new Set([
-  watchMethods.watch.path,
-  leaseMethods.leaseKeepAlive.path,
-  electionMethods.observe.path,
-  electionMethods.campaign.path,
-  lockMethods.lock.path,
+const endlessKinds: ReadonlyMap<string, EndlessKind> = new Map([
+  [watchMethods.watch.path, 'stream'],
+  [electionMethods.observe.path, 'stream'],
+  [leaseMethods.leaseKeepAlive.path, 'renewals'],
+  [electionMethods.campaign.path, 'wait'],
+  [lockMethods.lock.path, 'wait'],
 ]);
 
 export function servedMethods(options: MethodsOptions): ReadonlyMap<string, ServedMethod> {
@@ -93,7 +93,10 @@ export function servedMethods(options: MethodsOptions): ReadonlyMap<string, Serv
     serveBidirectional(watchMethods.watch, watchHandler(runner, maxMessageBytes), kinds),
   );
   served.set(healthMethods.watch.path, serveServerStream(healthMethods.watch, health.watch, kinds));
-  for (const [path, method] of served) if (endlessPaths.has(path)) served.set(path, options.endless.track(method));
+  for (const [path, method] of served) {
+    const kind = endlessKinds.get(path);
+    if (kind !== undefined) served.set(path, options.endless.track(method, kind));
+  }
   return served;
 }
 

@@ -72,8 +72,6 @@ export interface GrpcServerOptions {
 
 type ServedOne = Exclude<ServedMethod, { kind: 'bidirectional' }>;
 
-const stopped = toGrpcStatus(new ClusterError('stopped', 'this member is stopping'));
-
 const noLeader = toGrpcStatus(new ClusterError('no-leader', 'there is no leader'));
 
 const usualKeepalive = { intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
@@ -190,7 +188,7 @@ export class GrpcServer {
     // GOAWAY comes first, so that a client does not reopen its streams on the same connection.
     for (const connection of this.#connections) connection.close();
     this.#stopping.abort();
-    this.#endless.dismiss(stopped);
+    this.#endless.dismiss();
     let timer: NodeJS.Timeout | undefined;
     const graceOver = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, graceMs);

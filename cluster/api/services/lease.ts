@@ -1,4 +1,5 @@
 import { randomFillSync } from 'node:crypto';
+import { ClusterError } from '../../errors.js';
 import { checkLeaseTtl } from '../../lease/index.js';
 import { type LeaseId, leaseId, noLease } from '../../numbers.js';
 import { bigIntToLong, int64ToBigInt, int64ToNumber, type ProtoInt64 } from '../../wire/fields.js';
@@ -84,17 +85,38 @@ export function keepAliveHandler(
     return { header, ID: bigIntToLong(id), TTL: seconds ?? 0 };
   };
   return async (requests, context, replies) => {
-    const answers = mapConcurrentInOrder(requests, maxOpen, (request) => keepAlive(request, context));
+    const accepted = untilAborted(requests, context.signal);
+    const answers = mapConcurrentInOrder(accepted, maxOpen, (request) => keepAlive(request, context));
     for await (const answer of answers) await replies.send(answer);
   };
 }
 
+/** @throws {@link ClusterError} `cancelled` if the signal aborts before the requests have ended */
+async function* untilAborted<Request>(requests: AsyncIterable<Request>, signal: AbortSignal): AsyncGenerator<Request> {
+  const iterator = requests[Symbol.asyncIterator]();
+  let stopWaiting = (): void => {};
+  signal.addEventListener('abort', () => stopWaiting(), { once: true });
+  while (!signal.aborted) {
+    // Not Promise.race: a promise that lasts as long as the stream would retain every request.
+    const next = await new Promise<IteratorResult<Request> | undefined>((resolve, reject) => {
+      stopWaiting = () => resolve(undefined);
+      iterator.next().then(resolve, reject);
+    });
+    if (next?.done) return;
+    if (next !== undefined) yield next.value;
+  }
+  throw new ClusterError('cancelled', 'the call accepts no more requests');
+}
+
 type Event<Request> =
-  { readonly asked: IteratorResult<Request> } | { readonly asked?: undefined; readonly answered: true };
+  | { readonly kind: 'asked'; readonly request: Request }
+  | { readonly kind: 'answered' }
+  | { readonly kind: 'ended' }
+  | { readonly kind: 'failed'; readonly error: unknown };
 
 /**
  * Answers requests in order, up to `maxOpen` at a time: a slow one delays the following responses, but not their
- * processing. Ends after the last request; throws the first error.
+ * processing. Ends after the last request. Throws the first error, also one of `requests`, after the earlier responses.
  */
 export async function* mapConcurrentInOrder<Request, Answer>(
   requests: AsyncIterable<Request>,
@@ -102,20 +124,26 @@ export async function* mapConcurrentInOrder<Request, Answer>(
   answer: (request: Request) => Promise<Answer>,
 ): AsyncGenerator<Answer> {
   const iterator = requests[Symbol.asyncIterator]();
-  const next = (): Promise<Event<Request>> => handled(iterator.next().then((asked) => ({ asked })));
+  const next = (): Promise<Event<Request>> =>
+    iterator.next().then(
+      ({ done, value }) => (done ? { kind: 'ended' } : { kind: 'asked', request: value }),
+      (error: unknown) => ({ kind: 'failed', error }),
+    );
   const open: Promise<Answer>[] = [];
   let coming: Promise<Event<Request>> | undefined = next();
   for (;;) {
     const first = open[0];
     if (first === undefined && coming === undefined) return;
     const event = await firstOf(open.length < maxOpen ? coming : undefined, first);
-    if (event.asked === undefined) {
+    if (event.kind === 'answered') {
       open.shift();
       if (first !== undefined) yield await first;
-    } else if (event.asked.done) coming = undefined;
-    else {
-      open.push(handled(answer(event.asked.value)));
+    } else if (event.kind === 'asked') {
+      open.push(handled(answer(event.request)));
       coming = next();
+    } else {
+      if (event.kind === 'failed') open.push(handled(Promise.reject(event.error)));
+      coming = undefined;
     }
   }
 }
@@ -124,7 +152,7 @@ function firstOf<Request>(
   coming: Promise<Event<Request>> | undefined,
   first: Promise<unknown> | undefined,
 ): Promise<Event<Request>> {
-  const answered = first?.then((): Event<Request> => ({ answered: true }));
+  const answered = first?.then((): Event<Request> => ({ kind: 'answered' }));
   if (coming !== undefined && answered !== undefined) return Promise.race([answered, coming]);
   const only = answered ?? coming;
   if (only !== undefined) return only;

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { Agent, type IncomingMessage, request as requestHttp1 } from 'node:http';
 import { connect, constants } from 'node:http2';
-import { buffer, text } from 'node:stream/consumers';
+import { buffer, json, text } from 'node:stream/consumers';
 import test, { type ExecutionContext } from 'ava';
 import { keysWithPrefix } from '../../../cluster/operations/kv.js';
+import { frameHeaderBytes } from '../../../cluster/wire/grpc-frames.js';
 import {
   electionMethods,
   kvMethods,
@@ -21,6 +22,7 @@ import { ask, framed, statusText } from '../api/raw-calls.js';
 import { type LocalMember, startMembers } from './members.js';
 
 const stopped = 'UNAVAILABLE etcdserver: server stopped';
+const renewElsewhere = 'UNAVAILABLE this member is stopping';
 const base64 = (plain: string): string => bytes(plain).toString('base64');
 
 async function keysAt(member: LocalMember, prefix: string): Promise<string[]> {
@@ -101,8 +103,32 @@ test('a stop ends watches, renewals and observers with a status after which clie
   await Promise.all(streams.map((stream) => once(stream, 'data')));
   const jsonWatch = text(await postJson(`${member.url}/v3/watch`, { create_request: { key: base64('key') } }));
   await member.stop();
-  t.deepEqual(await statuses, [stopped, stopped, stopped]);
+  t.deepEqual(await statuses, [stopped, renewElsewhere, stopped]);
   t.regex(await jsonWatch, /"message":"etcdserver: server stopped","code":14}}\n$/);
+});
+
+test('a stop answers a single renewal that is on its way, and the next one on an open HTTP/1.1 connection', async (t) => {
+  const { member } = await startMembers(t, ['member']);
+  await new GrpcJs(t, member.url).ask(leaseMethods.leaseGrant, { ID: 1, TTL: 600 });
+  const agent = new Agent({ keepAlive: true });
+  t.teardown(() => agent.destroy());
+  const renewOverHttp1 = async (): Promise<unknown> =>
+    json(await postJson(`${member.url}/v3/lease/keepalive`, { ID: 1 }, agent));
+  await renewOverHttp1();
+  const session = connect(member.url).on('error', () => {});
+  t.teardown(() => session.destroy());
+  const { path, requestSerialize, responseDeserialize } = leaseMethods.leaseKeepAlive;
+  const request = framed(requestSerialize({ ID: 1 }));
+  // Like the Go client, this one sends its request after the headers, and leaves its side of the stream open.
+  const late = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
+  await ask(session, { path, chunks: [request] });
+  const stopping = member.stop();
+  await once(session, 'goaway');
+  late.write(request);
+  const [overGrpc, overHttp1] = await Promise.all([buffer(late), renewOverHttp1()]);
+  await stopping;
+  t.is(Number(responseDeserialize(overGrpc.subarray(frameHeaderBytes)).TTL), 600);
+  t.like(overHttp1, { result: { TTL: '600' } });
 });
 
 test('a stop deletes the keys of those who wait for a lock before it responds, and the holder keeps the lock', async (t) => {

@@ -33,7 +33,8 @@ var (
 	certFile  = flag.String("cert", "", "the client's certificate")
 	keyFile   = flag.String("key", "", "the client's key")
 	prefix    = flag.String("prefix", "", "a prefix that has no keys yet")
-	pause     = flag.Duration("pause", 0, "the pause after each count")
+	pause     = flag.Duration("pause", 0, "the pause after each count and each single renewal")
+	renewers  = flag.Int("renewers", 0, "how many workers renew a lease with KeepAliveOnce")
 )
 
 func must[T any](value T, err error) T {
@@ -70,7 +71,7 @@ func mustSucceed(call func(context.Context) error) {
 func main() {
 	flag.Parse()
 	client := connect()
-	report := &Report{Failures: map[string]int{}}
+	report := &Report{Failures: map[string]int{}, FailedRenewals: map[string]int{}}
 	counter := watchCounter(client, *prefix+"counter")
 	lock := &Lock{name: *prefix + "lock"}
 	contenders := []*Contender{lock.join(client), lock.join(client)}
@@ -80,6 +81,9 @@ func main() {
 	workers.Go(func() { counter.count(running, report) })
 	for _, contender := range contenders {
 		workers.Go(func() { contender.contend(running, report) })
+	}
+	for range *renewers {
+		workers.Go(func() { renewSingly(running, client, report) })
 	}
 	must(io.Copy(io.Discard, os.Stdin))
 	stop()

@@ -10,6 +10,7 @@ type Report struct {
 	mutex          sync.Mutex
 	Writes         int            `json:"writes"`
 	Failures       map[string]int `json:"failures"`
+	FailedRenewals map[string]int `json:"failedRenewals"`
 	Backwards      int            `json:"backwards"`
 	AppliedTwice   int            `json:"appliedTwice"`
 	LostEvents     int            `json:"lostEvents"`
@@ -28,4 +29,10 @@ func (r *Report) write(name string, call func(context.Context) error) bool {
 		r.Failures[name+": "+err.Error()]++
 	}
 	return err == nil
+}
+
+func (r *Report) failRenewal(err error) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	r.FailedRenewals[err.Error()]++
 }

@@ -55,7 +55,7 @@ test('the first error is thrown in its turn, and later ones are ignored', async 
   t.true((await answers.next()).done);
 });
 
-test('an aborted stream of requests ends it, because nothing reads the responses', async (t) => {
+test('an error in the stream of requests is thrown after the responses to the earlier ones', async (t) => {
   async function* breaking() {
     yield 'a';
     throw new Error('gone');
@@ -65,5 +65,6 @@ test('an aborted stream of requests ends it, because nothing reads the responses
   const first = answers.next();
   await settled();
   open.get('a')?.give();
-  await t.throwsAsync(first, { message: 'gone' });
+  t.is((await first).value, 'a!');
+  await t.throwsAsync(answers.next(), { message: 'gone' });
 });
