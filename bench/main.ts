@@ -17,6 +17,7 @@ import { begin, type Cluster, down, engines, project } from './clusters.js';
 import { measureDeletes } from './deletes.js';
 import { measureDisks } from './disks.js';
 import { measureFailover } from './failover.js';
+import { goLoads, measureGoClient } from './go-client.js';
 import { measureHandover } from './handover.js';
 import { measureHistory } from './history.js';
 import { measureIssuing } from './issuing.js';
@@ -46,8 +47,8 @@ const { values: options } = parseArgs({
     /** By default without the sections that take long. */
     sections: { type: 'string', default: 'crowd,delivery,serving,values,failover' },
     /**
-     * For `serving`, `baseline`, `sustained`, `returning`, `outages` and `cliffs`: only the loads or dimensions whose
-     * name starts with one of these words.
+     * For `serving`, `go-client`, `baseline`, `sustained`, `returning`, `outages` and `cliffs`: only the loads or
+     * dimensions whose name starts with one of these words.
      */
     loads: { type: 'string', default: '' },
     rounds: { type: 'string', default: '5' },
@@ -147,6 +148,10 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     `Medians of ${rounds} rounds of ${seconds} s, after one that is not counted`,
     async () => measureServingAndRest(await beginBoth('serving', 23_400)),
   ],
+  'go-client': [
+    `Medians of ${rounds} rounds of ${seconds} s, after one that is not counted`,
+    async () => measureGoClient(await beginFresh(), isChosen, rounds, seconds),
+  ],
   values: [
     `Medians of ${rounds} rounds of ${seconds} s, each on fresh clusters`,
     async () => sectionOf(await measureLargePuts(beginFresh, rounds, seconds)),
@@ -205,6 +210,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
 
 const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--minutes N] [--users 1000] [--baseline MAIN.JS] [--engine included] [--write]
 loads: ${Object.keys(loads).join('; ')}
+loads of go-client: ${Object.keys(goLoads).join('; ')}
 `;
 
 async function measureAll(names: readonly string[]): Promise<void> {
