@@ -112,6 +112,11 @@ atTerminal.serial('the included store needs one step after the wizard', async (t
   t.notRegex(screen, /can't download/);
   t.is(await followSteps(site, screen), 1, screen);
   await assertSecuredWithBackups(t, site);
+  // No bootstrap has recorded that the cluster runs, but status has seen it.
+  await Promise.all(site.network.servers.map((host) => host.stop()));
+  const { stdout, stderr } = await site.admin.quorate('status');
+  t.regex(stdout + stderr, /does not respond/);
+  t.notRegex(stdout + stderr, /not installed/);
 });
 
 atTerminal.serial('after a failed download, etcd from a file needs two steps', async (t) => {
@@ -119,10 +124,10 @@ atTerminal.serial('after a failed download, etcd from a file needs two steps', a
   const { pane } = site;
   await chooseFiles(site, 'etcd');
   await choose(pane, 'Where do the servers get etcd', 'a download');
-  await acceptBackups(site);
   t.regex(await choose(pane, 'How do you want', 'Get etcd in another way', slowMs), /can't download/);
   await choose(pane, 'Where do the servers get etcd', 'a file');
   await reply(pane, 'Archive or binary', etcdPath);
+  await acceptBackups(site);
   const screen = await confirm(site, 'Write it now', 'Write the files');
   t.is(await followSteps(site, screen), 2, screen);
   await assertSecuredWithBackups(t, site);

@@ -14,3 +14,9 @@ export async function recordRun(plan: Plan, dir: string): Promise<void> {
 }
 
 export const forgetRun = (dir: string): Promise<void> => section.write(dir, undefined);
+
+/**
+ * Records that a command saw the store run with auth. The included store needs no `bootstrap`, so this may be the only
+ * record. A DIR that can't be written stays usable for commands that only report.
+ */
+export const recordSighting = (plan: Plan, dir: string): Promise<void> => recordRun(plan, dir).catch(() => undefined);

@@ -121,7 +121,7 @@ const rows = {
   Users: /^(purpose|accessFields)$/,
   Certificates: /^(ca|ca[A-Z].*|encryptCa|validity|san|keyType)$/,
   Service: /^(dataDir|settings|unit|pod|fields)$/,
-  Programs: /^(etcd.*|node.*|program|arch|installers|unavailableRelease)$/,
+  Programs: /^(etcd.*|node.*|program|arch|installers)$/,
   Backups: /backups/i,
 } as const;
 

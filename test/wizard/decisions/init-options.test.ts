@@ -169,7 +169,7 @@ const usesImportedCa = (caDays: number, expectedDays: number): Row => [
     t.regex(stderr, /Company CA, already in the folder/);
     const issued = new X509Certificate(readFileSync(join(dir, 'users/app/app.crt')));
     t.true(issued.checkIssued(new X509Certificate(ca.certificate.pem)));
-    const promised = /Validity\W+until (\S+)/.exec(stderr)?.[1];
+    const promised = /valid until (\S+);/.exec(stderr)?.[1];
     for (const end of [`${promised}T12:00Z`, issued.validTo])
       t.true(Math.abs(Date.parse(end) - +now - expectedDays * dayMs) < dayMs, end);
   },

@@ -185,15 +185,25 @@ test('without backups, installers of etcd need no Node.js', async (t) => {
 
 test('a failed download offers the other sources, and keeps the other answers', async (t) => {
   const fetched: unknown[] = [];
-  const { plan, asked } = await interview([...forFiles, 'download', '', 'own', 'etcdSource', 'installed'], {
+  const { plan, asked } = await interview([...forFiles, 'download', 'etcdSource', 'installed', '', '', 'own'], {
     async installerRelease(_, { etcd }) {
       fetched.push(etcd);
       return etcd === undefined ? undefined : new WizardError('engine-missing', "can't download");
     },
   });
-  t.deepEqual(asked.slice(forFiles.length + 3), ['unavailableRelease', 'etcdSource', 'etcdPath', 'purpose', 'cluster']);
+  t.deepEqual(asked.slice(forFiles.length, -4), ['etcdSource', 'etcdUnavailable', 'etcdSource', 'etcdPath']);
   t.like(plan, { cluster: { etcdVersion: undefined, etcdPath: '/usr/local/bin/etcd' }, upkeep: { onHosts: true } });
   t.deepEqual([...new Set(fetched)], [defaultEtcdVersion, undefined]);
+});
+
+test('without Node.js, etcd can do without backups or without installers', async (t) => {
+  const installerRelease: SetupChecks['installerRelease'] = async (_, { node }) =>
+    node === undefined ? undefined : new WizardError('engine-missing', "can't download");
+  const typed = [...forFiles, 'file', 'package.json', true, 'download'];
+  const { plan, answers } = await interview([...typed, 'hostBackups', false], { installerRelease });
+  t.is(plan.upkeep, undefined);
+  t.like(installersFromAnswers(answers), { etcd: 'package.json', node: undefined });
+  t.is(installersFromAnswers((await interview([...typed, 'none'], { installerRelease })).answers), undefined);
 });
 
 test('nothing is fetched for a user who wants no installers', async (t) => {

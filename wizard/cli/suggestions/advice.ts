@@ -95,6 +95,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['apply --for', withValue("to add the application's user and kit", 'user add NAME --for', '--for')],
   ['apply --ca-cert, apply --ca-key', replaceCa],
   ['apply --files-only', run('to stop using SSH for these hosts', 'apply --set cluster.filesOnly=true')],
+  ['apply --installers, apply --arch', run('to write an installer for each host', 'deploy --script FOLDER')],
   ['apply --name, apply --engine, apply --static-pods', moveData],
 
   // The user might guess a similar command that can't be undone.

@@ -7,7 +7,7 @@ import type { WizardError } from '../../errors/errors.js';
 import { defaultNodeVersion } from '../../packaging/node-versions.js';
 import type { InstallerRelease } from '../../packaging/release.js';
 import { editedValue } from '../../plan/field-edits.js';
-import { type Plan, plannedEtcdPath } from '../../plan/plan.js';
+import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { editsFromAnswers } from './answer-edits.js';
 import { automaticRelease, chosenRunMode, planFromAnswers, planQuestion, releaseFromAnswers } from './answers.js';
@@ -34,11 +34,13 @@ const noInstallersChoice: ChoiceRow = [
   'you install the files and the programs with your own tools, such as Ansible',
 ];
 
-/** The id of the question that follows a release that could not be fetched. */
-const failureId = 'unavailableRelease';
+/** The ids of the questions that follow a release that could not be fetched. */
+const etcdFailureId = 'etcdUnavailable';
+const nodeFailureId = 'nodeUnavailable';
 
 const writesInstallers = (answers: Answers): boolean =>
-  answers.installers === true && ![answers.etcdSource, answers.nodeSource, answers[failureId]].includes(noInstallers);
+  answers.installers === true &&
+  ['etcdSource', 'nodeSource', etcdFailureId, nodeFailureId].every((id) => answers[id] !== noInstallers);
 
 /** Returns what the installers contain. Undefined if the answers ask for no installers. */
 export function installersFromAnswers(answers: Answers): InstallerRelease | undefined {
@@ -88,6 +90,7 @@ const asksForBackups = (answers: Answers): boolean =>
 
 async function* nodeQuestions(answers: Answers, environment: InterviewEnvironment): AsyncGenerator<Question> {
   const { checks, isUnattended = false } = environment;
+  yield processorQuestion(isUnattended);
   const choices = nodeChoices(await checks.findNodeObstacle(chosenProcessor(answers)));
   const question = nodeSourceQuestion([...choices, noInstallersChoice]);
   // Without an option, a script gets the same Node.js as from `deploy --script`.
@@ -97,21 +100,40 @@ async function* nodeQuestions(answers: Answers, environment: InterviewEnvironmen
   yield* nodeFileQuestions(answers);
 }
 
-function failureQuestion(answers: Answers, failure: WizardError): Question {
+/** @param corrections - The choices that reopen the answers which may have caused the failure. */
+function failureQuestion(id: string, failure: WizardError, corrections: readonly Choice[]): Question {
   const [value, , description] = noInstallersChoice;
-  const corrections: readonly Choice[] = [
-    otherEtcdSource,
-    { ...reopening('nodeSource', 'Get Node.js in another way'), reopens: ['nodeSource', 'nodeFile', 'program'] },
-  ].filter((choice) => answers[choice.value] !== undefined);
   const choices = [...corrections, retryChoice, { value, label: 'Write no installers', description }];
   return {
     kind: 'choice',
-    id: failureId,
+    id,
     message: 'How do you want to continue?',
     default: choices[0]?.value ?? '',
     choices,
     failure,
   };
+}
+
+/** Fetches etcd alone, so that a failure directly follows the answer that caused it. */
+async function* etcdCheck(answers: Answers, { checks, isUnattended }: InterviewEnvironment): AsyncGenerator<Question> {
+  if (answers.etcdSource !== 'download' && answers.etcdSource !== 'file') return;
+  yield processorQuestion(isUnattended);
+  const { etcd, architecture } = installersFromAnswers(answers) ?? {};
+  if (etcd === undefined) return;
+  const { upkeep, portal, ...withoutQuorate } = planFromAnswers(answers).plan;
+  const failure = await checks.installerRelease(withoutQuorate, { etcd, architecture });
+  if (failure !== undefined) yield failureQuestion(etcdFailureId, failure, [otherEtcdSource]);
+}
+
+const otherNodeSource: Choice = {
+  ...reopening('nodeSource', 'Get Node.js in another way'),
+  reopens: ['nodeSource', 'nodeFile', 'program'],
+};
+
+function nodeCorrections({ engine, hostBackups, nodeSource }: Answers): readonly Choice[] {
+  // etcd needs Node.js only for the backups.
+  const ofBackups = engine === 'etcd' && hostBackups === true ? [reopening('hostBackups', 'Change the backups')] : [];
+  return nodeSource === undefined ? [] : [otherNodeSource, ...ofBackups];
 }
 
 /** Asks what the installers contain, and fetches that. If it is unavailable, asks how to continue. */
@@ -124,14 +146,13 @@ export async function* installerQuestions(
   yield { kind: 'yes-no', id: 'installers', message, default: !isUnattended, assumed: true };
   if (answers.engine === 'etcd') yield* etcdQuestions(answers, isUnattended);
   if (answers.installers !== true || answers.etcdSource === noInstallers) return;
+  yield* etcdCheck(answers, environment);
+  if (answers[etcdFailureId] !== undefined) return;
   if (asksForBackups(answers)) yield backupsQuestion;
   const { plan } = planFromAnswers(answers);
-  const containsEtcd = answers.etcdSource !== undefined && plannedEtcdPath(plan) === undefined;
   // A script's options are never dropped: the check below rejects those that have no effect.
-  const needsNode = isUnattended || installsQuorate(plan);
-  if (needsNode || containsEtcd) yield processorQuestion(isUnattended);
-  if (needsNode) yield* nodeQuestions(answers, environment);
+  if (isUnattended || installsQuorate(plan)) yield* nodeQuestions(answers, environment);
   const release = installersFromAnswers(answers);
   const failure = release && (await checks.installerRelease(plan, release));
-  if (failure !== undefined) yield failureQuestion(answers, failure);
+  if (failure !== undefined) yield failureQuestion(nodeFailureId, failure, nodeCorrections(answers));
 }

@@ -11,6 +11,7 @@ import { servesKubernetes, withRootClient, withSharedRoot } from '../../client/c
 import { responseTimeoutMs } from '../../client/health.js';
 import { outdatedControlPlaneHosts } from '../../dir/control-plane.js';
 import { signingKeyFingerprint } from '../../dir/dir-copy.js';
+import { recordSighting } from '../../dir/has-run.js';
 import { kitsFolder, pkiFolder } from '../../dir/layout.js';
 import { readRotationStage, rotationReplacesKeys } from '../../dir/rotation-stage.js';
 import { silentReporter } from '../../dir/session.js';
@@ -40,7 +41,10 @@ import { isServing, type StatusReport } from './report.js';
 import { observeWaitingRequests } from './requests.js';
 import { observeServices, type ServiceStatus } from './services.js';
 
-/** Reads DIR and queries the members. It changes nothing, and neither prints nor prompts. */
+/**
+ * Reads DIR and queries the members. It neither prints nor prompts. Its only change is to record, once, that a
+ * files-only cluster has run.
+ */
 export const observeHealth = (workspace: Workspace, depth: HealthDepth): Promise<Health> =>
   withSharedRoot(workspace.dir, () => observe(workspace, depth));
 
@@ -114,7 +118,9 @@ interface Answers {
 async function askMembers(workspace: Workspace): Promise<Answers> {
   const { plan, dir, signal } = workspace;
   const live = await observeLiveMembers(workspace);
-  return { live, access: await readLiveAccess(reachablePlan(plan, live), dir, signal) };
+  const access = await readLiveAccess(reachablePlan(plan, live), dir, signal);
+  if ('facts' in access && access.authIsOn) await recordSighting(plan, dir);
+  return { live, access };
 }
 
 /** Leaves out members that so far exist only in the plan, because they have no certificates or ports to check. */

@@ -8,7 +8,7 @@ import { usersMissingFromPlan } from '../../../access/records/roster.js';
 import { describeWithdrawnAccess } from '../../../access/withdrawn.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
 import { withRootClient } from '../../../client/client.js';
-import { recordRun } from '../../../dir/has-run.js';
+import { recordSighting } from '../../../dir/has-run.js';
 import type { Session } from '../../../dir/session.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
@@ -82,8 +82,7 @@ async function applyAccessOfFiles(workspace: Workspace, { steps }: ApplyProgress
       `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with ${command('user list')}`,
     );
   const live = await readLiveAccess(plan, dir, signal, plan.access.users);
-  // The included store needs no `bootstrap`, so this may be the first command that sees it run.
-  if ('facts' in live && live.authIsOn) await recordRun(plan, dir);
+  if ('facts' in live && live.authIsOn) await recordSighting(plan, dir);
   for (const line of await setPasswords(plan, dir, live, signal)) report.say(line);
   return { isPortalOutdated: users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0) };
 }
