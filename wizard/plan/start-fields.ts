@@ -1,7 +1,7 @@
 // The fields of a plan that a rollback undoes on a host: those that only affect how a member is started.
 
 import { isDeepStrictEqual } from 'node:util';
-import { withValue } from './edit-text.js';
+import { withValue } from './yaml-edit.js';
 import { readYamlValue } from './yaml-text.js';
 
 const clusterFields = ['settings', 'cipherSuites', 'systemd', 'pod', 'image', 'etcdVersion', 'etcdPath'];

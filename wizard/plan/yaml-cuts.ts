@@ -12,10 +12,14 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml';
-import { readYaml } from './yaml-text.js';
+import { valueAt } from '../util/input.js';
+import { readYaml, readYamlValue } from './yaml-text.js';
 
 // Finds the places in a YAML text to change for setting a field, or adding or removing a list item, so that the rest
-// stays as it is.
+// stays as it is. The exported generators yield texts that the caller has to verify, the likeliest first.
+
+/** The names of fields and the indexes of list items that lead to a value. */
+export type Path = readonly (string | number)[];
 
 /** Replaces the text from `from` to `to`. */
 interface Cut {
@@ -25,7 +29,7 @@ interface Cut {
 }
 
 /** Applies all cuts. Their positions refer to the original text. */
-export const applyCuts = (text: string, cuts: readonly Cut[]): string =>
+const applyCuts = (text: string, cuts: readonly Cut[]): string =>
   cuts
     .toSorted((a, b) => b.from - a.from)
     .reduce((all, cut) => all.slice(0, cut.from) + cut.text + all.slice(cut.to), text);
@@ -55,7 +59,7 @@ function indentOf(text: string, node: Node): string | undefined {
  * Finds the end of each block list under a field of this name, and the prefix for a new item. Uses indentation alone,
  * because parsing a large text with positions is slow.
  */
-export function blockListEnds(text: string, field: string): readonly { readonly at: number; readonly dash: string }[] {
+function blockListEnds(text: string, field: string): readonly { readonly at: number; readonly dash: string }[] {
   const newline = newlineOf(text);
   return [...text.matchAll(new RegExp(`^ *["']?${field}["']? *:.*`, 'gm'))].flatMap(({ index, 0: heading }) => {
     const from = index + heading.length;
@@ -70,7 +74,7 @@ export function blockListEnds(text: string, field: string): readonly { readonly 
 }
 
 /** Adds an item to a flow sequence or map; undefined if it is empty or has another form. */
-export function appendFlowItem(text: string, items: YAMLSeq | YAMLMap | undefined, item: string): string | undefined {
+function appendFlowItem(text: string, items: YAMLSeq | YAMLMap | undefined, item: string): string | undefined {
   const last = items?.items.at(-1);
   const end = rangeOf(isPair(last) ? last.value : last)?.[1];
   if (items?.flow !== true || end === undefined) return undefined;
@@ -78,42 +82,85 @@ export function appendFlowItem(text: string, items: YAMLSeq | YAMLMap | undefine
   return `${text.slice(0, end)},${space}${item}${text.slice(end)}`;
 }
 
-/** Adds an item to a block sequence; undefined if it is empty or has another form. */
-export function appendBlockItem(text: string, items: YAMLSeq | undefined, item: string): string | undefined {
-  const last = rangeOf(items?.items.at(-1));
-  if (items === undefined || items.flow === true || last === undefined) return undefined;
-  const at = lineEnd(text, last);
-  return applyCuts(text, [{ from: at, to: at, text: `${newlineOf(text)}${indentOf(text, items)}- ${item}` }]);
-}
-
-/**
- * Turns `[]` into a block sequence with one item, so that each later item gets a line too; undefined for another node.
- */
-export function startBlockList(text: string, path: readonly string[], item: string): string | undefined {
+/** Turns `[]` into a block sequence, so that each later item gets a line too; undefined for another node. */
+function startBlockList(text: string, path: Path, items: readonly string[]): string | undefined {
   const { document } = readYaml(text);
   const map = document.getIn(path.slice(0, -1), true);
   const list = listAt(document, path);
   const range = rangeOf(list);
   if (!isMap(map) || map.flow === true || list?.items.length !== 0 || range === undefined) return undefined;
   const [from, to] = range;
-  if (indentOf(text, list) !== undefined) return applyCuts(text, [{ from, to, text: `- ${item}` }]);
+  const ownIndent = indentOf(text, list);
+  const dash = `${newlineOf(text)}${ownIndent ?? `${indentOf(text, map)}  `}- `;
+  if (ownIndent !== undefined) return applyCuts(text, [{ from, to, text: `- ${items.join(dash)}` }]);
   const end = lineEnd(text, range);
   return applyCuts(text, [
     { from: text.slice(0, from).trimEnd().length, to, text: '' },
-    { from: end, to: end, text: `${newlineOf(text)}${indentOf(text, map)}  - ${item}` },
+    { from: end, to: end, text: dash + items.join(dash) },
   ]);
 }
 
-/** Replaces a map in braces that has no comments; undefined for another node. */
-export function withFlowMap(text: string, path: readonly string[], value: unknown): string | undefined {
-  const map = readYaml(text).document.getIn(path, true);
-  const [from, to] = rangeOf(map) ?? [0, 0];
-  if (!isMap(map) || map.flow !== true || /\s#/.test(text.slice(from, to))) return undefined;
-  return applyCuts(text, [{ from, to, text: formatListItem(text, value) }]);
+/** Inserts items before the item at an index, or at the end; undefined if the list is empty. */
+function insertItems(text: string, list: YAMLSeq, at: number, items: readonly string[]): string | undefined {
+  const [before, next] = [rangeOf(list.items[at - 1]), rangeOf(list.items[at])];
+  const insert = (from: number, inserted: string): string => applyCuts(text, [{ from, to: from, text: inserted }]);
+  if (list.flow === true)
+    return next === undefined ? appendFlowItem(text, list, items.join(', ')) : insert(next[0], `${items.join(', ')}, `);
+  const dash = `${newlineOf(text)}${indentOf(text, list)}- `;
+  const from = before === undefined ? text.lastIndexOf(dash.trimEnd(), next?.[0]) : lineEnd(text, before);
+  return insert(from, dash + items.join(dash));
+}
+
+export function* insertionCuts(text: string, path: Path, at: number, added: readonly unknown[]): Generator<string> {
+  const items = added.map((item) => formatListItem(text, item));
+  // A list within an entry is not looked for by its name, because every entry may have one.
+  const isSection = path.every((step) => typeof step === 'string');
+  if (isSection && at === valueAt(readYamlValue(text), ...path, 'length'))
+    for (const end of blockListEnds(text, String(path.at(-1))))
+      yield text.slice(0, end.at) + end.dash + items.join(end.dash) + text.slice(end.at);
+  const list = listAt(readYaml(text).document, path);
+  if (list === undefined) return;
+  const areEntries = added.every((item) => item instanceof Object);
+  const inserted =
+    list.items.length > 0 ? insertItems(text, list, at, items) : areEntries && startBlockList(text, path, items);
+  if (inserted) yield inserted;
+}
+
+export function* removalCuts(text: string, path: Path, at: number): Generator<string> {
+  const { document } = readYaml(text);
+  const list = listAt(document, path);
+  const item = list?.items[at];
+  const cut = list && cutListItem(text, list, at);
+  if (cut === undefined || !isNode(item)) return;
+  const rest = applyCuts(text, [cut, ...relocateAnchors(text, document, item)]);
+  yield rest;
+  // A block sequence without items would be null.
+  yield* fieldCuts(rest, path, []);
+}
+
+/** The text of the value at a path, and its offset. The text is empty if there is no value. */
+function sourceAt(text: string, path: Path): readonly [source: string, from: number] {
+  const [from, to] = rangeOf(readYaml(text).document.getIn(path, true)) ?? [0, 0];
+  return [text.slice(from, to).trimEnd(), from];
+}
+
+export const isOnOneLine = (text: string, path: Path): boolean => !sourceAt(text, path)[0].includes('\n');
+
+/** Replaces a value that has no comments in it. */
+export function* replacementCuts(text: string, path: Path, value: unknown): Generator<string> {
+  const [old, from] = sourceAt(text, path);
+  if (old === '' || value === undefined || /\s#/.test(old)) return;
+  const to = from + old.length;
+  const line = formatListItem(text, value);
+  // A block collection begins below its field's name, and a flow collection should follow the name.
+  const above = text.slice(0, from).trimEnd();
+  if (above.endsWith(':') && text.slice(above.length, from).includes('\n'))
+    yield applyCuts(text, [{ from: above.length, to, text: ` ${line}` }]);
+  yield applyCuts(text, [{ from, to, text: line }]);
 }
 
 /** Removes an item; undefined if that would remove other text as well. */
-export function cutListItem(text: string, items: YAMLSeq, at: number): Cut | undefined {
+function cutListItem(text: string, items: YAMLSeq, at: number): Cut | undefined {
   const item = rangeOf(items.items[at]);
   const before = rangeOf(items.items[at - 1]);
   const list = rangeOf(items);
@@ -133,7 +180,7 @@ export function cutListItem(text: string, items: YAMLSeq, at: number): Cut | und
 
 /** Prints a value in one line. */
 export function toFlowYaml(value: unknown): string {
-  const line = new Document(value);
+  const line = new Document(value, { aliasDuplicateObjects: false });
   if (isCollection(line.contents)) line.contents.flow = true;
   // A line break in a string has to be escaped, or the value would take several lines.
   visit(line, {
@@ -145,36 +192,58 @@ export function toFlowYaml(value: unknown): string {
 }
 
 /** A value in one line; in JSON if the whole text is. */
-export const formatListItem = (text: string, value: unknown): string =>
+const formatListItem = (text: string, value: unknown): string =>
   text.trimStart().startsWith('{') ? JSON.stringify(value) : toFlowYaml(value);
 
-/** Sets a field, and adds those above it that are missing; undefined if there is no place for it. */
-export function withField(text: string, path: readonly string[], value: unknown): string | undefined {
-  const above = path.slice(0, -1);
-  const name = path.at(-1);
-  if (name === undefined) return undefined;
-  const map = readYaml(text).document.getIn(above, true);
-  if (!isMap(map) || map.items.length === 0) return withField(text, above, { [name]: value });
-  const line = formatListItem(text, value);
-  const pair = map.items.find(({ key }) => String(key) === name);
+/** Removes a field, with the comment on its line; undefined if it is the only one. */
+function cutField(text: string, map: YAMLMap, at: number): Cut | undefined {
+  const [before, pair, next] = [map.items[at - 1], map.items[at], map.items[at + 1]];
   const key = rangeOf(pair?.key);
-  const [from, to] = rangeOf(pair?.value) ?? [0, 0];
-  if (from < to) return applyCuts(text, [{ from, to, text: line }]);
-  if (key !== undefined && (map.flow === true || line === '[]')) {
+  const value = rangeOf(pair?.value) ?? key;
+  if (key === undefined || value === undefined) return undefined;
+  const lineStart = text.lastIndexOf('\n', key[0]) + 1;
+  const hasOwnLine = map.flow !== true && text.slice(lineStart, key[0]).trim() === '';
+  if (hasOwnLine) return { from: lineStart, to: lineEnd(text, value) + newlineOf(text).length, text: '' };
+  const [previousEnd, nextStart] = [rangeOf(before?.value)?.[1], rangeOf(next?.key)?.[0]];
+  if (previousEnd !== undefined) return { from: previousEnd, to: value[1], text: '' };
+  return nextStart === undefined ? undefined : { from: key[0], to: nextStart, text: '' };
+}
+
+/** Adds a field, or a value for a field that has none; undefined if there is no place for it. */
+function addField(text: string, map: YAMLMap, name: string, value: unknown): string | undefined {
+  const line = formatListItem(text, value);
+  const key = rangeOf(map.items.find((pair) => String(pair.key) === name)?.key);
+  if (key !== undefined && (map.flow === true || !(value instanceof Object) || line === '[]')) {
     const at = text.indexOf(':', key[1]) + 1;
     return applyCuts(text, [{ from: at, to: at, text: ` ${line}` }]);
   }
   if (map.flow === true) return appendFlowItem(text, map, `${formatListItem(text, name)}: ${line}`);
   const indent = /^ +(?=[^\s#])/m.exec(text)?.[0].length ?? 2;
-  const block = stringify({ [name]: value }, { indent, lineWidth: 0 }).trimEnd();
+  const block = stringify({ [name]: value }, { indent, lineWidth: 0, aliasDuplicateObjects: false }).trimEnd();
   const lines = block.split('\n').slice(key === undefined ? 0 : 1);
   const at = lineEnd(text, key ?? rangeOf(map) ?? [0, 0]);
   const start = newlineOf(text) + (indentOf(text, map) ?? '');
   return applyCuts(text, [{ from: at, to: at, text: start + lines.join(start) }]);
 }
 
+/** Adds or deletes a field. Yields nothing for a field that has a value already, which `replacementCuts` changes. */
+export function* fieldCuts(text: string, path: Path, value: unknown): Generator<string> {
+  const map = readYaml(text).document.getIn(path.slice(0, -1), true);
+  if (!isMap(map)) return;
+  const name = String(path.at(-1));
+  const at = map.items.findIndex(({ key }) => String(key) === name);
+  if (value === undefined) {
+    const cut = cutField(text, map, at);
+    if (cut !== undefined) yield applyCuts(text, [cut]);
+    return;
+  }
+  const [from, to] = rangeOf(map.items[at]?.value) ?? [0, 0];
+  const added = from < to ? undefined : addField(text, map, name, value);
+  if (added !== undefined) yield added;
+}
+
 /** Before an item with anchors is removed, moves each anchor and its value to the first alias that refers to it. */
-export function relocateAnchors(text: string, document: Document, item: Node): readonly Cut[] {
+function relocateAnchors(text: string, document: Document, item: Node): readonly Cut[] {
   const sources = new Map<string, string>();
   visit(item, (_, node) => {
     const range = rangeOf(node);
@@ -197,7 +266,7 @@ export function relocateAnchors(text: string, document: Document, item: Node): r
 }
 
 /** The list at a path; undefined if there is an alias or none. */
-export function listAt(document: Document, path: readonly string[]): YAMLSeq | undefined {
+function listAt(document: Document, path: Path): YAMLSeq | undefined {
   const found = document.getIn(path, true);
   return isSeq(found) && !isAlias(found) ? found : undefined;
 }

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { withValue } from '../../../wizard/plan/edit-text.js';
 import { parseAssignment } from '../../../wizard/plan/field-edits.js';
 import { applyTypedEdits } from '../../../wizard/plan/typed-edits.js';
+import { withValue } from '../../../wizard/plan/yaml-edit.js';
 import { readYamlValue } from '../../../wizard/plan/yaml-text.js';
 
 const plan = `version: 1
@@ -30,4 +30,10 @@ test("an assignment changes the plan's text, and keeps its comments", (t) => {
     t.regex(text, expected);
     t.regex(text, /# first.*# second.*# third/s);
   }
+});
+
+test('an entry is added and another one changed at once, and the other lines stay', (t) => {
+  const edits = ['members[2]={name: m3, host: e}', 'members[m2].host=f'].map(parseAssignment);
+  const text = withValue(plan, applyTypedEdits(readYamlValue(plan), edits));
+  t.is(text, `${plan.replace('host: d', 'host: f')}  - { name: m3, host: e }\n`);
 });

@@ -4,7 +4,6 @@ import { byName } from '../../access/desired/facts.js';
 import { draftPlan, noEdit, type PlanEdit, parseDirPlan } from '../../dir/plan-store.js';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
-import { withValue } from '../../plan/edit-text.js';
 import { type FieldEdit, parseAssignment, splitAssignments } from '../../plan/field-edits.js';
 import type { Plan } from '../../plan/plan.js';
 import {
@@ -14,6 +13,7 @@ import {
   resolveSshFile,
   sanEdit,
 } from '../../plan/typed-edits.js';
+import { withValue } from '../../plan/yaml-edit.js';
 import { readYamlValue } from '../../plan/yaml-text.js';
 import { allowTunnels } from '../../runtime/runtimes.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';

@@ -13,7 +13,7 @@ import { generatePassword, readPassword } from '../../dir/passwords.js';
 import type { PlanEdit } from '../../dir/plan-store.js';
 import { moveToRetired } from '../../dir/set-aside.js';
 import { WizardError } from '../../errors/errors.js';
-import { withLogin, withUser } from '../../plan/edit-text.js';
+import { withUser, withUserFields } from '../../plan/edit-text.js';
 import { kitUsersOf, type Plan, type User, usersOf } from '../../plan/plan.js';
 import { probeMembers } from '../../probes/members.js';
 import type { Verification } from '../../probes/verification.js';
@@ -49,7 +49,7 @@ function loginEdit(user: User, login: Login): PlanEdit {
   // The plan may have no entry for root, in which case one is added.
   return (text, { access }) =>
     access.users.some(({ name }) => name === user.name)
-      ? withLogin(text, user.name, login)
+      ? withUserFields(text, user.name, login)
       : withUser(text, { ...user, ...login });
 }
 

@@ -251,7 +251,7 @@ test('several users are added at once, each with a packed kit', async (t) => {
 test('a user who can not be taken out of the plan is not revoked either', async (t) => {
   const cluster = await appliedCluster(t);
   cluster.writePlan((text) => text.replace(/users: .*/, '<<: { $& }'));
-  t.regex((await cluster.run(['user', 'remove', 'app', '--yes'])).stderr, /can't remove app from the plan/);
+  t.regex((await cluster.run(['user', 'remove', 'app', '--yes'])).stderr, /can't change access\.users in the plan/);
   const { stdout } = await cluster.run(['cert', 'list', '--state', 'revoked', '--json']);
   t.deepEqual(JSON.parse(stdout).certificates, []);
 });

@@ -1,0 +1,127 @@
+// Changes a YAML text so that it has a wanted value. Only what differs is rewritten, so that the rest keeps its
+// comments and formatting. Each step is parsed and compared with its expected value before it is accepted.
+
+import { isDeepStrictEqual } from 'node:util';
+import { WizardError } from '../errors/errors.js';
+import { asRecord, valueAt } from '../util/input.js';
+import { fieldCuts, insertionCuts, isOnOneLine, type Path, removalCuts, replacementCuts } from './yaml-cuts.js';
+import { parseYaml, readYamlValue } from './yaml-text.js';
+
+/** Copies a value with another value at a path. Undefined deletes a field. */
+export function replaceAt(value: unknown, path: Path, replacement: unknown): unknown {
+  const [step, ...rest] = path;
+  if (step === undefined) return replacement;
+  const inner = replaceAt(valueAt(value, step), rest, replacement);
+  if (typeof step === 'number' && Array.isArray(value)) return value.with(step, inner);
+  const entries = Object.entries({ ...asRecord(value), [step]: inner });
+  return Object.fromEntries(entries.filter(([, each]) => each !== undefined));
+}
+
+/** One difference between two values. */
+type Step = { readonly path: Path } & (
+  | { readonly kind: 'set'; readonly value: unknown }
+  | { readonly kind: 'insert'; readonly at: number; readonly items: readonly unknown[] }
+  | { readonly kind: 'remove'; readonly at: number }
+);
+
+/** Identifies an item of a list: by its name if it has one, so that an edited entry is still the same entry. */
+const identityOf = (item: unknown): string => JSON.stringify(valueAt(item, 'name') ?? [item]);
+
+/** Returns the positions of the items that both lists have in the same order, and then the lists' lengths. */
+function matchItems(before: readonly unknown[], after: readonly unknown[]): readonly (readonly [number, number])[] {
+  const identities = before.map(identityOf);
+  const known = new Set(identities);
+  const matches: (readonly [number, number])[] = [];
+  let next = 0;
+  for (const [at, item] of after.entries()) {
+    const identity = identityOf(item);
+    const found = known.has(identity) ? identities.indexOf(identity, next) : -1;
+    if (found < 0) continue;
+    matches.push([found, at]);
+    next = found + 1;
+  }
+  return [...matches, [before.length, after.length]];
+}
+
+/**
+ * Between two matched items, old items are replaced by new ones. If there are as many of each, as after renaming an
+ * entry, they are edited in place. Items are inserted before others are removed, so that the list never loses its form
+ * by being empty.
+ */
+function listSteps(before: readonly unknown[], after: readonly unknown[], path: Path): readonly Step[] {
+  const steps: Step[] = [];
+  let [oldStart, start] = [0, 0];
+  for (const [oldEnd, end] of matchItems(before, after)) {
+    const [old, items] = [before.slice(oldStart, oldEnd), after.slice(start, end)];
+    if (old.length === items.length)
+      steps.push(...items.flatMap((item, at) => findSteps(old[at], item, [...path, start + at])));
+    else {
+      if (items.length > 0) steps.push({ kind: 'insert', path, at: start + old.length, items });
+      steps.push(...old.map((): Step => ({ kind: 'remove', path, at: start })));
+    }
+    steps.push(...findSteps(before[oldEnd], after[end], [...path, end]));
+    [oldStart, start] = [oldEnd + 1, end + 1];
+  }
+  return steps;
+}
+
+const isMap = (value: unknown): value is object => value instanceof Object && !Array.isArray(value);
+
+/** Returns the steps that turn one value into another, in order. Fields are added before others are deleted. */
+function findSteps(before: unknown, after: unknown, path: Path = []): readonly Step[] {
+  if (isDeepStrictEqual(before, after)) return [];
+  if (Array.isArray(before) && Array.isArray(after)) return listSteps(before, after, path);
+  if (!isMap(before) || !isMap(after)) return [{ kind: 'set', path, value: after }];
+  const [old, wanted] = [new Map(Object.entries(before)), new Map(Object.entries(after))];
+  return [...new Set([...wanted.keys(), ...old.keys()])].flatMap((field) =>
+    findSteps(old.get(field), wanted.get(field), [...path, field]),
+  );
+}
+
+function applyStep(value: unknown, step: Step): unknown {
+  if (step.kind === 'set') return replaceAt(value, step.path, step.value);
+  const list = valueAt(value, ...step.path) as readonly unknown[];
+  const items = step.kind === 'insert' ? list.toSpliced(step.at, 0, ...step.items) : list.toSpliced(step.at, 1);
+  return replaceAt(value, step.path, items);
+}
+
+/** Prints the whole document after a step. It keeps comments, but not their alignment. */
+function* reprinted(text: string, step: Step, expected: unknown): Generator<string> {
+  const document = parseYaml(text);
+  const isDeletion = step.kind === 'remove' || (step.kind === 'set' && step.value === undefined);
+  try {
+    if (isDeletion) document.deleteIn(step.kind === 'remove' ? [...step.path, step.at] : step.path);
+    else document.setIn(step.path, document.createNode(valueAt(expected, ...step.path), { flow: true }));
+    yield document.toString({ lineWidth: 0 });
+  } catch {
+    // The path leads through an alias, or an alias has lost its anchor.
+  }
+}
+
+/** Yields texts that may have the expected value, beginning with the smallest change. */
+function* candidates(text: string, step: Step, expected: unknown): Generator<string> {
+  const { path } = step;
+  if (step.kind === 'insert') yield* insertionCuts(text, path, step.at, step.items);
+  else if (step.kind === 'remove') yield* removalCuts(text, path, step.at);
+  else yield* fieldCuts(text, path, step.value);
+  yield* replacementCuts(text, path, valueAt(expected, ...path));
+  // An alias or an empty map has no place for a field. Replacing more than a line would reformat other entries.
+  const around = path.slice(0, -1);
+  if (isOnOneLine(text, around)) yield* replacementCuts(text, around, valueAt(expected, ...around));
+  yield* reprinted(text, step, expected);
+}
+
+function writeStep(text: string, step: Step): string {
+  const expected = applyStep(readYamlValue(text), step);
+  for (const candidate of candidates(text, step, expected))
+    if (isDeepStrictEqual(readYamlValue(candidate), expected)) return candidate;
+  const what = `can't change ${step.path.join('.')} in the plan: it shares YAML anchors, aliases or merge keys with other entries`;
+  throw new WizardError('answer-refused', what, { hint: 'edit quorate.yaml yourself, then run the command again' });
+}
+
+/**
+ * Returns the text with this value.
+ * @throws {@link WizardError} `answer-refused` if anchors, aliases or merge keys would change other values too.
+ */
+export const withValue = (text: string, wanted: unknown): string =>
+  findSteps(readYamlValue(text), wanted).reduce(writeStep, text);
