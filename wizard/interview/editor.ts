@@ -98,6 +98,8 @@ function groupEntries(editing: Editing, group: UserGroup): readonly Entry[] {
   return [...editing.state.answered.flatMap(entryOf).toSpliced(1, 0, permissions), deletion];
 }
 
+const maxLabelLength = 30;
+
 function userEntries(editing: Editing): readonly Entry[] {
   const groups = userGroups(editing.state.answers).map((group): Entry => {
     const names = group.names.join(', ');
@@ -111,8 +113,6 @@ function userEntries(editing: Editing): readonly Entry[] {
   });
   return [...groups, { label: 'Add users and roles', description: '', run: () => addUsers(editing) }];
 }
-
-const maxLabelLength = 30;
 
 /** The rows, each with the ids of its questions. The first row has all other questions. */
 const rows = {
@@ -134,7 +134,13 @@ function listedQuestions({ answered, answers }: InterviewState): readonly Questi
   return answered.filter(({ id }) => !ofGroup.test(id) && !isUnusedOption(id));
 }
 
-/** Describes a row in one line. The summary shows changed settings under "Changed", and has no row for the defaults. */
+/** What the rows are about that the summary may lack. It lists changed settings under "Changed". */
+const topics: Readonly<Record<string, string>> = {
+  Service: 'data folder, settings, limits',
+  Programs: 'where they come from',
+};
+
+/** Describes a row in one line. */
 function describeRow({ answers }: InterviewState, label: string, summary: readonly Fact[]): string {
   if (label === 'Users')
     return (
@@ -143,7 +149,7 @@ function describeRow({ answers }: InterviewState, label: string, summary: readon
         .join('; ') || 'only root'
     );
   const [, ...lines] = summary.find(([each]) => each === label) ?? [label];
-  return lines.join(', ') || (label === 'Programs' ? 'where they come from' : 'data folder, settings, limits');
+  return lines.join(', ') || (topics[label] ?? '');
 }
 
 /** Lets the user select a row of the summary, and change one of its answers. */

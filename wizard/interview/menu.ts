@@ -46,22 +46,23 @@ interface Overview {
   readonly plan: Plan;
   readonly stage: RotationStage;
   readonly problems: readonly DoctorFinding[];
-  readonly state: string;
 }
 
-async function observe(context: Context): Promise<Overview> {
+/** Checks the cluster, and prints its state and problems. */
+async function showState(context: Context): Promise<Overview> {
   const plan = await readPlan(context);
   context.terminal.progress(`checking ${plan.cluster.name}`);
   // A failed health check must not end the menu, which also offers the commands that repair a damaged folder.
   const health = await attempt(context, () => observeHealth(openWorkspace(context, plan), 'quick'));
-  if (health === undefined)
-    return { plan, stage: 'none', problems: [], state: `the state of ${plan.cluster.name} is unknown` };
-  return {
-    plan,
-    stage: health.rotation.stage,
-    problems: findProblems(health, context.now()),
-    state: stateLine(health),
-  };
+  if (health === undefined) {
+    context.terminal.heading(`the state of ${plan.cluster.name} is unknown`);
+    return { plan, stage: 'none', problems: [] };
+  }
+  const problems = findProblems(health, context.now());
+  context.terminal.heading(stateLine(health));
+  for (const line of problemLines(health, problems))
+    context.terminal.say(`  ${context.terminal.paint('yellow', '!')} ${line}`);
+  return { plan, stage: health.rotation.stage, problems };
 }
 
 function menuEntries(context: Context, form: Form, { plan, stage, problems }: Overview): readonly Entry[] {
@@ -95,10 +96,7 @@ function menuEntries(context: Context, form: Form, { plan, stage, problems }: Ov
 export async function runMenu(context: Context): Promise<ExitCode> {
   const { terminal } = context;
   for (;;) {
-    const overview = await observe(context);
-    terminal.heading(overview.state);
-    for (const line of problemLines(overview.problems, context.dir))
-      terminal.say(`  ${terminal.paint('yellow', '!')} ${line}`);
+    const overview = await showState(context);
     const result = await withForm(terminal, (form) => {
       const entries = menuEntries(context, form, overview);
       return runEntry(form, { id: 'task', message: 'What do you want to do?', entries }, false);

@@ -19,6 +19,7 @@ import { openWorkspace } from '../workspace.js';
 import { fetchInstallerRelease, withoutPlannedEtcd } from './checks.js';
 import { pointToApplicationKits } from './connection-settings.js';
 import { describeFolder } from './create.js';
+import { userTable } from './user-table.js';
 
 const labelsByExtension: Readonly<Record<string, string>> = {
   '.service': 'Unit',
@@ -106,6 +107,7 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
       ['Guide', terminal.path(guide)],
     ],
     notes,
+    table: userTable(context, plan),
   });
   terminal.resultForScripts(`cat ${quoteShellIfNeeded(guide)}`);
 }
@@ -116,7 +118,11 @@ export async function concludeWrittenFiles(context: Context, plan: Plan, written
   if (written.isNew) terminal.sayNow(describeFolder(context, true));
   pointToApplicationKits(context, plan);
   if (isFilesOnly(plan)) return concludeFilesOnly(context, plan, written);
-  printResult(terminal, { headline: headlineOf(context, plan, written), facts: mainFilesOf(context, plan) });
+  printResult(terminal, {
+    headline: headlineOf(context, plan, written),
+    facts: mainFilesOf(context, plan),
+    table: userTable(context, plan),
+  });
   const options = releaseWords(written.release ?? {});
   const { intro, lines } = runtimeFor(plan).texts.firstStart(terminal.resultPath(dir), options);
   terminal.say(`\n${intro}`);

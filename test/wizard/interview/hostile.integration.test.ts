@@ -106,18 +106,21 @@ for (const run of runModes.filter((mode) => mode !== 'external'))
     t.is(Object.getPrototypeOf({}), Object.prototype);
   });
 
+/** Answers that open the follow-up questions for prefixes and for a role's name. */
+const earlier = { role: 'root', access: 'read', userNames: 'ann bob', userAccess: 'read', userPrefixes1: '/a/' };
+
 test("the questions of the menu's tasks handle hostile answers safely", async (t) => {
   let refused = 0;
   for (const task of [
     ...taskGroups({ plan: defaultPlan, stage: 'none' }).flatMap(({ tasks }) => tasks),
     ...otherSetups,
   ])
-    for (const question of task.questions) {
+    for (const question of [...task.questions, ...(task.followUps?.(earlier) ?? [])]) {
       if (question.kind !== 'text') continue;
       for (const answer of hostile) {
         const finding = await question.check(answer.trim());
         if (finding === undefined) {
-          const words = task.command({ [question.id]: answer.trim(), role: 'root' });
+          const words = task.command({ ...earlier, [question.id]: answer.trim() });
           t.false(obeyed.test(words.join(' ')), whole(question, answer));
           continue;
         }

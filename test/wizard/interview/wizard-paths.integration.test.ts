@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
@@ -209,6 +209,15 @@ terminal.test("for files that are not installed yet, the menu's first entry writ
   pane.press('Enter');
   await choose(pane, 'Where do the servers get etcd', 'they have it');
   await pane.shows(/quorate deploy --script \S+members --dir.*wrote the installers/s);
+});
+
+terminal.test('after an interrupted init, the menu says that the set-up is unfinished', async (t) => {
+  const dir = await madeCluster(t, ['ann']);
+  rmSync(join(dir, 'users'), { recursive: true });
+  const pane = openPane(t, command(dir));
+  const screen = await pane.shows(/⏎ select/);
+  t.regex(screen, /the set-up of demo is unfinished.*\n\? What do you want to do/);
+  t.regex(screen, /apply the plan/);
 });
 
 terminal.test('on an existing cluster each task leads to a command, and back', async (t) => {

@@ -84,7 +84,7 @@ export const hasNumericLabels = ({ choices }: ChoiceQuestion): boolean =>
 /** An answer as it is shown to the user. */
 export function describeAnswer(question: Question, answer: Answer | undefined): string {
   if (question.kind === 'secret') return answer === '' ? 'generated' : 'as typed';
-  if (question.kind === 'yes-no') return answer === true ? 'yes' : 'no';
+  if (question.kind === 'yes-no') return answer === true ? 'Yes' : 'No';
   if (question.kind === 'text') return String(answer);
   return question.choices.find(({ value }) => value === answer)?.label ?? String(answer);
 }

@@ -34,21 +34,34 @@ const knownTasks: readonly MenuTask[] = [
 export const awaitsInstallers = (plan: Plan, problems: readonly DoctorFinding[]): boolean =>
   isFilesOnly(plan) && problems.some(({ code }) => code === 'not-deployed');
 
+const countResponding = ({ cluster }: Health): number =>
+  ifReadable(cluster)?.report.members.filter(({ state }) => state !== 'unreachable').length ?? 0;
+
+/** Whether files are missing for a cluster that has never run, as after Ctrl-C during `init`. */
+function isSetupUnfinished(health: Health): boolean {
+  const lacksFiles = ifReadable(health.files)?.steps.some(({ action }) => action === 'create') === true;
+  return lacksFiles && health.plan.cluster.run !== 'external' && !health.hasRun && countResponding(health) === 0;
+}
+
 export function stateLine(health: Health): string {
   const { plan, cluster } = health;
+  if (isSetupUnfinished(health))
+    return `the set-up of ${plan.cluster.name} is unfinished: not all files are written yet`;
   if (isNotInstalled(health)) return `${plan.cluster.name} is not installed yet`;
-  const { members = [], healthy = false } = ifReadable(cluster)?.report ?? {};
-  const responding = members.filter(({ state }) => state !== 'unreachable').length;
+  const { healthy = false } = ifReadable(cluster)?.report ?? {};
+  const responding = countResponding(health);
   const state = healthy ? 'is healthy' : responding === 0 ? 'does not respond' : 'is not healthy';
   return `${plan.cluster.name} ${state}: ${responding} of ${pluralize(plan.members.length, 'member')} up`;
 }
 
-/** One line for each kind of problem. */
-export const problemLines = (problems: readonly DoctorFinding[], dir: string): readonly string[] =>
-  groupFindings(problems, ({ code }) => code).map(([{ where, what }, ...others]) => {
-    const line = `${where.replace(dir + sep, '')}: ${what}`;
+/** Returns one line for each kind of problem. An unfinished set-up needs none: `stateLine` explains them all. */
+export function problemLines(health: Health, problems: readonly DoctorFinding[]): readonly string[] {
+  if (isSetupUnfinished(health)) return [];
+  return groupFindings(problems, ({ code }) => code).map(([{ where, what }, ...others]) => {
+    const line = `${where.replace(health.dir + sep, '')}: ${what}`;
     return others.length === 0 ? line : `${line} (and ${others.length} more)`;
   });
+}
 
 function taskFor(problem: DoctorFinding, stage: RotationStage): MenuTask | undefined {
   const { code, command } = problem;

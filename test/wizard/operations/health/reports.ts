@@ -90,7 +90,7 @@ export async function checkReports(
 
   const health = await observeSilently(t, cluster);
   const problems = findProblems(health, new Date());
-  t.regex(problemLines(problems, cluster.dir).join('\n'), text);
+  t.regex(problemLines(health, problems).join('\n'), text);
   const offered = suggestTasks(problems, health.rotation.stage).map(({ label }) => label);
   t.true(offered.includes(expected.task), `${code} in the menu: ${offered}`);
 }
