@@ -41,7 +41,10 @@ async function selectLocalMembers(
 ): Promise<readonly Member[]> {
   const members = selectMembersByName(plan, names);
   if (plan.cluster.run === 'local') return members;
-  throw usageError(`only members with run: local can be named`, await adviseInstead(wish, names, dir));
+  throw usageError(
+    `the members of ${plan.cluster.name} don't run on this machine`,
+    await adviseInstead(wish, names, dir),
+  );
 }
 
 /** Waits for Ctrl-C or a signal and then stops the members. Also returns once all members have exited. */

@@ -1,4 +1,4 @@
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { isFolder, pkcs12PasswordProblem, readBundle, readText } from '#pki';
 import { isNamespaceName, isSecretName } from '#templates';
 import {
@@ -53,7 +53,9 @@ export async function exportCertificate(context: Context, given: Options<'cert e
     });
   for (const path of paths) terminal.resultForScripts(path);
   const secret = files.some((file) => file.secret) ? '; it contains the private key, so keep it safe' : '';
-  terminal.done(`exported ${what} as ${format} to ${terminal.path(destination)}${secret}`);
+  const names = paths.map((path) => basename(path)).join(', ');
+  const place = destination === process.cwd() ? names : terminal.path(destination);
+  terminal.done(`exported ${what} as ${format} to ${place}${secret}`);
   if (single && out === undefined && !terminal.stdoutIsTerminal)
     terminal.hint('stdout has only the path; for the content, add --out -');
 }

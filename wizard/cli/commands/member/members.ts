@@ -79,8 +79,9 @@ export async function printNewEndpoints({ terminal, dir }: Context, plan: Plan):
       `the portal on ${plan.portal.member} needs them before users renew: ${runtimeFor(plan).texts.deliver(dir)}`,
     );
   (await kitRenewalHints(plan, dir, 'the new endpoints')).forEach(terminal.say);
-  if (applicationOf(plan) === 'patroni') terminal.say('etcd3.hosts has to be updated in every patroni.yml');
-  for (const step of sendKitsHint(kitUsersOf(plan))) terminal.next(step);
+  const ofPatroni = applicationOf(plan) === 'patroni' ? ['update etcd3.hosts in every patroni.yml'] : [];
+  const tasks = [...sendKitsHint(kitUsersOf(plan)), ...ofPatroni];
+  if (tasks.length > 0) terminal.next(tasks.join('; '));
 }
 
 /** A new host may accept the administrator's login, but not the timer's. */
