@@ -92,6 +92,7 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     }
     await t.throwsAsync(runTimer, { message: /signing key was replaced/ });
     await sendFingerprint(bob, ann);
+    await sendFingerprint(bob, bob);
     await runTimer();
 
     // A replacement host has neither the backups nor the state of its predecessor.

@@ -97,6 +97,19 @@ test('a forged, altered or truncated copy and a wrong key are refused', async (t
   t.false(existsSync(join(other, 'quorate.yaml')));
 });
 
+test("the key file's fingerprint replaces DIR's own signing key, which a former administrator has too", async (t) => {
+  const { folder, identity, keyFile, run } = await shared(t);
+  const colleague = join(temporaryFolder(t), 'colleague');
+  const pull = () => run(`pull --identity ${keyFile} --from ${folder}/backups`, colleague);
+  await pull();
+  await run('cert issue client leaver');
+  writeFileSync(keyFile, `${identity}\n# demo SHA256:${'A'.repeat(43)}\n`);
+  t.regex((await pull()).stderr, /no copy at .* has your fingerprint/);
+  t.notRegex((await run('cert list', colleague)).stdout, /leaver/);
+  writeFileSync(keyFile, identity);
+  t.regex((await pull()).stderr, /now has copy 2/, "without any, DIR's key is trusted");
+});
+
 test('a secret key in the plan is refused without being shown', async (t) => {
   const { folder, identity, run } = await shared(t);
   const path = join(folder, 'quorate.yaml');

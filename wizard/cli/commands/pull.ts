@@ -20,16 +20,18 @@ import { findPlan, readPlan } from './plan-file.js';
 
 /**
  * Returns the fingerprints of the keys that may sign a copy of DIR. These come from `--fingerprint`, or else from the
- * key file's comments and DIR's own signing key. Fails if there are none.
+ * key file's comments. DIR's own signing key counts only if neither names one, because it may be the replaced key that
+ * a former administrator still has. Fails if there are none.
  */
 async function trustedFingerprints(
   dir: string,
   typed: string | undefined,
   comments: string,
 ): Promise<readonly string[]> {
+  const named = (typed ?? comments).match(fingerprintPattern);
+  if (named !== null) return named;
   const own = typed === undefined ? await signingKeyFingerprint(dir) : undefined;
-  const found = [...((typed ?? comments).match(fingerprintPattern) ?? []), ...(own === undefined ? [] : [own])];
-  if (found.length > 0) return found;
+  if (own !== undefined) return [own];
   throw usageError(
     typed === undefined
       ? 'without a fingerprint, a forged copy would not be noticed'
