@@ -62,6 +62,16 @@ const findUnits: Advice = ({ cluster: { mode }, dir }) => {
   return [{ text: `this cluster does not run on systemd; ${manualPath('guide/files')} creates a new one that does` }];
 };
 
+const writeInstallers: Advice = ({ cluster: { mode } }) =>
+  ['systemd', 'static-pod', 'deployed'].includes(mode)
+    ? [step('to write an installer for each host', 'deploy --script FOLDER')]
+    : [
+        step(
+          'installers are for a cluster on servers; to create one, with another --dir',
+          'init HOST --files-only --installers',
+        ),
+      ];
+
 const loadKit: Advice = ({ dir, operands: [name = 'NAME'] }) => [
   { text: `to set the variables for etcdctl, load ${join(dir, kitFolder(name), `${name}.env`)} in your shell` },
 ];
@@ -95,7 +105,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['apply --for', withValue("to add the application's user and kit", 'user add NAME --for', '--for')],
   ['apply --ca-cert, apply --ca-key', replaceCa],
   ['apply --files-only', run('to stop using SSH for these hosts', 'apply --set cluster.filesOnly=true')],
-  ['apply --installers, apply --arch', run('to write an installer for each host', 'deploy --script FOLDER')],
+  ['apply --installers, apply --arch', writeInstallers],
   ['apply --name, apply --engine, apply --static-pods', moveData],
 
   // The user might guess a similar command that can't be undone.

@@ -40,7 +40,8 @@ function checkSuggestedCommand(t: ExecutionContext, mode: Mode, typed: string, w
   t.notThrows(() => parseOnly(words), `${typed}: ${line}`);
   if (destructiveCommand.test(line)) t.regex(typed, destructiveWish, line);
   if (/^(up|down)\b/.test(line)) t.is(mode, 'local', typed);
-  if (/^deploy\b/.test(line)) t.is(mode, 'deployed', typed);
+  if (/^deploy --script/.test(line)) t.regex(mode, /^(systemd|static-pod|deployed)$/, typed);
+  else if (/^deploy\b/.test(line)) t.is(mode, 'deployed', typed);
 }
 
 const withoutOptions = { value: () => undefined };
