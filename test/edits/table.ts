@@ -3,6 +3,7 @@ import { accessTopic } from './rows/access.js';
 import { authorityTopic } from './rows/authority.js';
 import { certificatesTopic } from './rows/certificates.js';
 import { clusterTopic } from './rows/cluster.js';
+import { etcdPathTopic } from './rows/etcd-path.js';
 import { hostsTopic } from './rows/hosts.js';
 import { membersTopic } from './rows/members.js';
 import { portalTopic } from './rows/portal.js';
@@ -19,4 +20,6 @@ export const topics: readonly Topic[] = [
   portalTopic,
   signInTopic,
   hostsTopic,
+  // Its position gives it the engine etcd on servers.
+  etcdPathTopic,
 ];

@@ -186,7 +186,7 @@ onServers.serial(`${engine}: the generated README alone installs, changes and re
     await runIn(laptop, guideFolder, withLocalEtcd(write));
   }
   await install(spare);
-  await runIn(laptop, guideFolder, /to promote it to a voter: (.*)/.exec(listed)?.[1]);
+  await runIn(laptop, guideFolder, /promote it to a voter: (.*)/.exec(listed)?.[1]);
   await untilHealthy();
   t.regex(await quorate('plan --live'), /member m1 +needs the new revocation list.*exit 2\n$/s);
 

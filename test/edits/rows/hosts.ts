@@ -1,22 +1,19 @@
 import assert from 'node:assert/strict';
-import { appendFile, cp, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { etcdPath } from '../../support/required-tools.js';
 import type { Cluster } from '../cluster.js';
 import { add, type Edit, remove, rename, reorder, set } from '../edit.js';
 import { request } from '../observe.js';
 import type { InEffect, Round, Topic } from '../row.js';
 
 const loginLog = '/tmp/logins';
-const ownEtcd = '/opt/etcd/bin/etcd';
 
-/** Gives the hosts an etcd, and makes sshd listen on a second port, accept a second key, and log each session. */
+/** Makes sshd listen on a second port, accept a second key, and log each session. */
 async function prepare(cluster: Cluster): Promise<void> {
   await cluster.shell(`ssh-keygen -q -t ecdsa -N '' -f ${cluster.file('key')}`);
   await writeFile(cluster.file('config'), 'SetEnv LC_CONFIG=second\nInclude /etc/ssh/ssh_config\n');
   for (const server of cluster.site.servers) {
     const { disk } = server;
-    await cp(etcdPath, join(disk, ownEtcd), { dereference: true });
     await appendFile(join(disk, 'home/admin/.ssh/authorized_keys'), await readFile(cluster.file('key.pub')));
     await appendFile(
       join(disk, 'etc/ssh/sshd_config'),
@@ -109,40 +106,11 @@ const controlPlaneFolder: Round = {
   ],
 };
 
-const runsEtcd = (expected: RegExp) => (cluster: Cluster) =>
-  cluster.atEveryMember(async ({ name }) =>
-    assert.match(await cluster.onHost(name, 'readlink /proc/$(systemctl show -P MainPID etcd)/exe'), expected),
-  );
-
-const etcdOfHosts: Round = {
-  rows: [
-    {
-      edits: [set('cluster.etcdPath', ownEtcd)],
-      only: 'etcd',
-      outcome: 'after a restart',
-      restarts: 'all',
-      check: runsEtcd(/^\/opt\/etcd\/bin\/etcd$/m),
-    },
-  ],
-};
-
-const etcdOfQuorate: Round = {
-  rows: [
-    {
-      edits: [set('cluster.etcdPath', undefined)],
-      only: 'etcd',
-      outcome: 'after a restart',
-      restarts: 'all',
-      check: runsEtcd(/^\/opt\/etcd\/3\./),
-    },
-  ],
-};
-
 export const hostsTopic: Topic = {
-  title: "SSH, the hosts' etcd and the control plane",
+  title: 'SSH and the control plane',
   only: 'servers',
   spareHosts: 1,
   prepare,
   initial: [],
-  rounds: [newControlPlane, controlPlaneHosts, controlPlaneFolder, etcdOfHosts, etcdOfQuorate, ssh],
+  rounds: [newControlPlane, controlPlaneHosts, controlPlaneFolder, ssh],
 };
