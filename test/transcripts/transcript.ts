@@ -28,6 +28,7 @@ export const withoutVariation = (text: string): string =>
   text
     .replace(/\d{8}T\d{6}Z|\d{4}-\d\d-\d\d(?:\s+\d\d:\d\d(?::\d\d)?\s+UTC)?/g, 'DATE')
     .replace(/\b\d+ KB\b/g, 'SIZE')
+    .replace(/(?<=for Linux on )\w+/g, 'CPU')
     .replace(/restarted m\d, m\d, m\d/g, 'restarted ALL')
     .replace(/(?<=\(revision )\d+/g, 'N')
     .replace(/(?<=sha256\/\/)[\w+/=]+|(?<=\/join\/)[\w#-]+/g, 'SECRET')

@@ -1,4 +1,5 @@
 // See README.md. QUORATE_UPDATE=1 rewrites the files.
+// Needs its own process: its programs run with a Node.js that can be copied into installers.
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -31,6 +32,10 @@ function openShell(t: ExecutionContext, folder: string): Pane {
   const script = [`cd ${folder}`, ...network, shell].join(' && ');
   return openPane(t, `unshare --net sh -c ${quoteShell(script)}`, { columns: 100, rows: 1000 });
 }
+
+/** These appear only if the tests run on an outdated Node.js. */
+const nodeWarnings =
+  /^warning: (?:this machine's Node\.js .*\n(?: {2}.*\n)*|continuing without Node\.js [\s\S]*?set\sNODEJS_ORG_MIRROR\n)/gm;
 
 const openQuestion = /(?:\((?:y\/N|Y\/n)\)|⏎ select)\s*$/;
 
@@ -65,7 +70,7 @@ for (const path of transcriptPaths)
       .replace(/^\$\s*$(?![\s\S])/m, '')
       .replaceAll(folder, '/home/you')
       .replace(/ +$/gm, '')
-      .replace(/^warning: this machine's Node\.js .*\n(?: {2}.*\n)*/gm, '');
+      .replace(nodeWarnings, '');
     const isSame = withoutVariation(shown) === withoutVariation(readFileSync(path, 'utf8'));
     if (process.env.QUORATE_UPDATE === '1' && !isSame) writeFileSync(path, shown);
     t.is(withoutVariation(shown), withoutVariation(readFileSync(path, 'utf8')));
