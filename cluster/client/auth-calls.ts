@@ -10,7 +10,7 @@ import { mayHaveEtcd34 } from './cluster-version.js';
 
 export interface AuthState {
   readonly enabled: boolean;
-  /** Only known if all members run etcd 3.5 or later, and only to root. */
+  /** Only known if all members run etcd 3.5 or later. Before etcd 3.7, and in the included store, only root gets it. */
   readonly revision?: AuthRevision;
 }
 
@@ -33,7 +33,7 @@ export class AuthClient {
   }
 
   /**
-   * Whether auth is enabled. Works for any user: since etcd 3.5 only root gets a response, but being refused also means
+   * Whether auth is enabled. Works for any user: etcd 3.5 and 3.6 respond only to root, but being refused also means
    * that it is enabled.
    *
    * etcd 3.4 lacks the call, and panics at the log entry that a member of 3.5 makes of it. So in a cluster with members
