@@ -1,6 +1,6 @@
 // The hosts' upkeep, run for local members. test/servers/lost-host.long.test.ts has booted hosts.
 
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { backupStampKey } from '../../../../wizard/client/backup-stamp.js';
@@ -33,6 +33,7 @@ async function hostOf(t: ExecutionContext, { at }: TestCluster, name: string, fo
     key: at('users/root/root.key'),
   };
   const installation = { ...found, client, upkeep: settings };
+  const errors: string[] = [];
   const runUpkeep = (hoursLater = 0): Promise<boolean> =>
     runHostUpkeep({
       installation,
@@ -40,9 +41,12 @@ async function hostOf(t: ExecutionContext, { at }: TestCluster, name: string, fo
       signal: AbortSignal.timeout(60_000),
       now: () => new Date(Date.now() + hoursLater * 3_600_000),
       did: () => {},
-      failed: (error) => t.log(error),
+      failed: (error) => {
+        t.log(error);
+        errors.push(String(error));
+      },
     });
-  return { name, folder, installation, runUpkeep };
+  return { name, folder, installation, errors, runUpkeep };
 }
 
 test('every host saves a backup, one uploads it, and status counts only those of hosts that are up', async (t) => {
@@ -83,6 +87,21 @@ test('every host saves a backup, one uploads it, and status counts only those of
   t.deepEqual(outcomes, { m1: 'confirmed', m2: 'confirmed', m3: 'unverified' });
   const onFirst = upkeep.backups.find(({ member }) => member === 'm1');
   t.is(onFirst?.path, join(backups.folder, backupsIn(backups.folder).sort().at(-1) ?? ''));
+});
+
+test('a host reports an unreadable certificate, and still saves its backup', async (t) => {
+  const { cluster, done } = await prepared(t, {});
+  await done('up -d');
+  for (const file of ['peer.crt', 'server.crt']) {
+    const host = await hostOf(t, cluster, 'm1', temporaryFolder(t));
+    const path = join(host.installation.folder, file);
+    const intact = readFileSync(path);
+    writeFileSync(path, '');
+    t.false(await host.runUpkeep(), file);
+    t.true(host.errors.join().includes(path), file);
+    t.is(backupsIn(host.folder).length, 1, file);
+    writeFileSync(path, intact);
+  }
 });
 
 test("a backup of a removed cluster with the same name is marked and never chosen, unlike the cluster's own", async (t) => {

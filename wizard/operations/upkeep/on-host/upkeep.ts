@@ -216,13 +216,15 @@ async function publishReport(
 
 /**
  * Checks the expiry of the host's certificates and its CA.
- * @returns The certificates by name, including `ca`.
+ * @returns The readable certificates by name, including `ca`.
  */
 async function checkCertificates(run: HostRun): Promise<ReadonlyMap<string, Certificate>> {
   const { installation, now, attempt } = run;
   const certificates = new Map<string, Certificate>();
-  for (const [name, path] of Object.entries(certificatePaths(installation)))
-    certificates.set(name, await readCertificate(path));
+  for (const [name, path] of Object.entries(certificatePaths(installation))) {
+    const certificate = await attempt(readCertificate(path));
+    if (certificate !== undefined) certificates.set(name, certificate);
+  }
   await attempt(checkExpiry(certificates, now()));
   const ca = await attempt(readHostCa(installation));
   if (ca === undefined) return certificates;
