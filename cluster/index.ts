@@ -4,7 +4,7 @@ export { keyFromLatin1, keyToLatin1 } from './bytes.js';
 export type { AuthClient, AuthState } from './client/auth-calls.js';
 export type { CallOptions, ClientTls } from './client/channel.js';
 /** @internal */
-export { ChannelPool } from './client/channel.js';
+export { ChannelPool } from './client/channel-pool.js';
 export {
   type Answered,
   type ConnectOptions,

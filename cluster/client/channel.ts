@@ -9,7 +9,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { TimeoutError } from '../deadline.js';
-import { ClusterError } from '../errors.js';
+import { ClusterError, type ClusterErrorCode } from '../errors.js';
 import type { Method } from '../wire/method.js';
 import { type Endpoint, proxyForEndpoint } from './endpoint.js';
 import { fromGrpcError, noResponseError } from './failure.js';
@@ -78,16 +78,29 @@ export interface TransportOptions {
   readonly onCall?: (endpoint: string, method: string) => void;
 }
 
+const unansweredCodes: ReadonlySet<ClusterErrorCode> = new Set(['connection-failed', 'timeout', 'cancelled']);
+
 /** @internal Calls to one endpoint. Connects on the first call, and again after the connection is lost. */
 export class Channel {
   readonly endpoint: Endpoint;
   readonly #client: Client;
   readonly #onCall: TransportOptions['onCall'];
+  #hasUnansweredCall = false;
 
   constructor(endpoint: Endpoint, tls: ClientTls, { sockets, onCall }: TransportOptions = {}) {
     this.#onCall = onCall;
     this.endpoint = endpoint;
     this.#client = createClient(endpoint, tls, sockets?.get(endpoint.text));
+  }
+
+  /** Whether any call has ended without a response, which leaves the state of the connection unknown. */
+  get hasUnansweredCall(): boolean {
+    return this.#hasUnansweredCall;
+  }
+
+  #noteFailure(error: ClusterError): ClusterError {
+    if (unansweredCodes.has(error.code)) this.#hasUnansweredCall = true;
+    return error;
   }
 
   /** @throws {@link ClusterError} */
@@ -111,8 +124,8 @@ export class Channel {
         { deadline: Date.now() + timeoutMs },
         (error, response) => {
           signal?.removeEventListener('abort', abort);
-          if (signal?.aborted) return reject(brokenOff(this.endpoint, signal));
-          if (error !== null) return reject(fromGrpcError(error, this.endpoint, timeoutMs));
+          if (signal?.aborted) return reject(this.#noteFailure(brokenOff(this.endpoint, signal)));
+          if (error !== null) return reject(this.#noteFailure(fromGrpcError(error, this.endpoint, timeoutMs)));
           resolve(response as Response);
         },
       );
@@ -159,9 +172,9 @@ export class Channel {
         yield next.value;
       }
     } catch (error) {
-      if (signal?.aborted) throw brokenOff(this.endpoint, signal);
-      if (late) throw silent(this.endpoint, timeoutMs);
-      throw isServiceError(error) ? fromGrpcError(error, this.endpoint, timeoutMs) : error;
+      if (signal?.aborted) throw this.#noteFailure(brokenOff(this.endpoint, signal));
+      if (late) throw this.#noteFailure(silent(this.endpoint, timeoutMs));
+      throw isServiceError(error) ? this.#noteFailure(fromGrpcError(error, this.endpoint, timeoutMs)) : error;
     } finally {
       signal?.removeEventListener('abort', abort);
       call.cancel();
@@ -179,23 +192,6 @@ export class Channel {
 
   close(): void {
     this.#client.close();
-  }
-}
-
-/** @internal One connection to each endpoint, for clients that have the same certificates. */
-export class ChannelPool {
-  readonly #channels = new Map<string, Channel>();
-
-  get(endpoint: Endpoint, tls: ClientTls, options: TransportOptions): Channel {
-    const key = `${endpoint.text} ${options.sockets?.get(endpoint.text)}`;
-    const channel = this.#channels.get(key) ?? new Channel(endpoint, tls, options);
-    this.#channels.set(key, channel);
-    return channel;
-  }
-
-  close(): void {
-    for (const channel of this.#channels.values()) channel.close();
-    this.#channels.clear();
   }
 }
 

@@ -24,7 +24,8 @@ import { deleteRangeToProto, putToProto, rangeToProto, txnToProto } from '../wir
 import { deleteRangeResultOf, headerOf, putResultOf, rangeResultOf, txnResultOf } from '../wire/responses.js';
 import { clusterMethods, healthMethods, kvMethods, leaseMethods, maintenanceMethods } from '../wire/services.js';
 import { AuthClient } from './auth-calls.js';
-import type { CallOptions, ChannelPool, ClientTls, TransportOptions } from './channel.js';
+import type { CallOptions, ClientTls, TransportOptions } from './channel.js';
+import type { ChannelPool } from './channel-pool.js';
 import { FailoverCaller, type Login } from './cluster-calls.js';
 import { watch } from './watch.js';
 

@@ -1,7 +1,8 @@
 import { ClusterError, type ClusterErrorCode } from '../errors.js';
 import type { Method } from '../wire/method.js';
 import { authMethods } from '../wire/services.js';
-import { type CallOptions, Channel, type ChannelPool, type ClientTls, type TransportOptions } from './channel.js';
+import type { CallOptions, Channel, ClientTls, TransportOptions } from './channel.js';
+import { type ChannelPool, type HeldChannel, ownChannel } from './channel-pool.js';
 import { parseEndpoint } from './endpoint.js';
 
 /** Whether the request may be sent twice. */
@@ -62,7 +63,7 @@ export class FailoverCaller {
   login: Login | undefined;
   #signingIn: Promise<void> | undefined;
   readonly #channels: readonly Channel[];
-  readonly #ownsChannels: boolean;
+  readonly #held: readonly HeldChannel[];
   #preferred = 0;
 
   /** @throws {@link ClusterError} `invalid-argument` for an invalid endpoint, or when there is none */
@@ -75,10 +76,10 @@ export class FailoverCaller {
   ) {
     if (endpoints.length === 0) throw new ClusterError('invalid-argument', 'no endpoints specified');
     this.token = token;
-    this.#ownsChannels = pool === undefined;
-    this.#channels = endpoints
+    this.#held = endpoints
       .map((text) => parseEndpoint(text, tls !== undefined))
-      .map((endpoint) => pool?.get(endpoint, tls ?? {}, transport) ?? new Channel(endpoint, tls ?? {}, transport));
+      .map((endpoint) => pool?.acquire(endpoint, tls ?? {}, transport) ?? ownChannel(endpoint, tls ?? {}, transport));
+    this.#channels = this.#held.map(({ channel }) => channel);
   }
 
   get endpoints(): readonly string[] {
@@ -171,7 +172,7 @@ export class FailoverCaller {
   }
 
   close(): void {
-    if (this.#ownsChannels) for (const channel of this.#channels) channel.close();
+    for (const held of this.#held) held.release();
   }
 
   #channelAt(endpoint: string): Channel {

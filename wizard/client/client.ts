@@ -1,4 +1,3 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { join } from 'node:path';
 import { ChannelPool, type ClientTls, ClusterError, connectionFailuresOf, EtcdClient } from '#cluster';
 import { type ClientFiles, readClientFiles } from '#pki';
@@ -13,7 +12,7 @@ import { apiServerUser } from '../plan/applications.js';
 import type { Member } from '../plan/plan.js';
 import { clientUrl, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { currentTransport } from './transport.js';
+import { commandChannels, currentTransport } from './transport.js';
 
 function readTls(dir: string, files: AdminFiles): Promise<ClientFiles> {
   const inDir = (path: string | undefined): string | undefined => path && join(dir, path);
@@ -35,48 +34,32 @@ async function loginOf(user: string, dir: string) {
   return password === undefined ? undefined : { user, password, outranksCertificate: false };
 }
 
-/** A user's client kit in DIR, for several connections. */
+export interface ConnectionChoice {
+  /** Opens new connections instead of reusing the command's, to test whether the members admit a client now. */
+  readonly isNew?: boolean;
+}
+
+/** A user's client kit in DIR, for several clients. */
 export interface LoadedKit {
   readonly tls: ClientFiles;
-  connect(members: readonly Member[]): Promise<EtcdClient>;
-}
-
-async function readKit(user: string, dir: string, pool?: ChannelPool): Promise<LoadedKit> {
-  const tls = user === rootUserAndRole ? await readAdminTls(dir) : await readTls(dir, kitFiles(user));
-  const login = await loginOf(user, dir);
-  return {
-    tls,
-    async connect(members) {
-      const client = await connectToMembers(members, tls, pool);
-      client.useLogin(login);
-      return client;
-    },
-  };
-}
-
-const sharedRoot = new AsyncLocalStorage<{ readonly dir: string; readonly kit: () => Promise<LoadedKit> }>();
-
-/**
- * During `work`, root's kit is read once, and its clients share one connection to each member. Only for work that
- * changes no certificate and restarts no member.
- */
-export async function withSharedRoot<Result>(dir: string, work: () => Promise<Result>): Promise<Result> {
-  const pool = new ChannelPool();
-  let loaded: Promise<LoadedKit> | undefined;
-  const kit = (): Promise<LoadedKit> => {
-    loaded ??= readKit(rootUserAndRole, dir, pool);
-    return loaded;
-  };
-  return sharedRoot.run({ dir, kit }, work).finally(() => pool.close());
+  connect(members: readonly Member[], choice?: ConnectionChoice): Promise<EtcdClient>;
 }
 
 /**
  * The kit's password is used if its certificate does not sign in.
  * @throws {@link PkiError}
  */
-export function loadKit(user: string, dir: string): Promise<LoadedKit> {
-  const shared = sharedRoot.getStore();
-  return user === rootUserAndRole && shared?.dir === dir ? shared.kit() : readKit(user, dir);
+export async function loadKit(user: string, dir: string): Promise<LoadedKit> {
+  const tls = user === rootUserAndRole ? await readAdminTls(dir) : await readTls(dir, kitFiles(user));
+  const login = await loginOf(user, dir);
+  return {
+    tls,
+    async connect(members, choice) {
+      const client = await connectToMembers(members, tls, choice);
+      client.useLogin(login);
+      return client;
+    },
+  };
 }
 
 /**
@@ -86,11 +69,11 @@ export function loadKit(user: string, dir: string): Promise<LoadedKit> {
 export const connectAs = async (user: string, plan: Plan, dir: string): Promise<EtcdClient> =>
   (await loadKit(user, dir)).connect(plan.members);
 
-/** Connects using the running command's transport, which may be a tunnel. */
+/** Creates a client that uses the running command's transport: its tunnels, and its open connections. */
 export async function connectToMembers(
   members: readonly Member[],
   tls: ClientTls,
-  pool?: ChannelPool,
+  { isNew = false }: ConnectionChoice = {},
 ): Promise<EtcdClient> {
   const { socketFor, debug } = currentTransport();
   const sockets = new Map<string, string>();
@@ -99,6 +82,7 @@ export async function connectToMembers(
     if (socket !== undefined) sockets.set(clientUrl(member), socket);
   });
   const endpoints = [...new Set(members.map(clientUrl))];
+  const pool = isNew ? undefined : commandChannels(() => new ChannelPool());
   return EtcdClient.connectIn(pool, {
     endpoints,
     tls,

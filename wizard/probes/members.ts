@@ -67,7 +67,7 @@ export async function withNewConnection<Result>(
   tls: ClientTls,
   work: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> {
-  const client = await connectToMembers([member], tls);
+  const client = await connectToMembers([member], tls, { isNew: true });
   return work(client).finally(() => client.close());
 }
 

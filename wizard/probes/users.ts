@@ -68,7 +68,7 @@ export function kitProbe(dir: string, name: string): Probe {
       const { connect } = await kit;
       const signIn = { name, what: `the kit of ${name}`, hint: doctor };
       const attempt = async (): Promise<Outcome> => {
-        const client = await connect([at.member]);
+        const client = await connect([at.member], { isNew: true });
         return trySignIn(client, at, signIn).finally(() => client.close());
       };
       const outcome = orRejection(await unlessRejected(at, attempt), signIn);

@@ -7,6 +7,7 @@ import { withRootClient } from '../client/client.js';
 import { notHealthyError, pollHealth, verifyRestoredRevision } from '../client/health.js';
 import { withAdvancingLog } from '../client/idle-log.js';
 import { promoteLearner, updatePeerUrls } from '../client/membership.js';
+import { dropConnections } from '../client/transport.js';
 import { restoredFolder } from '../dir/layout.js';
 import { readRestoreRecord } from '../dir/restore-record.js';
 import { waitOptions } from '../dir/session.js';
@@ -74,7 +75,7 @@ export class RolloutExecutor {
       // A release that fails its test leaves the hosts as they were.
       if (phase[0]?.kind !== 'stage-release') await this.#begin();
       report.progress(progressText(phase));
-      await this.#runPhase(phase);
+      await this.#runPhase(phase).finally(dropConnections);
       this.done.push(...phase);
     }
     await this.#begin();

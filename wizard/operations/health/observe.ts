@@ -7,7 +7,7 @@ import { needsCaImport } from '../../artifacts/missing-ca.js';
 import type { InventoryEntry } from '../../certificates/due.js';
 import { collectInventory } from '../../certificates/inventory/inventory.js';
 import { savedBackups } from '../../client/backup-files.js';
-import { servesKubernetes, withRootClient, withSharedRoot } from '../../client/client.js';
+import { servesKubernetes, withRootClient } from '../../client/client.js';
 import { responseTimeoutMs } from '../../client/health.js';
 import { outdatedControlPlaneHosts } from '../../dir/control-plane.js';
 import { signingKeyFingerprint } from '../../dir/dir-copy.js';
@@ -45,10 +45,7 @@ import { observeServices, type ServiceStatus } from './services.js';
  * Reads DIR and queries the members. It neither prints nor prompts. Its only change is to record, once, that a
  * files-only cluster has run.
  */
-export const observeHealth = (workspace: Workspace, depth: HealthDepth): Promise<Health> =>
-  withSharedRoot(workspace.dir, () => observe(workspace, depth));
-
-async function observe(given: Workspace, depth: HealthDepth): Promise<Health> {
+export async function observeHealth(given: Workspace, depth: HealthDepth): Promise<Health> {
   // Use a silent reporter, or logins to hosts would print their progress.
   const workspace: Workspace = { ...given, report: silentReporter };
   const { plan, dir, now, runtime, signal } = workspace;

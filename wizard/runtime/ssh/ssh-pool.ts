@@ -6,7 +6,7 @@ import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { withTransport } from '../../client/transport.js';
+import { dropConnections, withTransport } from '../../client/transport.js';
 import { PortForwards } from '../kubectl/port-forwards.js';
 import { type ConnectionOptions, HostConnection } from './connection.js';
 import { SshPrompts } from './prompts.js';
@@ -61,6 +61,7 @@ export class SshPool {
   reset(): void {
     this.#connections.clear();
     this.tunnels.reset();
+    dropConnections();
   }
 
   /** Whether this command has used SSH. */
