@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ClusterError, type EtcdClient } from '#cluster';
+import type { ClusterError, EtcdClient } from '#cluster';
 import { runFolder } from '../dir/layout.js';
 import type { Session } from '../dir/session.js';
 import { WizardError } from '../errors/errors.js';
 import type { Member } from '../plan/plan.js';
 import { clientUrl } from '../plan/plan.js';
+import { hasResponded, requestStatus, serves } from './survey.js';
 import { currentTransport, tryConnect } from './transport.js';
 
 export const healthPollIntervalMs = 15;
@@ -23,7 +24,7 @@ export async function acceptsConnections(
 }
 
 /** Transient errors of a starting member. */
-const passing = new Set<ClusterError['code']>([
+const transientCodes = new Set<ClusterError['code']>([
   'connection-failed',
   'no-leader',
   'leader-changed',
@@ -43,13 +44,10 @@ export async function checkHealth(
 ): Promise<string | undefined> {
   const endpoint = clientUrl(member);
   if (!(await acceptsConnections(member))) return `no response from ${endpoint} yet`;
-  try {
-    const { leader } = await client.status(endpoint, { signal, timeoutMs: responseTimeoutMs });
-    return leader === 0n ? 'no leader yet' : undefined;
-  } catch (error) {
-    if (error instanceof ClusterError && passing.has(error.code)) return error.message;
-    throw error;
-  }
+  const response = await requestStatus(client, endpoint, { signal });
+  if (hasResponded(response)) return serves(response) ? undefined : 'no leader yet';
+  if (transientCodes.has(response.error.code)) return response.error.message;
+  throw response.error;
 }
 
 /**

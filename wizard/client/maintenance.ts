@@ -1,48 +1,15 @@
 // Frees space in a running cluster.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { ClusterError, type EtcdClient, type MemberStatus, revision } from '#cluster';
+import { ClusterError, type EtcdClient, revision } from '#cluster';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { responseTimeoutMs } from './health.js';
+import { type EndpointStatus, isLeader, respondingMembers, serves } from './survey.js';
 
 /** A member copies its whole store: etcd needs about 10 s per GB on a slow disk. */
 const timeoutMs = 600_000;
 const healthyWithinMs = 15_000;
 const pollMs = 200;
-
-export interface EndpointStatus {
-  readonly endpoint: string;
-  readonly status: MemberStatus;
-}
-
-export interface StatusResults {
-  readonly responses: readonly (EndpointStatus & { readonly tookMs: number })[];
-  readonly failures: readonly { readonly endpoint: string; readonly cause: unknown }[];
-}
-
-/** Requests the status of all endpoints. */
-export async function requestStatuses(client: EtcdClient, signal: AbortSignal): Promise<StatusResults> {
-  const began = performance.now();
-  const results = await Promise.all(
-    client.endpoints.map((endpoint) =>
-      client.status(endpoint, { signal, timeoutMs: responseTimeoutMs }).then(
-        (status) => ({ endpoint, status, tookMs: performance.now() - began }),
-        (cause: unknown) => ({ endpoint, cause }),
-      ),
-    ),
-  );
-  return { responses: results.filter((each) => 'status' in each), failures: results.filter((each) => 'cause' in each) };
-}
-
-/** The status of the endpoints that answer. */
-export async function respondingMembers(client: EtcdClient, signal: AbortSignal): Promise<readonly EndpointStatus[]> {
-  const { responses } = await requestStatuses(client, signal);
-  signal.throwIfAborted();
-  return responses;
-}
-
-export const isLeader = ({ status }: EndpointStatus): boolean => status.leader === status.header.memberId;
 
 export const currentRevision = async (client: EtcdClient, signal: AbortSignal): Promise<number> =>
   (await client.range({ key: Uint8Array.of(0) }, { signal })).header.revision;
@@ -65,7 +32,7 @@ export async function compactTo(client: EtcdClient, at: number, signal: AbortSig
 async function waitForAll(client: EtcdClient, signal: AbortSignal): Promise<void> {
   const deadline = performance.now() + healthyWithinMs;
   for (;;) {
-    const serving = (await respondingMembers(client, signal)).filter(({ status }) => status.leader !== 0n);
+    const serving = (await respondingMembers(client, signal)).filter(serves);
     const missing = client.endpoints.filter((each) => !serving.some(({ endpoint }) => endpoint === each));
     if (missing.length === 0) return;
     if (performance.now() > deadline) {

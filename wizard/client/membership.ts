@@ -4,22 +4,13 @@ import { WizardError } from '../errors/errors.js';
 import { beginWork } from '../errors/work.js';
 import type { Member } from '../plan/plan.js';
 import { peerUrl, quorumSize } from '../plan/plan.js';
-import { successfulResults } from '../util/concurrent.js';
 import { pluralize } from '../util/format.js';
-import { responseTimeoutMs } from './health.js';
-
-/** The cluster's member at this address, also if it never started. */
-export const findMemberInfo = (members: readonly MemberInfo[], member: Member): MemberInfo | undefined =>
-  members.find(({ peerUrls }) => peerUrls.includes(peerUrl(member)));
+import { hasPeerUrlOf, listEntryOf, occupantOf } from './member-match.js';
+import { isLeader, respondingMembers } from './survey.js';
 
 /** The endpoint of the leader; undefined if there is none. */
-export async function findLeader(client: EtcdClient, signal: AbortSignal): Promise<string | undefined> {
-  const asked = client.endpoints.map(async (endpoint) => {
-    const { leader, header } = await client.status(endpoint, { signal, timeoutMs: responseTimeoutMs });
-    return leader === header.memberId ? endpoint : undefined;
-  });
-  return (await successfulResults(asked, signal)).find((endpoint) => endpoint !== undefined);
-}
+export const findLeader = async (client: EtcdClient, signal: AbortSignal): Promise<string | undefined> =>
+  (await respondingMembers(client, signal)).find(isLeader)?.endpoint;
 
 /**
  * Checks that the remaining members have a quorum without one of them.
@@ -35,8 +26,7 @@ export async function checkQuorumWithout(
   if (rest.length === 0)
     throw new WizardError('unhealthy', "can't remove the last voter", { hint: 'add another member first' });
   if (learner) return;
-  const asked = client.endpoints.map((endpoint) => client.status(endpoint, { signal, timeoutMs: responseTimeoutMs }));
-  const responding = (await successfulResults(asked, signal)).map(({ header }) => header.memberId);
+  const responding = (await respondingMembers(client, signal)).map(({ status }) => status.header.memberId);
   const healthy = rest.filter((each) => responding.includes(each.id)).length;
   const needed = quorumSize(rest.length);
   if (healthy >= needed) return;
@@ -105,12 +95,13 @@ export async function updatePeerUrls(
   options: RetryOptions,
 ): Promise<void> {
   const { signal, progress } = options;
-  const urls = new Map(members.map((member) => [member.name, peerUrl(member)]));
-  const outdated = async () =>
-    (await client.memberList({ signal })).flatMap(({ id, name, peerUrls }) => {
-      const url = urls.get(name);
-      return url === undefined || peerUrls.includes(url) ? [] : [{ id, name, url }];
+  const outdated = async () => {
+    const list = await client.memberList({ signal });
+    return members.flatMap((member) => {
+      const entry = listEntryOf(list, member);
+      return entry === undefined || hasPeerUrlOf(entry, member) ? [] : [{ ...entry, url: peerUrl(member) }];
     });
+  };
   const update = async (): Promise<void> => {
     for (const { id, name, url } of await outdated()) {
       progress(`updating the peer URL of ${name} to ${url}`);
@@ -118,15 +109,6 @@ export async function updatePeerUrls(
     }
   };
   await retryUntil(async () => (await outdated()).length === 0, update, options);
-}
-
-/**
- * Whether the member was added to the cluster and never ran. Initial members may have voted before the others know
- * their names.
- */
-export function isJoining(live: readonly MemberInfo[], member: Member): boolean {
-  const found = findMemberInfo(live, member);
-  return found?.name === '' && found.learner;
 }
 
 const promotionTimeoutMs = 120_000;
@@ -140,7 +122,7 @@ const promotionPollMs = 200;
  */
 export async function tryPromote(client: EtcdClient, member: Member, signal: AbortSignal): Promise<boolean> {
   try {
-    const live = findMemberInfo(await client.memberList({ signal }), member);
+    const live = occupantOf(await client.memberList({ signal }), member);
     if (live === undefined) throw new WizardError('unhealthy', `${member.name} is no longer a member of the cluster`);
     if (!live.learner) return true;
     const leader = await findLeader(client, signal);
@@ -182,7 +164,7 @@ export function addLearner(client: EtcdClient, member: Member, options: RetryOpt
   const { signal, progress } = options;
   progress(`adding ${member.name} as a learner`);
   return retryUntil(
-    async () => findMemberInfo(await client.memberList({ signal }), member) !== undefined,
+    async () => occupantOf(await client.memberList({ signal }), member) !== undefined,
     () => {
       beginWork();
       return client.memberAdd([peerUrl(member)], true, { signal });
@@ -196,7 +178,7 @@ export function addLearner(client: EtcdClient, member: Member, options: RetryOpt
  * @param live - may not list it yet
  */
 export function initialClusterFor(member: Member, live: readonly MemberInfo[]): string {
-  const others = live.filter((entry) => entry !== findMemberInfo(live, member));
+  const others = live.filter((entry) => entry !== occupantOf(live, member));
   const entries = others.flatMap(({ id, name, peerUrls }) =>
     peerUrls.map((url) => `${name || formatHexId(id)}=${url}`),
   );

@@ -1,9 +1,11 @@
 import { link, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { ClusterError, type EtcdClient } from '#cluster';
+import { ClusterError, connectionFailureOf, type EtcdClient } from '#cluster';
 import type { SnapshotStatus } from '#cluster/snapshots';
 import { isNonRegularFile, pathExists, privateMode, syncFolder } from '#pki';
 import { WizardError } from '../errors/errors.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import { hasResponded, requestStatus, serves, slowMemberTimeoutMs, surveyTimeoutMs } from './survey.js';
 
 interface SaveOptions {
   readonly client: EtcdClient;
@@ -135,22 +137,26 @@ export interface SnapshotSource {
   readonly hasLeader: boolean;
 }
 
+const isTimeout = (error: ClusterError): boolean =>
+  error.code === 'timeout' || connectionFailureOf(error) === 'timeout';
+
 /**
  * The most up-to-date member of those that have a leader, or of all that respond when none has one: then a snapshot is
  * needed most.
  * @throws {@link ClusterError} when none responds
  */
 export async function chooseSnapshotSource(client: EtcdClient, signal: AbortSignal): Promise<SnapshotSource> {
-  const asked = client.endpoints.map(async (endpoint) => ({
-    endpoint,
-    ...(await client.status(endpoint, { signal })),
-  }));
-  const answers = await Promise.allSettled(asked);
-  const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
-  const [best] = found
-    .filter(({ learner }) => !learner)
-    .map(({ endpoint, leader, appliedIndex }) => ({ endpoint, hasLeader: leader !== 0n, appliedIndex }))
+  const ask = (timeoutMs: number) =>
+    mapConcurrent(client.endpoints, (endpoint) => requestStatus(client, endpoint, { signal, timeoutMs }));
+  const first = await ask(surveyTimeoutMs);
+  // A backup should not fail because the members are busy.
+  const mayBeSlow = !first.some(hasResponded) && first.some((each) => 'error' in each && isTimeout(each.error));
+  const responses = mayBeSlow ? await ask(slowMemberTimeoutMs) : first;
+  const [best] = responses
+    .filter(hasResponded)
+    .filter(({ status }) => !status.learner)
+    .map((each) => ({ endpoint: each.endpoint, hasLeader: serves(each), appliedIndex: each.status.appliedIndex }))
     .sort((a, b) => Number(b.hasLeader) - Number(a.hasLeader) || b.appliedIndex - a.appliedIndex);
   if (best !== undefined) return best;
-  throw answers.find((answer) => answer.status === 'rejected')?.reason ?? new Error('no member was asked');
+  throw responses.find((each) => 'error' in each)?.error ?? new Error('no member was asked');
 }

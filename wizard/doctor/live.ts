@@ -3,6 +3,7 @@
 import { ClusterError, type EtcdClient, findEtcdctlProxy, withTimeout } from '#cluster';
 import { servesKubernetes } from '../client/client.js';
 import type { TlsCredentials } from '../client/pages.js';
+import { surveyTimeoutMs } from '../client/survey.js';
 import type { Session } from '../dir/session.js';
 import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
@@ -32,7 +33,8 @@ import {
 } from './members.js';
 import { diskFindings, hasRoom, missingMetricFindings, quotaFindings, scrapeMetrics } from './metrics.js';
 
-const timeoutMs = 4_000;
+/** Leaves time for the other requests after a member has not responded. */
+const timeoutMs = surveyTimeoutMs + 2_000;
 /** Users and roles are read one by one, and on etcd each read goes through Raft. */
 const accessTimeoutMs = 60_000;
 

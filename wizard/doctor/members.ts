@@ -7,13 +7,22 @@ import {
   type MemberInfo,
 } from '#cluster';
 import { quoteShellPrintable } from '#templates';
-import type { StatusResults } from '../client/maintenance.js';
-import { alarmKinds, requestStatuses } from '../client/maintenance.js';
+import { alarmKinds } from '../client/maintenance.js';
+import {
+  type EndpointStatus,
+  type FailedRequest,
+  hasResponded,
+  requestList,
+  requestStatus,
+  respondingMembers,
+  surveyTimeoutMs,
+} from '../client/survey.js';
 import { command } from '../errors/hints.js';
 import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
 import { quorumSize } from '../plan/plan.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import { quoteValue } from '../util/format.js';
 import { availabilityFindings } from './availability.js';
 import {
@@ -26,33 +35,40 @@ import {
 
 // Checks the status of members and the member list.
 
-const timeoutMs = 3_000;
+const hashTimeoutMs = 3_000;
 /** etcd's default election timeout. */
 const slowMs = 1_000;
 const maxLag = 5_000;
 const maxOthers = 16;
 
-export type MemberStatusResponse = StatusResults['responses'][number];
+export type MemberStatusResponse = EndpointStatus & { readonly tookMs: number };
 
-/** Repeats slow requests: the first also waits for its connection, and for the other checks in this process. */
-export async function measureStatuses(client: EtcdClient, signal: AbortSignal): Promise<StatusResults> {
-  const { responses, failures } = await requestStatuses(client, signal);
-  const repeat = (first: MemberStatusResponse): Promise<MemberStatusResponse> => {
+/**
+ * Requests the status at each endpoint, and measures how long it takes. A slow request is repeated, because the first
+ * also waits for its connection, and for the other checks in this process.
+ */
+export async function measureStatuses(
+  client: EtcdClient,
+  signal: AbortSignal,
+): Promise<{ readonly responses: readonly MemberStatusResponse[]; readonly failures: readonly FailedRequest[] }> {
+  const measure = async (endpoint: string, timeoutMs: number): Promise<MemberStatusResponse | FailedRequest> => {
     const began = performance.now();
-    return client.status(first.endpoint, { signal, timeoutMs: slowMs }).then(
-      () => ({ ...first, tookMs: performance.now() - began }),
-      () => first,
-    );
+    const response = await requestStatus(client, endpoint, { signal, timeoutMs });
+    return hasResponded(response) ? { ...response, tookMs: performance.now() - began } : response;
   };
-  const measured = await Promise.all(responses.map((each) => (each.tookMs > slowMs ? repeat(each) : each)));
-  return { responses: measured, failures };
+  const results = await mapConcurrent(client.endpoints, async (endpoint) => {
+    const first = await measure(endpoint, surveyTimeoutMs);
+    if (!hasResponded(first) || first.tookMs <= slowMs) return first;
+    const second = await measure(endpoint, slowMs);
+    return hasResponded(second) ? { ...first, tookMs: second.tookMs } : first;
+  });
+  return { responses: results.filter(hasResponded), failures: results.filter((each) => 'error' in each) };
 }
 
 /** A rejected request proves that the member is reachable: since etcd 3.5 the status needs a user, or the role root. */
-export function statusFailureFinding({ endpoint, cause }: StatusResults['failures'][number]): DoctorFinding {
-  if (cause instanceof ClusterError && isAuthError(cause))
-    return doctorWarningFinding('not-let-in', endpoint, reasonOf(cause), storeErrorHint(cause));
-  if (cause instanceof ClusterError && isHandshakeFailure(connectionFailureOf(cause))) {
+export function statusFailureFinding({ endpoint, error: cause }: FailedRequest): DoctorFinding {
+  if (isAuthError(cause)) return doctorWarningFinding('not-let-in', endpoint, reasonOf(cause), storeErrorHint(cause));
+  if (isHandshakeFailure(connectionFailureOf(cause))) {
     const hint = cause.hint ?? "check --cacert, --cert and --key; the reason is in the member's log";
     return doctorErrorFinding('handshake-failed', endpoint, String(cause.details.reason), hint);
   }
@@ -84,16 +100,16 @@ export async function otherEndpoints(
   client: Pick<EtcdClient, 'endpoints' | 'status' | 'memberList'>,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const asked = client.endpoints.map((endpoint) => client.status(endpoint, { signal, timeoutMs }));
-  const [listed, ...answers] = await Promise.allSettled([client.memberList({ signal, timeoutMs }), ...asked]);
-  signal.throwIfAborted();
-  const named = new Set(answers.flatMap((each) => (each.status === 'fulfilled' ? [each.value.header.memberId] : [])));
+  const [members = [], responses] = await Promise.all([
+    requestList(client, 'linearizable', { signal }),
+    respondingMembers(client, signal),
+  ]);
+  const named = new Set(responses.map(({ status }) => status.header.memberId));
   const isHere = client.endpoints.every((endpoint) => isLoopback(hostOf(endpoint)));
   // A client that uses TLS must not send its credentials to http:// URLs.
   const isPlain = client.endpoints.some((endpoint) => endpoint.startsWith('http:'));
   const isUsable = (url: string): boolean =>
     isValid(url) && (isPlain || url.startsWith('https:')) && (isHere || !isLoopback(hostOf(url)));
-  const members = listed.status === 'fulfilled' ? listed.value : [];
   const found = members.flatMap(({ id, clientUrls }) => {
     const url = clientUrls.find(isUsable);
     return url === undefined || named.has(id) || client.endpoints.includes(url) ? [] : [url];
@@ -286,7 +302,7 @@ export async function hashFindings(
   if (at === undefined || more.length === 0) return [];
   const asked = seen.map(async ({ endpoint }) => ({
     endpoint,
-    ...(await client.hashKeys(endpoint, at, { signal, timeoutMs })),
+    ...(await client.hashKeys(endpoint, at, { signal, timeoutMs: hashTimeoutMs })),
   }));
   const settled = await Promise.allSettled(asked);
   signal.throwIfAborted();

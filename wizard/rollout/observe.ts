@@ -1,13 +1,13 @@
 // Queries the running cluster for its members, their health, and the leader.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { ClusterError, type EtcdClient, type MemberInfo, type MemberStatus } from '#cluster';
-import { withRootClient } from '../client/client.js';
-import { acceptsConnections, responseTimeoutMs } from '../client/health.js';
-import { findMemberInfo, isJoining } from '../client/membership.js';
-import { advertisedAddresses } from '../client/unplanned-members.js';
-import { clientUrl, type Member, peerUrl, quorumSize } from '../plan/plan.js';
+import type { MemberInfo } from '#cluster';
+import { hasPeerUrlOf, matchMembers } from '../client/member-match.js';
+import { clusterListOf, type EndpointStatus, isLeader, serves, surveyMembers } from '../client/survey.js';
+import { surveyListedMember } from '../client/unplanned-members.js';
+import { type Member, quorumSize } from '../plan/plan.js';
 import type { MemberFacts } from '../runtime/driver.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import type { Workspace } from '../workspace.js';
 import type { ObservedMember, ObservedState } from './planner.js';
 
@@ -19,26 +19,6 @@ export interface Observation {
 
 const settleTimeoutMs = 30_000;
 const pollMs = 250;
-
-/** A `catch` handler that maps an unresponsive member to undefined. */
-export function unanswered(error: unknown): undefined {
-  if (error instanceof ClusterError && error.code !== 'cancelled') return undefined;
-  throw error;
-}
-
-/** Undefined unless it serves. */
-export async function servingStatus(
-  client: EtcdClient,
-  member: Member,
-  signal: AbortSignal,
-): Promise<MemberStatus | undefined> {
-  if (!(await acceptsConnections(member))) return undefined;
-  const status = await client.status(clientUrl(member), { signal, timeoutMs: responseTimeoutMs }).catch(unanswered);
-  return status?.leader === 0n ? undefined : status;
-}
-
-const isLeader = (status: MemberStatus | undefined): boolean =>
-  status !== undefined && status.leader === status.header.memberId;
 
 /** The plan's members as if none served, for a rollout that starts none. */
 export const offlineObservation = ({ plan }: Workspace, facts: readonly MemberFacts[]): Observation => ({
@@ -53,58 +33,50 @@ export const offlineObservation = ({ plan }: Workspace, facts: readonly MemberFa
   versions: [],
 });
 
+/**
+ * Whether the member was added to the cluster and never ran. Initial members may have voted before the others know
+ * their names.
+ */
+const isJoining = (entry: MemberInfo | undefined): boolean => entry?.name === '' && entry.learner;
+
+const describe = (name: string, entry: MemberInfo | undefined, response: EndpointStatus | undefined) => ({
+  name,
+  role: entry?.learner === true ? ('learner' as const) : ('voter' as const),
+  isServing: response !== undefined && serves(response),
+  isLeader: response !== undefined && isLeader(response),
+});
+
 /** @param addresses - the plan's members, with the addresses at which they run */
 export async function observeCluster(
   workspace: Workspace,
   addresses: readonly Member[],
   facts: readonly MemberFacts[],
 ): Promise<Observation> {
-  const { plan, dir, signal } = workspace;
-  const ask = (members: readonly Member[]) =>
-    withRootClient({ ...plan, members }, dir, (client) =>
-      Promise.all(members.map((member) => servingStatus(client, member, signal))),
-    );
-  const statuses = await ask(addresses);
-  // A learner does not list the members, and a member that was just removed has an old list.
-  const leaders = addresses.filter((_, at) => isLeader(statuses[at]));
-  const voters = leaders.length > 0 ? leaders : addresses.filter((_, at) => statuses[at]?.learner === false);
-  const live =
-    voters.length === 0
-      ? []
-      : ((await withRootClient({ ...plan, members: voters }, dir, (client) => client.memberList({ signal })).catch(
-          unanswered,
-        )) ?? []);
-  const entryOf = (member: Member) => findMemberInfo(live, member) ?? live.find(({ name }) => name === member.name);
-  const describe = (name: string, entry: MemberInfo | undefined, status: MemberStatus | undefined) => ({
-    name,
-    role: entry?.learner === true ? ('learner' as const) : ('voter' as const),
-    isServing: status !== undefined,
-    isLeader: isLeader(status),
-  });
+  const { plan } = workspace;
+  const responses = await surveyMembers(workspace, addresses, { list: 'linearizable' });
+  const serving = responses.filter(serves);
+  const list = clusterListOf(responses);
+  const { entries, unplanned } = matchMembers(plan.members, list ?? []);
   const isRestore = facts.some(({ hasRestoredData }) => hasRestoredData);
-  const planned = plan.members.map((member, at): ObservedMember => {
-    const entry = entryOf(member);
+  const planned = plan.members.map((member): ObservedMember => {
+    const entry = entries.get(member.name);
+    const atAddress = serving.find((each) => each.member.name === member.name);
     // A replaced member may briefly keep responding at the same address.
-    const status = entry === undefined || statuses[at]?.header.memberId === entry.id ? statuses[at] : undefined;
+    const response = entry === undefined || atAddress?.status.header.memberId === entry.id ? atAddress : undefined;
     return {
-      ...describe(member.name, entry, status),
-      ...(isJoining(live, member) && status === undefined && { role: 'joining' }),
-      ...(live.length > 0 && entry === undefined && !isRestore && { role: 'absent' }),
-      hasOtherPeerUrl: entry !== undefined && !entry.peerUrls.includes(peerUrl(member)),
+      ...describe(member.name, entry, response),
+      ...(isJoining(entry) && response === undefined && { role: 'joining' }),
+      ...(list !== undefined && entry === undefined && !isRestore && { role: 'absent' }),
+      hasOtherPeerUrl: entry !== undefined && !hasPeerUrlOf(entry, member),
       host: facts.find((each) => each.member === member)?.host,
     };
   });
   // Members that the plan lacks count for the quorum too. A restored cluster will not have them.
-  const unplanned = isRestore ? [] : live.filter((entry) => !plan.members.some((member) => entryOf(member) === entry));
-  const others = unplanned.map(async (entry): Promise<ObservedMember> => {
-    const members = advertisedAddresses(entry);
-    const status = members.length === 0 ? undefined : (await ask(members)).find((each) => each !== undefined);
-    return { ...describe(`#${entry.id}`, entry, status), hasOtherPeerUrl: false, host: undefined };
+  const others = await mapConcurrent(isRestore ? [] : unplanned, async (entry): Promise<ObservedMember> => {
+    const response = await surveyListedMember(workspace, entry);
+    return { ...describe(`#${entry.id}`, entry, response), hasOtherPeerUrl: false, host: undefined };
   });
-  return {
-    members: [...planned, ...(await Promise.all(others))],
-    versions: statuses.flatMap((status) => status?.version ?? []),
-  };
+  return { members: [...planned, ...others], versions: serving.map(({ status }) => status.version) };
 }
 
 /**

@@ -1,22 +1,18 @@
 // Finds out whether a cluster that seems to have no quorum may still serve its clients. Its members may only be slow
 // to respond to this machine, or a firewall may hide them.
 
-import { ClusterError, connectionFailuresOf } from '#cluster';
-import { withRootClient } from '../client/client.js';
+import { type ClusterError, connectionFailuresOf } from '#cluster';
 import { acceptsConnections } from '../client/health.js';
-import { clientUrl, type Member, quorumSize } from '../plan/plan.js';
+import { serves, slowMemberTimeoutMs, surveyMember } from '../client/survey.js';
+import { type Member, quorumSize } from '../plan/plan.js';
 import type { HostState } from '../runtime/driver.js';
 import { votersForRestart } from '../runtime/restart-quorum.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import type { Workspace } from '../workspace.js';
 import type { ObservedState } from './planner.js';
 
-/** How long a slow member may take. Ordinary status requests wait much less. */
-const maxResponseMs = 15_000;
-
 /** Whether a status request that failed in this way leaves open that the member serves other clients. */
-function isInconclusive({ engine }: Workspace, error: unknown): boolean {
-  if (!(error instanceof ClusterError) || error.code === 'cancelled') throw error;
+function isInconclusive({ engine }: Workspace, error: ClusterError): boolean {
   if (error.code === 'timeout') return true;
   // An etcd that waits for its first quorum accepts connections, but completes no TLS handshake. The included store
   // keeps its port closed until then, so its silence proves nothing.
@@ -28,16 +24,11 @@ function isInconclusive({ engine }: Workspace, error: unknown): boolean {
  * with an expired certificate.
  */
 async function mayBeServing(workspace: Workspace, member: Member, host: HostState | undefined): Promise<boolean> {
-  const { plan, dir, signal } = workspace;
   if (host?.isRunning === false || host?.isListening === false) return false;
   // A member that is being moved may listen at an address that its host has lost.
   if (!(await acceptsConnections(member))) return host?.isListening === true && !host.isMoved;
-  return withRootClient({ ...plan, members: [member] }, dir, (client) =>
-    client.status(clientUrl(member), { signal, timeoutMs: maxResponseMs }).then(
-      ({ leader }) => leader !== 0n,
-      (error: unknown) => isInconclusive(workspace, error),
-    ),
-  );
+  const response = await surveyMember(workspace, member, { timeoutMs: slowMemberTimeoutMs });
+  return 'error' in response ? isInconclusive(workspace, response.error) : serves(response);
 }
 
 /**

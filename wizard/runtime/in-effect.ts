@@ -3,7 +3,9 @@
 import { join } from 'node:path';
 import { listSubfolders } from '#pki';
 import { withRootClient } from '../client/client.js';
-import { acceptsConnections, responseTimeoutMs } from '../client/health.js';
+import { acceptsConnections } from '../client/health.js';
+import { listEntryOf } from '../client/member-match.js';
+import { requestList } from '../client/survey.js';
 import { membersFolder } from '../dir/layout.js';
 import { clientUrl, type Member, type Plan, peerUrl } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -75,9 +77,10 @@ async function withoutPendingMove(plan: Plan, dir: string, member: Member, writt
 async function filterListed(plan: Plan, dir: string, members: readonly Member[]): Promise<readonly Member[]> {
   if (members.length === 0) return [];
   allowTunnels(plan, dir);
-  const options = { serializable: true, timeoutMs: responseTimeoutMs };
-  const list = await withRootClient(plan, dir, (client) => client.memberList(options)).catch(() => undefined);
-  return members.filter((member) => list?.some(({ name }) => name === member.name) ?? true);
+  const list = await withRootClient(plan, dir, (client) => requestList(client, 'serializable', {})).catch(
+    () => undefined,
+  );
+  return members.filter((member) => list === undefined || listEntryOf(list, member) !== undefined);
 }
 
 /** Sorts members in the order of the written ETCD_INITIAL_CLUSTER, which is also their order in the kits. */

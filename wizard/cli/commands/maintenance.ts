@@ -1,10 +1,5 @@
-import {
-  alarmKinds,
-  compactTo,
-  currentRevision,
-  defragmentSequentially,
-  respondingMembers,
-} from '../../client/maintenance.js';
+import { alarmKinds, compactTo, currentRevision, defragmentSequentially } from '../../client/maintenance.js';
+import { respondingMembers } from '../../client/survey.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';

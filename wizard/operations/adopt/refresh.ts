@@ -1,5 +1,5 @@
 import { type EtcdClient, formatHexId } from '#cluster';
-import { respondingMembers } from '../../client/maintenance.js';
+import { respondingMembers } from '../../client/survey.js';
 import { requireSameCa } from '../../dir/adopted-ca.js';
 import { recordAdoptedMembers } from '../../dir/adoption.js';
 import { withLock } from '../../dir/lock.js';

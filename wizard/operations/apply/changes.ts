@@ -5,6 +5,7 @@ import { basename, dirname } from 'node:path';
 import type { ApplyStep } from '../../artifacts/apply.js';
 import { computePendingSteps, stepSummary } from '../../artifacts/apply.js';
 import { artifactTitle } from '../../artifacts/kinds.js';
+import { matchMembers } from '../../client/member-match.js';
 import { kitsFolder, memberFiles } from '../../dir/layout.js';
 import type { Reporter } from '../../dir/session.js';
 import { isReplacingData } from '../../dir/staged-data.js';
@@ -21,7 +22,7 @@ import { findLockouts } from '../edits/lockouts.js';
 import { findMissingMembers, findRefusedEdits } from '../edits/refusals.js';
 import { findAddedMembers } from '../member-state/added.js';
 import type { LiveMembers } from '../member-state/live.js';
-import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
+import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
 import { type AccessChangeList, listAccessChanges } from './access.js';
 import { manualMembers } from './member-phase/manual.js';
 import type { ListOptions } from './member-phase/phase.js';
@@ -65,11 +66,12 @@ function describeFiles({ dir }: Workspace, steps: readonly ApplyStep[]): Change[
 /** Finds what an interrupted or failed membership change left behind: learners, and members that the cluster lacks. */
 function findMembershipChanges({ plan }: Workspace, { list }: LiveMembers, added: readonly Member[]): Change[] {
   if (list === undefined) return [];
+  const { entries } = matchMembers(plan.members, list);
   return plan.members
     .filter((member) => !added.includes(member))
     .flatMap((member) => {
       const subject = `member ${member.name}`;
-      const entry = listEntryOf(list, member);
+      const entry = entries.get(member.name);
       if (entry === undefined)
         return [refusedChange(subject, 'has run before, but is no longer in the cluster', command('recover'))];
       return entry.learner ? [automaticChange('member', 'change', subject, 'is promoted to a voter')] : [];

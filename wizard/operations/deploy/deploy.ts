@@ -1,5 +1,6 @@
 import coerce from 'semver/functions/coerce.js';
 import { ensureFolder } from '#pki';
+import { matchMembers } from '../../client/member-match.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { forgetRun } from '../../dir/has-run.js';
 import { withLock } from '../../dir/lock.js';
@@ -26,7 +27,7 @@ import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { recordInstaller } from '../../runtime/written-installers.js';
 import type { Workspace } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
-import { listEntryOf, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
+import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
 import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
 import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
@@ -94,7 +95,9 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
 async function requireMembership(workspace: Workspace, members: readonly Member[]): Promise<void> {
   const live = await observeLiveMembers(workspace);
   rejectSplitCluster(live);
-  const absent = members.filter((member) => live.list !== undefined && listEntryOf(live.list, member) === undefined);
+  if (live.list === undefined) return;
+  const { entries } = matchMembers(workspace.plan.members, live.list);
+  const absent = members.filter(({ name }) => !entries.has(name));
   if (absent.length > 0)
     throw new WizardError('unhealthy', describeAbsentMembers(absent.map(({ name }) => name)), {
       hint: [{ command: ['recover'] }],

@@ -1,3 +1,4 @@
+import { listEntryOf } from '../../client/member-match.js';
 import type { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { canonicalHost, hostOfUrl } from '../../plan/address.js';
@@ -23,7 +24,7 @@ export function findDataLeftBehind(
   });
   const ofServers = plan.members.flatMap((member, at) => {
     const { name, host } = member;
-    const entry = list.find((each) => each.name === name);
+    const entry = listEntryOf(list, member);
     const [url] = (hasPeerNetwork(member) ? entry?.clientUrls : entry?.peerUrls) ?? [];
     if (url === undefined || !lost.includes(name)) return [];
     const before = hostOfUrl(new URL(url));

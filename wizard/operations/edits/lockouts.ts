@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { readCertificates } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
+import { listEntryOf } from '../../client/member-match.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { memberFiles, memberFolder } from '../../dir/layout.js';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
@@ -13,7 +14,7 @@ import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { hasRun } from '../member-state/has-run.js';
 import type { LiveMembers } from '../member-state/live.js';
-import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
+import { observeLiveMembers } from '../member-state/live.js';
 import type { Change } from './change.js';
 import { automaticChange } from './change.js';
 import { findRefusedEdits, throwRefusals } from './refusals.js';

@@ -3,6 +3,7 @@
 // address against its certificate.
 
 import { tlsHandshake } from '../../client/handshake.js';
+import { listEntryOf } from '../../client/member-match.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { canonicalHost, hostOfUrl, isIpAddress } from '../../plan/address.js';
@@ -12,7 +13,7 @@ import { resolveHost } from '../../runtime/ssh/survey.js';
 import { readWrittenMember } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
-import { type LiveMembers, listEntryOf, observeLiveMembers } from '../member-state/live.js';
+import { type LiveMembers, observeLiveMembers } from '../member-state/live.js';
 import { type Change, refusedChange } from './change.js';
 
 interface Move {

@@ -14,8 +14,8 @@ import { readWrittenMember, writtenEngine } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import type { LiveMembers } from '../member-state/live.js';
-import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
-import { unplannedMembersHint } from '../member-state/unplanned.js';
+import { observeLiveMembers } from '../member-state/live.js';
+import { findMemberDifferences, unplannedMembersHint } from '../member-state/unplanned.js';
 import { findAccountChange } from './account.js';
 import type { Change } from './change.js';
 import { refusedChange } from './change.js';
@@ -115,9 +115,7 @@ export async function findMissingMembers(
   { plan, dir, runtime }: Workspace,
   { list }: LiveMembers,
 ): Promise<readonly Change[]> {
-  const unplanned = list?.filter(
-    (entry) => entry.name !== '' && !plan.members.some((member) => listEntryOf(list, member) === entry),
-  );
+  const unplanned = list && findMemberDifferences(plan, list).unplanned;
   const names = unplanned?.map(({ name }) => name) ?? (await listFormerMembers(plan, dir));
   return names.map((name) => {
     const hint = runtime.layout.hasMemberFiles

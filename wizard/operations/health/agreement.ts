@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { formatHexId } from '#cluster';
 import { withRootClient } from '../../client/client.js';
-import { responseTimeoutMs } from '../../client/health.js';
+import { requestList, surveyTimeoutMs } from '../../client/survey.js';
 import type { Member } from '../../plan/plan.js';
 import { successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
@@ -23,10 +23,9 @@ interface ComparedView extends MemberView {
 
 const readView = ({ plan, dir, signal }: Workspace, member: Member): Promise<MemberView> =>
   withRootClient({ ...plan, members: [member] }, dir, async (client) => {
-    const options = { signal, timeoutMs: responseTimeoutMs };
-    const [[listed], [auth]] = await Promise.all([
-      successfulResults([client.memberList({ ...options, serializable: true })], signal),
-      successfulResults([client.auth.status(options)], signal),
+    const [listed, [auth]] = await Promise.all([
+      requestList(client, 'serializable', { signal }),
+      successfulResults([client.auth.status({ signal, timeoutMs: surveyTimeoutMs })], signal),
     ]);
     const ids = listed?.map(({ id }) => formatHexId(id));
     return { name: member.name, memberIds: ids?.sort().join(', '), authEnabled: auth?.enabled };

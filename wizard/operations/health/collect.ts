@@ -2,6 +2,7 @@ import { ClusterError, type EtcdClient, formatHexId } from '#cluster';
 import { type InventoryEntry, toEntry } from '../../certificates/due.js';
 import { withRootClient } from '../../client/client.js';
 import { responseTimeoutMs } from '../../client/health.js';
+import { hasResponded, requestList } from '../../client/survey.js';
 import { readUpkeepReports } from '../../client/upkeep-reports.js';
 import { type MemberVersions, quorateVersions } from '../../client/versions.js';
 import { isAdopted } from '../../dir/adoption.js';
@@ -78,7 +79,9 @@ export async function collectClusterStatus(
   inventory: Promise<readonly InventoryEntry[]>,
 ): Promise<StatusReport> {
   const { plan, dir, now, signal } = workspace;
-  return withRootClient(plan, dir, async (client) => {
+  const responding = { ...plan, members: responses.filter(hasResponded).map(({ member }) => member) };
+  // Leave out the silent members, each of which would cost another timeout.
+  return withRootClient(responding.members.length > 0 ? responding : plan, dir, async (client) => {
     const answered = await mapConcurrent(responses, async (response) => {
       const { name } = response.member;
       return toMemberReport(
@@ -86,7 +89,6 @@ export async function collectClusterStatus(
         response,
       );
     });
-    const responding = { ...plan, members: responses.flatMap((each) => ('status' in each ? each.member : [])) };
     const [compared, versions, { unplanned, absent }] = await Promise.all([
       withDivergence(client, answered).then((members) => withViews(workspace, members)),
       readVersions(responding, dir, signal),
@@ -132,8 +134,8 @@ export async function collectEndpointStatus(
   now: Date,
   signal: AbortSignal,
 ): Promise<StatusReport> {
-  const [listed, answered] = await Promise.all([
-    client.memberList({ signal, timeoutMs: responseTimeoutMs }).catch(() => []),
+  const [listed = [], answered] = await Promise.all([
+    requestList(client, 'linearizable', { signal }),
     Promise.all(client.endpoints.map((endpoint) => reportMember(client, { name: '-', endpoint, pid: undefined }))),
   ]);
   const members = (await withDivergence(client, answered)).map((member) => {

@@ -3,9 +3,9 @@
 import type { MemberStatus } from '#cluster';
 import { connectionFailureOf, type EtcdClient, formatHexId } from '#cluster';
 import { alarmKinds } from '../../client/maintenance.js';
+import { isLeader, requestStatus } from '../../client/survey.js';
 import { upCommandLine } from '../../runtime/hints.js';
 import type { Workspace } from '../../workspace.js';
-import type { FailedRequest } from '../member-state/live.js';
 import { compareMemberViews } from './agreement.js';
 import type { MemberReport } from './report.js';
 import { isServing, isWell } from './report.js';
@@ -13,7 +13,7 @@ import { isServing, isWell } from './report.js';
 function stateOf(status: MemberStatus): MemberReport['state'] {
   if (status.learner) return 'learner';
   if (status.leader === 0n) return 'no leader';
-  return status.leader === status.header.memberId ? 'leader' : 'follower';
+  return isLeader({ status }) ? 'leader' : 'follower';
 }
 
 /**
@@ -26,19 +26,13 @@ type MemberIdentity = Pick<MemberReport, 'name' | 'endpoint' | 'pid'>;
 
 export function toMemberReport(
   { name, endpoint, pid }: MemberIdentity,
-  response: { readonly status: MemberStatus } | FailedRequest,
+  response: { readonly status: MemberStatus } | { readonly error: Error },
 ): MemberReport {
-  if ('failure' in response) {
-    const waits = pid !== undefined && response.connection === 'refused';
-    const reason = waits ? 'running, but not serving: a majority of the members must be up' : response.failure;
-    return {
-      name,
-      endpoint,
-      pid,
-      state: 'unreachable',
-      reason,
-      ...(response.connection && { connectionFailure: response.connection }),
-    };
+  if ('error' in response) {
+    const connectionFailure = connectionFailureOf(response.error);
+    const waits = pid !== undefined && connectionFailure === 'refused';
+    const reason = waits ? 'running, but not serving: a majority of the members must be up' : response.error.message;
+    return { name, endpoint, pid, state: 'unreachable', reason, ...(connectionFailure && { connectionFailure }) };
   }
   const { status } = response;
   const { version, term, index, appliedIndex, dbSize, header } = status;
@@ -57,16 +51,8 @@ export function toMemberReport(
   };
 }
 
-export async function reportMember(client: EtcdClient, member: MemberIdentity): Promise<MemberReport> {
-  const response = await client.status(member.endpoint, { timeoutMs: 3000 }).then(
-    (status) => ({ status }),
-    (error: unknown) => ({
-      failure: error instanceof Error ? error.message : String(error),
-      connection: connectionFailureOf(error),
-    }),
-  );
-  return toMemberReport(member, response);
-}
+export const reportMember = async (client: EtcdClient, member: MemberIdentity): Promise<MemberReport> =>
+  toMemberReport(member, await requestStatus(client, member.endpoint, {}));
 
 /** Adds a reason and a fix to each unhealthy member, based on its data, logs and pid file. */
 export async function withFaults(workspace: Workspace, members: readonly MemberReport[]): Promise<MemberReport[]> {

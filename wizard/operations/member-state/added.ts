@@ -1,5 +1,6 @@
 // Members that were added to the plan of a cluster that exists already.
 
+import { matchMembers } from '../../client/member-match.js';
 import { editPlan } from '../../dir/plan-write.js';
 import { isReplacingData } from '../../dir/staged-data.js';
 import { command } from '../../errors/hints.js';
@@ -10,7 +11,7 @@ import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import type { LiveMembers } from './live.js';
-import { listEntryOf, observeLiveMembers } from './live.js';
+import { observeLiveMembers } from './live.js';
 
 /**
  * Finds the members that have to join the existing cluster. If they were started like the first members, they would
@@ -32,8 +33,9 @@ export async function findAddedMembers(workspace: Workspace, live?: LiveMembers)
   const candidates = members.filter(({ member, hasFiles }) => !hasFiles || !started.includes(member.name));
   if (candidates.length === 0) return [];
   const { list } = live ?? (await observeLiveMembers(workspace));
+  const entries = list && matchMembers(plan.members, list).entries;
   const added = await mapConcurrent(candidates, async ({ member, hasFiles }) => {
-    if (list !== undefined) return listEntryOf(list, member)?.learner === false ? [] : [member];
+    if (entries !== undefined) return entries.get(member.name)?.learner === false ? [] : [member];
     if (started.length === 0 || started.includes(member.name)) return [];
     if ((await runtime.driver.inPlace?.memberHasData(member, dir)) === true) return [];
     return !hasFiles || (await isMarked(dir, member)) ? [member] : [];

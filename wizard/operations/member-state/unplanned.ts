@@ -1,15 +1,15 @@
 // Members that the cluster has and the plan lacks: another tool added them, or the plan is an older revision.
 
 import type { EtcdClient, MemberInfo } from '#cluster';
-import { withRootClient } from '../../client/client.js';
-import { acceptsConnections, responseTimeoutMs } from '../../client/health.js';
-import { respondingMembers } from '../../client/maintenance.js';
+import { acceptsConnections } from '../../client/health.js';
+import { matchMembers } from '../../client/member-match.js';
+import { clusterListOf, hasResponded, requestList, serves, surveyMembers } from '../../client/survey.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
+import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
+import { mapConcurrent } from '../../util/concurrent.js';
 
 export interface MemberDifferences {
   /** The members of the cluster that the plan lacks, except those that never started. */
@@ -26,11 +26,7 @@ export async function compareMemberLists(
   plan: Plan,
   signal: AbortSignal,
 ): Promise<MemberDifferences> {
-  const [live] = await successfulResults(
-    [client.memberList({ signal, serializable: true, timeoutMs: responseTimeoutMs })],
-    signal,
-  );
-  return findMemberDifferences(plan, live);
+  return findMemberDifferences(plan, await requestList(client, 'serializable', { signal }));
 }
 
 /**
@@ -39,19 +35,9 @@ export async function compareMemberLists(
  */
 export function findMemberDifferences(plan: Plan, live: readonly MemberInfo[] | undefined): MemberDifferences {
   if (live === undefined) return { unplanned: [], absent: [] };
-  const isSame = ({ name, peerUrls }: MemberInfo, member: Member): boolean =>
-    member.name === name || peerUrls.includes(peerUrl(member));
-  return {
-    unplanned: live.filter((entry) => entry.name !== '' && !plan.members.some((member) => isSame(entry, member))),
-    absent: plan.members.filter((member) => !live.some((entry) => isSame(entry, member))).map(({ name }) => name),
-  };
+  const { unplanned, absent } = matchMembers(plan.members, live);
+  return { unplanned: unplanned.filter(({ name }) => name !== ''), absent: absent.map(({ name }) => name) };
 }
-
-export const findUnplannedMembers = async (
-  client: EtcdClient,
-  plan: Plan,
-  signal: AbortSignal,
-): Promise<readonly MemberInfo[]> => (await compareMemberLists(client, plan, signal)).unplanned;
 
 export const describeAbsentMembers = (names: readonly string[]): string =>
   `members of the plan are not in the cluster: ${names.join(', ')}`;
@@ -79,21 +65,17 @@ export async function requireAllMembersPlanned(
   { dir, signal }: { readonly dir: string; readonly signal: AbortSignal },
 ): Promise<boolean> {
   if (!(await isAnyListening(plan.members))) return false;
-  return withRootClient(plan, dir, async (client) => {
-    const [responses, unplanned] = await Promise.all([
-      respondingMembers(client, signal),
-      findUnplannedMembers(client, plan, signal),
-    ]);
-    if (unplanned.length === 0) return responses.length > 0;
-    const urls = unplanned.flatMap(({ clientUrls }) => clientUrls).map((url) => new URL(url));
-    const mayServe =
-      responses.some(({ status }) => status.leader !== 0n) ||
-      (await isAnyListening(urls.map((url) => ({ host: hostOfUrl(url), clientPort: httpsPortOf(url) }))));
-    // Without a quorum, lost members can only be deleted from the plan, and not from the cluster.
-    if (!mayServe) return true;
-    const what = describeUnplannedMembers(unplanned.map(({ name }) => name));
-    throw new WizardError('plan-differs', `${what}. They would keep the old data as a second cluster`, {
-      hint: `${unplannedMembersHint(plan)}, then run this command again`,
-    });
+  const responses = await surveyMembers({ plan, dir, signal }, plan.members, { list: 'serializable' });
+  const { unplanned } = findMemberDifferences(plan, clusterListOf(responses));
+  if (unplanned.length === 0) return responses.some(hasResponded);
+  const urls = unplanned.flatMap(({ clientUrls }) => clientUrls).map((url) => new URL(url));
+  const mayServe =
+    responses.some(serves) ||
+    (await isAnyListening(urls.map((url) => ({ host: hostOfUrl(url), clientPort: httpsPortOf(url) }))));
+  // Without a quorum, lost members can only be deleted from the plan, and not from the cluster.
+  if (!mayServe) return true;
+  const what = describeUnplannedMembers(unplanned.map(({ name }) => name));
+  throw new WizardError('plan-differs', `${what}. They would keep the old data as a second cluster`, {
+    hint: `${unplannedMembersHint(plan)}, then run this command again`,
   });
 }

@@ -1,6 +1,7 @@
 import type { EtcdClient, MemberInfo } from '#cluster';
 import { withRootClient } from '../../client/client.js';
-import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../client/membership.js';
+import { findEntry, hasPeerUrlOf } from '../../client/member-match.js';
+import { checkQuorumWithout, retryUntil } from '../../client/membership.js';
 import { deleteUpkeepReport } from '../../client/upkeep-reports.js';
 import { forgetAdoptedMember } from '../../dir/adoption.js';
 import { unlockCa } from '../../dir/authority.js';
@@ -34,11 +35,10 @@ export interface MemberRemoval extends Eviction {
   readonly plan: Plan;
 }
 
-/** Finds a member that never started by its address, because the cluster doesn't know its name yet. */
-function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, name: string): MemberInfo | undefined {
-  const member = planned.find((each) => each.name === name);
-  const live = member === undefined ? undefined : findMemberInfo(members, member);
-  return live?.name === '' ? live : undefined;
+/** Finds the entry to remove. The plan may lack the member. */
+function entryToRemove(list: readonly MemberInfo[], { members }: Plan, name: string): MemberInfo | undefined {
+  const planned = members.find((each) => each.name === name);
+  return findEntry(list, name, (entry) => planned !== undefined && hasPeerUrlOf(entry, planned));
 }
 
 /** Removes a member from the cluster, the plan and DIR. */
@@ -92,7 +92,7 @@ export function removeFromCluster(workspace: Workspace, name: string, asked: rea
     const has = async (): Promise<MemberInfo | undefined> => {
       const members = await client.memberList({ signal });
       rejectMemberId(members, name);
-      return members.find((each) => each.name === name) ?? unstarted(members, plan, name);
+      return entryToRemove(members, plan, name);
     };
     await retryUntil(
       async () => (await has()) === undefined,

@@ -1,9 +1,10 @@
 import assert from 'node:assert';
 import { acceptsConnections } from '../../client/health.js';
+import { hasPeerUrlOf, matchMembers } from '../../client/member-match.js';
 import { WizardError } from '../../errors/errors.js';
-import { clientUrl, type Member, peerUrl } from '../../plan/plan.js';
+import { clientUrl, type Member } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
-import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
+import { observeLiveMembers } from '../member-state/live.js';
 import {
   type JoinOutcome,
   type MembershipOptions,
@@ -33,8 +34,8 @@ async function continueReplacement(
   const planned = plan.members.find((each) => each.name === name && clientUrl(each) === clientUrl(member));
   if (planned === undefined || (await runtime.driver.manager(dir)) !== 'user') return undefined;
   const { list = [], serving } = await observeLiveMembers(workspace);
-  const entry = listEntryOf(list, member);
-  if (entry?.peerUrls.includes(peerUrl(member)) !== true) return undefined;
+  const entry = matchMembers([member], list).entries.get(name);
+  if (entry === undefined || !hasPeerUrlOf(entry, member)) return undefined;
   const status = serving.find((each) => each.member.name === name)?.status;
   // A learner that has run and is down may have lost its data, with which it can't join again.
   if (entry.learner) {

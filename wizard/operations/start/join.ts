@@ -1,6 +1,7 @@
 // Joins the members that were added to the plan to the running cluster.
 
 import { withRootClient } from '../../client/client.js';
+import { listEntryOf } from '../../client/member-match.js';
 import { addLearner, initialClusterFor, promoteLearner } from '../../client/membership.js';
 import { waitOptions } from '../../dir/session.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
@@ -12,7 +13,7 @@ import type { ChangeScope, RolloutDriver } from '../../runtime/driver.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
 import { withoutMembers } from '../member-state/added.js';
-import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
+import { observeLiveMembers } from '../member-state/live.js';
 
 export interface Join extends PlannedRollout {
   /** The driver that has started the member. */

@@ -1,6 +1,7 @@
 import type { EtcdClient } from '#cluster';
 import { withRootClient } from '../../client/client.js';
-import { alarmKinds, alarmTexts, defragmentSequentially, respondingMembers } from '../../client/maintenance.js';
+import { alarmKinds, alarmTexts, defragmentSequentially } from '../../client/maintenance.js';
+import { respondingMembers } from '../../client/survey.js';
 import { withLock } from '../../dir/lock.js';
 import { isFragmented } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors/errors.js';

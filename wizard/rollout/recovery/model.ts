@@ -1,6 +1,7 @@
 // What a recovery observes, what the operator chooses, and what the planner decides.
 
 import type { LastEntry } from '#cluster/snapshots';
+import { findEntry } from '../../client/member-match.js';
 import type { DataFacts } from '../../runtime/data-facts.js';
 
 /** An entry of a cluster's member list. */
@@ -213,12 +214,10 @@ export const refusal = (
   others,
 });
 
-/** By name, because hosts may have swapped addresses. A member that never started is listed without one. */
 export const findListed = <Entry extends ListedMember>(
   list: readonly Entry[],
   { name, peerUrl }: Pick<MemberState, 'name' | 'peerUrl'>,
-): Entry | undefined =>
-  list.find((entry) => entry.name === name) ?? list.find((entry) => entry.name === '' && entry.peerUrl === peerUrl);
+): Entry | undefined => findEntry(list, name, (entry) => entry.peerUrl === peerUrl);
 
 /**
  * The entries for which the plan has no member, and that do not serve. A cluster accepts no new member while it has

@@ -3,6 +3,7 @@ import type { MemberInfo } from '#cluster';
 import { authorityState, type Certificate, isSignedBy, readCertificates, readText, rootOf } from '#pki';
 import { withRootClient } from '../../client/client.js';
 import { type Credentials, requestHealth, tlsHandshake } from '../../client/handshake.js';
+import { listEntryOf } from '../../client/member-match.js';
 import { adminFiles, usesAdoptedFiles } from '../../dir/admin-files.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { pkiFolder } from '../../dir/layout.js';
@@ -76,7 +77,7 @@ async function peerFinding(
   dir: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const known = live.find(({ name }) => name === member.name);
+  const known = listEntryOf(live, member);
   const [url] = known?.peerUrls ?? [];
   if (url === undefined) return 'the cluster has no member with this name';
   // A single member has no peers to check, and the rollout updates its peer URL.

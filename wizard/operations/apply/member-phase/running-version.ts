@@ -1,13 +1,13 @@
 // Compares the version that a member reports with the one that it is meant to run.
 
 import coerce from 'semver/functions/coerce.js';
+import type { RespondingMember } from '../../../client/survey.js';
 import { quorateVersions } from '../../../client/versions.js';
 import { type Plan, plannedEtcdVersion } from '../../../plan/plan.js';
 import { imageVersion } from '../../../runtime/host-layout.js';
 import { podImage } from '../../../runtime/planned-release.js';
 import { version } from '../../../version.js';
 import type { Workspace } from '../../../workspace.js';
-import type { ServingMember } from '../../member-state/live.js';
 
 /**
  * Returns the etcd version that members should run. Undefined if hosts keep whichever etcd they have, or if the image's
@@ -31,7 +31,7 @@ export function compareEtcdVersion(plan: Plan, running: string): string | undefi
  */
 export async function compareRunningVersion(
   { plan, dir, signal }: Workspace,
-  { member, status }: ServingMember,
+  { member, status }: RespondingMember,
 ): Promise<string | undefined> {
   if (plan.cluster.engine === 'etcd') return compareEtcdVersion(plan, status.version);
   if (plan.cluster.run !== 'systemd' && plan.cluster.image !== undefined) return undefined;

@@ -18,12 +18,8 @@ import {
   replaceFile,
 } from '#pki';
 import { enforceEndDates } from '../../../access/end-dates.js';
-import {
-  defragmentSequentially,
-  type EndpointStatus,
-  isLeader,
-  respondingMembers,
-} from '../../../client/maintenance.js';
+import { defragmentSequentially } from '../../../client/maintenance.js';
+import { type EndpointStatus, isLeader, requestStatus, respondingMembers, serves } from '../../../client/survey.js';
 import {
   lastBackupTime,
   readUpkeepReports,
@@ -34,7 +30,6 @@ import type { Session } from '../../../dir/session.js';
 import { otherEndpoints } from '../../../doctor/members.js';
 import { isFragmented } from '../../../doctor/metrics.js';
 import { exporterFolder, type HostUpkeepSettings } from '../../../runtime/host-upkeep.js';
-import { successfulResults } from '../../../util/concurrent.js';
 import { formatMegabytes } from '../../../util/format.js';
 import { uploadDirCopy } from '../backups.js';
 import { compactOldHistory } from '../compact.js';
@@ -104,8 +99,8 @@ const settlePollMs = 500;
 async function readSettledStatus(client: EtcdClient, endpoint: string, signal: AbortSignal): Promise<MemberStatus> {
   const deadline = performance.now() + settleTimeoutMs;
   while (performance.now() < deadline) {
-    const [status] = await successfulResults([client.status(endpoint, { signal })], signal);
-    if (status !== undefined && status.leader !== 0n) return status;
+    const response = await requestStatus(client, endpoint, { signal });
+    if (serves(response)) return response.status;
     await delay(settlePollMs, undefined, { signal });
   }
   return client.status(endpoint, { signal });
