@@ -4,6 +4,7 @@ import { ignoresEdits } from './dir/session.js';
 import type { Engine } from './engine/engine.js';
 import { engineFor } from './engine/engines.js';
 import type { Plan } from './plan/plan.js';
+import { withSettings } from './plan/plan-settings.js';
 import { planInEffect } from './runtime/in-effect.js';
 import type { Runtime } from './runtime/runtime.js';
 import { runtimeFor } from './runtime/runtimes.js';
@@ -17,9 +18,10 @@ export interface Workspace extends Session {
 
 /** Open it again after the plan has changed. */
 export function openWorkspace(
-  { dir, signal, now, passphrases, confirm, report, planView }: Session,
-  plan: Plan,
+  { dir, signal, now, passphrases, confirm, report, planView, keptSettings }: Session,
+  given: Plan,
 ): Workspace {
+  const plan = keptSettings === undefined ? given : withSettings(given, keptSettings.settings);
   return {
     dir,
     signal,
@@ -28,6 +30,7 @@ export function openWorkspace(
     confirm,
     report,
     planView,
+    keptSettings,
     plan,
     engine: engineFor(plan),
     runtime: runtimeFor(plan),

@@ -1,3 +1,4 @@
+import type { PlanSettings } from '../plan/plan-settings.js';
 import type { PassphraseSource } from './authority.js';
 
 /** Where operations report to: a terminal, or a program that uses the library. */
@@ -32,6 +33,13 @@ export type PlanView = 'in-effect' | 'tolerant' | 'compared' | 'edited';
 export const ignoresEdits = ({ planView = 'in-effect' }: Pick<Session, 'planView'>): boolean =>
   planView === 'in-effect' || planView === 'tolerant';
 
+export interface KeptSettings {
+  /** The settings in effect. They replace the plan's in each workspace of the session. */
+  readonly settings: PlanSettings;
+  /** The paths of the edited fields. */
+  readonly pendingFields: readonly string[];
+}
+
 /** The context shared by the operations of one command. Each function takes the part that it needs. */
 export interface Session {
   /** DIR, absolute. */
@@ -45,6 +53,8 @@ export interface Session {
   readonly report: Reporter;
   /** By default `in-effect`. */
   readonly planView?: PlanView | undefined;
+  /** Set while the plan has edited settings that the command leaves pending. */
+  readonly keptSettings?: KeptSettings | undefined;
 }
 
 const ignore = (): void => {};

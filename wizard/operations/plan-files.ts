@@ -16,6 +16,7 @@ import { pkiFolder, portalFiles, portalFolder } from '../dir/layout.js';
 import { withLock } from '../dir/lock.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
+import { recordSettingsInEffect } from '../rollout/settings-in-effect.js';
 import type { Workspace } from '../workspace.js';
 import { openWorkspace } from '../workspace.js';
 import { revokeMissingUsers, warnOfMissingUsers } from './credentials/missing-users.js';
@@ -102,6 +103,7 @@ export async function applyPlanFiles(
         progress: (done, all, { artifact }) => report.progress(`[${done}/${all}] ${artifactTitle(artifact)}`),
       });
       await recordDeclaredAccess(dir, written.access);
+      if (isWhole) await recordSettingsInEffect(workspace);
       if (hasPortalFiles) await warnOfStrandedKits(workspace, contact);
       await warnOfUnusablePrefixes(workspace, written, taken);
       return taken;

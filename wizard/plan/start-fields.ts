@@ -1,11 +1,11 @@
 // The fields of a plan that a rollback undoes on a host: those that only affect how a member is started.
 
 import { isDeepStrictEqual } from 'node:util';
+import { clusterSettingFields, memberSettingFields, withFieldsOf } from './plan-settings.js';
 import { withValue } from './yaml-edit.js';
 import { readYamlValue } from './yaml-text.js';
 
-const clusterFields = ['settings', 'cipherSuites', 'systemd', 'pod', 'image', 'etcdVersion', 'etcdPath'];
-const memberFields = ['settings', 'systemd', 'listen'];
+const clusterFields = [...clusterSettingFields, 'image', 'etcdVersion', 'etcdPath'];
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -13,11 +13,6 @@ type Fields = Readonly<Record<string, unknown>>;
 interface WrittenPlan {
   readonly cluster: Fields;
   readonly members?: readonly Fields[];
-}
-
-function withFieldsOf(source: Fields, target: Fields, names: readonly string[]): Fields {
-  const copied = Object.fromEntries(names.map((name) => [name, source[name]]));
-  return Object.fromEntries(Object.entries({ ...target, ...copied }).filter(([, value]) => value !== undefined));
 }
 
 /**
@@ -30,7 +25,7 @@ export function withEarlierStartFields(text: string, earlierText: string): strin
   const plan = readYamlValue(text) as WrittenPlan;
   const earlier = readYamlValue(earlierText) as WrittenPlan;
   const restoreMember = (member: Fields): Fields =>
-    withFieldsOf(earlier.members?.find(({ name }) => name === member.name) ?? member, member, memberFields);
+    withFieldsOf(earlier.members?.find(({ name }) => name === member.name) ?? member, member, memberSettingFields);
   const restored = {
     ...plan,
     cluster: withFieldsOf(earlier.cluster, plan.cluster, clusterFields),

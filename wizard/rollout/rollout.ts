@@ -18,6 +18,7 @@ import {
   planRollout,
   type Rollout,
 } from './planner.js';
+import { recordSettingsInEffect } from './settings-in-effect.js';
 import { mayHaveUnseenQuorum } from './unseen-quorum.js';
 
 export interface PlannedRollout extends Rollout {
@@ -113,6 +114,8 @@ async function planAndExecute(
     ];
     await driver.finish(executor.done, remaining);
   }
+  const unreachable = facts.flatMap(({ member, host }) => (host === undefined ? member.name : []));
+  await recordSettingsInEffect(workspace, unreachable);
   return rollout;
 }
 

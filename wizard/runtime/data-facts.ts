@@ -12,6 +12,8 @@ export interface DataFacts {
   readonly hint?: string | undefined;
   /** Whether the host is unreachable because its SSH host key has changed. */
   readonly hasChangedKey?: boolean;
+  /** Whether the member has exited with an error since it was last started on request. */
+  readonly hasExited?: boolean;
   readonly isDiskFull?: boolean;
   /** The peer URL in the settings on the member's host. It differs from the plan's if the host has a new address. */
   readonly installedPeerUrl?: string | undefined;

@@ -26,7 +26,9 @@ import { observeHealth } from '../../operations/health/observe.js';
 import { findProblems } from '../../operations/health/problems.js';
 import type { KitFolder } from '../../operations/users/kit-folder.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
+import { leaveSettingsPending } from '../../rollout/settings-in-effect.js';
 import { pluralize } from '../../util/format.js';
+import { reopenWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { ConnectionOptions, Context } from '../command.js';
 import { printSkippedChecks, skippedSuffix } from '../skipped.js';
@@ -56,11 +58,9 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
   let found = await examine(context, given);
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('running quorate apply');
+    const workspace = await leaveSettingsPending(await reopenWorkspace({ ...context, planView: 'edited' }));
     // Keeps files of earlier plans: --fix must not remove anything.
-    await changePlan(
-      { ...context, planView: 'edited' },
-      { edit: noEdit, keepSurplus: true, prepare: refusePendingMoves },
-    );
+    await changePlan(workspace, { edit: noEdit, keepSurplus: true, prepare: refusePendingMoves });
     found = await examine(context, given);
   }
   const report = toDoctorReport(found);

@@ -12,6 +12,7 @@ import type { ReleaseOptions } from '../../packaging/release.js';
 import { withMember } from '../../plan/edit-text.js';
 import { type Member, type NewMember, peerHostOf, peerUrl } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
+import { leaveSettingsPending } from '../../rollout/settings-in-effect.js';
 import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { reopenWorkspace, type Workspace } from '../../workspace.js';
 import { changePlan } from '../change-plan.js';
@@ -26,12 +27,15 @@ export interface MembershipOptions {
 /** `waits-for-start`: the new member is a learner and has to be started on its host. */
 export type JoinOutcome = 'voter' | 'waits-for-start';
 
-/** Runs a membership change under DIR's lock. */
-export const withMembershipLock = <Result>(workspace: Workspace, work: () => Promise<Result>): Promise<Result> =>
+/** Runs a membership change under DIR's lock. `work` gets the workspace without pending edits of settings. */
+export const withMembershipLock = <Result>(
+  workspace: Workspace,
+  work: (workspace: Workspace) => Promise<Result>,
+): Promise<Result> =>
   withLock(workspace.dir, workspace, async () => {
     workspace.runtime.driver.requireOwnMembers('add, replace or remove them');
     await requireCa(workspace.plan, workspace.dir);
-    return withSshPool(workspace, work);
+    return withSshPool(workspace, async () => work(await leaveSettingsPending(workspace)));
   });
 
 /**
@@ -40,8 +44,8 @@ export const withMembershipLock = <Result>(workspace: Workspace, work: () => Pro
  * @throws {@link WizardError} `plan-refused`, `busy`, `host-unfit`, `unhealthy`
  * @throws {@link ClusterError} if the cluster rejects it
  */
-export const addMember = (workspace: Workspace, wanted: NewMember, options: MembershipOptions): Promise<JoinOutcome> =>
-  withMembershipLock(workspace, async () => {
+export const addMember = (given: Workspace, wanted: NewMember, options: MembershipOptions): Promise<JoinOutcome> =>
+  withMembershipLock(given, async (workspace) => {
     const { plan, dir, runtime } = workspace;
     const member: Member = { addresses: [], ...wanted, joins: true };
     const known = plan.members.find(({ name }) => name === member.name);

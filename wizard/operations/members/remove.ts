@@ -42,8 +42,8 @@ function entryToRemove(list: readonly MemberInfo[], { members }: Plan, name: str
 }
 
 /** Removes a member from the cluster, the plan and DIR. */
-export const removeMember = (workspace: Workspace, name: string): Promise<MemberRemoval> =>
-  withMembershipLock(workspace, async () => {
+export const removeMember = (given: Workspace, name: string): Promise<MemberRemoval> =>
+  withMembershipLock(given, async (workspace) => {
     const { plan } = workspace;
     requireRemovablePod(plan, name);
     await refusePendingMoves(workspace, name);

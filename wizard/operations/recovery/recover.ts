@@ -16,7 +16,12 @@ import {
 } from '../../rollout/recovery/model.js';
 import { planRecovery } from '../../rollout/recovery/planner.js';
 import { refusalError } from '../../rollout/recovery/refusals.js';
-import { openWorkspace, type Workspace } from '../../workspace.js';
+import {
+  leaveSettingsPending,
+  recordSettingsInEffect,
+  refuseUntriedSettings,
+} from '../../rollout/settings-in-effect.js';
+import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
 import { refusePendingMoves } from '../edits/moves.js';
 import { requireAllMembersPlanned } from '../member-state/unplanned.js';
 import type { MembershipOptions } from '../members/add.js';
@@ -86,6 +91,29 @@ async function decide(
   }
 }
 
+/** The serving members of the cluster that the recovery keeps. */
+const servingMembers = ({ clusters }: ObservedCluster, named: RecoveryChoices['named']): readonly string[] =>
+  clusters.map((cluster) => namesOf(cluster.serving)).find((names) => names.some((name) => !named.has(name))) ?? [];
+
+/**
+ * Returns the workspace whose settings the members start with. Those are the settings in effect, unless the cluster is
+ * down and a member has exited although its data is intact. The user may then have corrected the plan to repair it.
+ */
+async function chooseSettings(
+  workspace: Workspace,
+  { steps, observed }: PlannedRecovery,
+  serving: readonly string[],
+): Promise<Workspace> {
+  const hasExited = observed.members.some(({ state, hasExited }) => state === 'present' && hasExited === true);
+  if (observed.clusters.length === 0 && hasExited) return workspace;
+  const installed = steps.flatMap(({ kind, members }) => (kind === 'install' ? members : []));
+  await refuseUntriedSettings(
+    workspace,
+    serving.filter((name) => installed.includes(name)),
+  );
+  return leaveSettingsPending(workspace);
+}
+
 const isRepeated = (previous: Recovery, { problem, subjects }: Recovery): boolean =>
   previous.problem === problem &&
   problem !== 'interrupted' &&
@@ -123,19 +151,16 @@ export async function recoverCluster(
     if ((previous !== undefined && isRepeated(previous, recovery)) || repairs.length === maxRepairs)
       throw failure ?? unrepairedError(recovery);
     repairs.push(recovery);
+    const { steps, observed, problem } = recovery;
+    const serving = servingMembers(observed, named);
+    const starting = await chooseSettings(workspace, recovery, serving);
     await request.review(recovery);
     if (request.dryRun === true) return repairs;
 
-    const { steps, observed, problem } = recovery;
-    const serving =
-      observed.clusters
-        .map((cluster) => namesOf(cluster.serving))
-        .find((names) => names.some((name) => !named.has(name))) ?? [];
-    const runner = new RecoveryRunner(workspace, {
+    const runner = new RecoveryRunner(starting, {
       ...request,
       amendment,
       serving,
-      appliesAccess: !onlyNamed,
       backupFile: findBackup,
     });
     failure = await runner.run(steps).catch((error: unknown) => {
@@ -145,6 +170,7 @@ export async function recoverCluster(
       if (problem !== 'stopped') throw error;
       return error;
     });
+    await recordSettingsInEffect(await reopenWorkspace(starting));
     if (!steps.some(({ kind }) => kind === 'update-plan' || kind === 'replace-data')) continue;
     if (onlyNamed) return repairs;
     [replacements, restores] = [new Map(), false];

@@ -60,8 +60,8 @@ interface ReplaceOptions extends MembershipOptions, Pick<RecoveryRequest, 'revie
  * Replaces a member by an empty one, which may have another address.
  * @throws The errors of `recoverCluster`
  */
-export const replaceMember = (workspace: Workspace, member: Member, options: ReplaceOptions): Promise<JoinOutcome> =>
-  withMembershipLock(workspace, async () => {
+export const replaceMember = (given: Workspace, member: Member, options: ReplaceOptions): Promise<JoinOutcome> =>
+  withMembershipLock(given, async (workspace) => {
     const { plan, dir, runtime } = workspace;
     const outcome = await continueReplacement(workspace, member, options);
     if (outcome !== undefined) return outcome;

@@ -6,6 +6,7 @@ import { recordClusterAuthorities } from '../../dir/cluster-authorities.js';
 import { restoredFolder } from '../../dir/layout.js';
 import { noEdit } from '../../dir/plan-store.js';
 import { beginWork } from '../../errors/work.js';
+import { withSettingsInEffect } from '../../rollout/settings-in-effect.js';
 import type { Workspace } from '../../workspace.js';
 import { changePlan } from '../change-plan.js';
 import { refusePendingMoves } from '../edits/moves.js';
@@ -41,7 +42,7 @@ export async function restoreCluster(
   const isKubeadm = runtime.layout.kubeadmPki !== undefined;
   if (mayReplace && isKubeadm) await checkHosts(workspace);
   const isDeployed = (await runtime.driver.manager(dir)) === 'ssh';
-  if (mayReplace && isDeployed) await changePlan(workspace, { edit: noEdit });
+  if (mayReplace && isDeployed) await changePlan(await withSettingsInEffect(workspace), { edit: noEdit });
   const inherited = await findInheritedAuthorities(workspace, options.file);
 
   const replaces = mayReplace && (isDeployed || (await runtime.driver.inPlace?.hasData(dir)));

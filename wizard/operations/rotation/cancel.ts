@@ -26,6 +26,7 @@ import {
 import { WizardError } from '../../errors/errors.js';
 import type { NextStep } from '../../errors/hints.js';
 import { resumeRestart } from '../../rollout/deliver.js';
+import { leaveSettingsPending } from '../../rollout/settings-in-effect.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { probeProfile } from './probe.js';
@@ -120,8 +121,9 @@ async function restoreOldCa(options: CancelOptions, stage: RotationStage): Promi
  * cancelled.
  * @returns False if there was no rotation.
  */
-export const cancelCaRotation = (options: CancelOptions): Promise<boolean> =>
-  withLock(options.dir, options, async () => {
+export const cancelCaRotation = (given: CancelOptions): Promise<boolean> =>
+  withLock(given.dir, given, async () => {
+    const options = { ...given, ...(await leaveSettingsPending(given)) };
     const { dir } = options;
     await finishCaSwap(dir);
     const stage = await readRotationStage(dir);

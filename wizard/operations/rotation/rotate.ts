@@ -38,6 +38,7 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { beginWork } from '../../errors/work.js';
 import { resumeRestart } from '../../rollout/deliver.js';
+import { leaveSettingsPending } from '../../rollout/settings-in-effect.js';
 import { isStopped } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
 import { requireKeyTypeSupport } from './key-type.js';
@@ -70,7 +71,9 @@ type RotateOptions = Workspace & RotationRequest;
  * @returns Whether the rotation is complete.
  */
 export const runCaRotation = (workspace: Workspace, request: RotationRequest): Promise<boolean> =>
-  withLock(workspace.dir, workspace, () => takeStages({ ...workspace, ...request }));
+  withLock(workspace.dir, workspace, async () =>
+    takeStages({ ...(await leaveSettingsPending(workspace)), ...request }),
+  );
 
 /** The state of the rotation at the start of a run. */
 interface Outset {

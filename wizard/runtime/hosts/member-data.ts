@@ -43,6 +43,7 @@ async function classify({ dir, layout }: HostContext, { host, facts }: HostWithF
   return {
     state: reason !== undefined && !isDenied && meansLostData(reason) ? 'damaged' : 'present',
     why: reason && `it exited with: ${reason.text}`,
+    hasExited: facts.crashes > 0 || facts.hasFailed,
     installedPeerUrl: facts.settings.get('ETCD_INITIAL_ADVERTISE_PEER_URLS'),
   };
 }

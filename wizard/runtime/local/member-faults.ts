@@ -211,5 +211,6 @@ export async function inspectLocalData(plan: Plan, dir: string, member: Member):
   }
   const folder = localDataFolder(plan, member, dir);
   const { bavail, bsize } = await statfs(folder);
-  return withFreeSpace({ state: isLost ? 'damaged' : 'present', why: fault?.why }, folder, bavail * bsize);
+  const facts: DataFacts = { state: isLost ? 'damaged' : 'present', why: fault?.why, hasExited: fault !== undefined };
+  return withFreeSpace(facts, folder, bavail * bsize);
 }

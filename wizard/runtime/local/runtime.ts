@@ -10,7 +10,7 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { isLoopback, urlHost } from '../../plan/address.js';
-import { localPorts, type Member, type Plan } from '../../plan/plan.js';
+import { localPorts, type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { upCommandLine } from '../hints.js';
 import { settingsFile } from '../member-settings.js';
@@ -26,6 +26,7 @@ import { dataState } from './member-data.js';
 import { describeStopReason, diagnoseUnresponsive, readStopReason } from './member-faults.js';
 import { logPath, readLogTail } from './member-log.js';
 import { stopMember } from './member-process.js';
+import { wasStartedWith } from './start-record.js';
 
 const localTexts = ({ members }: Plan): RuntimeTexts => ({
   start: command('up'),
@@ -98,6 +99,14 @@ function driverOf(plan: Plan): MemberDriver {
       return isUntouched ? 'adopted-local' : 'local';
     },
     pendingChanges: async () => [],
+    async runsPlannedSettings(dir) {
+      const stopped = await stoppedMembers(dir);
+      const running = plan.members.filter(({ name }) => !stopped.includes(name));
+      const areSame = await mapConcurrent(running, (member) =>
+        wasStartedWith(dir, member.name, localSettings(plan, member, dir)),
+      );
+      return running.length >= quorumSize(plan.members.length) && areSame.every(Boolean);
+    },
     confirmChange: async () => true,
     describeCrlCopies: async () => [],
     checkSettings: (dir) => refuseIgnoredSettings(plan, dir),
