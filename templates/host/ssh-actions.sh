@@ -2,9 +2,10 @@
 . ./peers.sh
 . ./data-replacement.sh
 . ./dir-copy.sh
+. ./mounts.sh
 
-# The folder whose absence keeps the member from starting, if there is one.
-lost_data() { [ -e "$data_link" ] || readlink "$data_link" || true; }
+# The folder whose absence keeps the member from starting, if there is one, and the likely cause.
+lost_data() { if [ ! -e "$data_link" ] && readlink "$data_link"; then unmounted_fact; fi; }
 
 run_action() {
   case $action in
@@ -13,7 +14,7 @@ run_action() {
     foreign_process | foreign_unit | foreign_file) "$action" "$@" ;;
     # These take the lock once their input is complete.
     take_over | receive_data | store_copy) "$action" "$@" ;;
-    inspect) lock; inspect; [ "$run $command" != "systemd etcd" ] || foreign_facts ;;
+    inspect) lock; inspect; unmounted_fact; [ "$run $command" != "systemd etcd" ] || foreign_facts ;;
     stop | start_alone | remove_tools | set_new_cluster | set_initial_cluster) lock; "$action" "$@" ;;
     retire_member | use_data | send_data | patch_log) lock; "$action" "$@" ;;
     *) run_shared_action "$@" ;;

@@ -75,6 +75,8 @@ export interface Engine {
    * @throws {@link WizardError} `engine-missing`
    */
   executable(): Promise<Executable>;
+  /** False if `executable` fails when it is only asked for its version. */
+  runsLocally(): Promise<boolean>;
   /** The version of `executable`; undefined if it is unknown. */
   localVersion(): Promise<string | undefined>;
 

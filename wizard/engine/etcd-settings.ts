@@ -11,9 +11,10 @@ function hasFlag(release: EtcdVersion, name: string): boolean {
 }
 
 function replacementHint(name: string, release: EtcdVersion): string {
-  const current = describeSetting(name)?.name ?? name;
+  const { name: current = name, gate } = describeSetting(name) ?? {};
   const replacement = [current, `experimental-${current}`].find((each) => hasFlag(release, each));
-  return replacement === undefined ? `remove ${name} from the plan` : `use ${replacement} in the plan instead`;
+  if (replacement === undefined) return `remove ${name} from the plan`;
+  return `use ${replacement}${gate === undefined ? '' : `: ${gate}`} in the plan instead`;
 }
 
 /** Finds the settings that this version lacks. None if the version is unknown, such as an image's tag `latest`. */

@@ -51,7 +51,8 @@ export const etcdEngine: Engine = {
       hint: `install it (${isMacos() ? 'brew install etcd' : 'Debian: apt install etcd-server'}), or set engine: included in the plan`,
     });
   },
-  localVersion: async () => (await installedEtcdVersion())?.join('.'),
+  runsLocally: async () => (await askInstalledEtcd()).runs,
+  localVersion: async () => (await askInstalledEtcd()).version,
 
   // Hosts may have etcd from their distribution.
   async release(request) {
@@ -94,11 +95,18 @@ export const etcdEngine: Engine = {
 
 const versionTimeoutMs = 5_000;
 
+/** Runs `etcd --version`. A timeout does not count as a failure, because the machine may only be busy. */
+async function askInstalledEtcd(): Promise<{ readonly runs: boolean; readonly version?: string | undefined }> {
+  const file = await findEtcdTool('etcd');
+  if (file === undefined) return { runs: false };
+  return promisify(execFile)(file, ['--version'], { timeout: versionTimeoutMs }).then(
+    ({ stdout }) => ({ runs: true, version: /^etcd Version: (\d+\.\d+\.\d+)/m.exec(stdout)?.[1] }),
+    ({ killed }: { readonly killed?: boolean }) => ({ runs: killed === true }),
+  );
+}
+
 /** Undefined when PATH has none, or its version is unknown. */
 export async function installedEtcdVersion(): Promise<EtcdVersion | undefined> {
-  const file = await findEtcdTool('etcd');
-  if (file === undefined) return undefined;
-  const said = promisify(execFile)(file, ['--version'], { timeout: versionTimeoutMs }).catch(() => ({ stdout: '' }));
-  const [, major, minor] = /^etcd Version: (\d+)\.(\d+)/m.exec((await said).stdout) ?? [];
+  const [major, minor] = (await askInstalledEtcd()).version?.split('.') ?? [];
   return major === undefined ? undefined : [Number(major), Number(minor)];
 }

@@ -39,6 +39,7 @@ export const includedEngine: Engine = {
   settings: (certificates) => ({ ETCD_INITIAL_ACCESS_FILE: join(certificates, memberFiles.access) }),
   defaultImage: (repository) => imageName(version(), repository),
   executable: async () => ({ file: process.execPath, args: [semiSpaceFlag, mainScriptPath, 'serve'], searchPath: [] }),
+  runsLocally: async () => true,
   localVersion: async () => version(),
 
   release: async (request) => (await loadPackaging(request)).includedRelease(request),

@@ -54,6 +54,35 @@ export function rollOut(
 export const startsMember = ({ kind }: { readonly kind: string }): boolean =>
   ['start', 'restart', 'take-over'].includes(kind);
 
+const uploadsOf = ({ phases }: Rollout): Rollout['phases'] => phases.filter(([step]) => step?.kind === 'upload');
+
+/**
+ * Checks the members that the rollout starts. If it starts them only to load certificates, a refusal is returned instead
+ * of thrown, because it must not keep a revocation from the members.
+ */
+async function preflight(
+  driver: RolloutDriver,
+  { isDeployment, restart }: RolloutRequest,
+  { phases, facts, observed }: PlannedRollout,
+  versions: readonly string[],
+): Promise<WizardError | undefined> {
+  const starts = phases.flat().filter(startsMember);
+  const isChanged = (name: string): boolean =>
+    starts.some((step) => step.member === name && step.scope !== 'certificates');
+  const names = facts.flatMap(({ member: { name }, host }) =>
+    host !== undefined && (isDeployment === true || isChanged(name)) ? name : [],
+  );
+  const started = [...new Set(starts.map(({ member }) => member))];
+  const joining = observed.filter(({ role }) => role === 'joining').map(({ name }) => name);
+  try {
+    await driver.preflight({ names, started, joining, versions });
+    return undefined;
+  } catch (error) {
+    if (error instanceof WizardError && names.length === 0 && restart === undefined) return error;
+    throw error;
+  }
+}
+
 async function planAndExecute(
   workspace: Workspace,
   request: RolloutRequest,
@@ -93,12 +122,8 @@ async function planAndExecute(
   const mayHaveQuorum = isInDoubt && (await mayHaveUnseenQuorum(workspace, addresses, members));
   const rollout = { ...planRollout(desired, members, scopes, mayHaveQuorum), facts, observed: members };
 
-  const changed = rollout.phases.flat().filter((step) => startsMember(step) && step.scope !== 'certificates');
-  const checked = facts.filter(
-    ({ member, host }) => host !== undefined && (isDeployment || changed.some((step) => step.member === member.name)),
-  );
-  const joining = members.filter(({ role }) => role === 'joining').map(({ name }) => name);
-  await driver.preflight({ names: checked.map(({ member }) => member.name), joining, versions });
+  const refusal = await preflight(driver, request, rollout, versions);
+  if (refusal !== undefined && options.dryRun === true) throw refusal;
   await options.review?.(rollout);
   if (options.dryRun === true) return rollout;
 
@@ -106,7 +131,7 @@ async function planAndExecute(
   if (mayHaveQuorum) beginWork();
   const executor = new RolloutExecutor(workspace, driver, facts, members);
   try {
-    await executor.run(rollout);
+    await executor.run(refusal === undefined ? rollout : { phases: uploadsOf(rollout), deferred: [] });
   } finally {
     const remaining = [
       ...rollout.phases.flat().filter((step) => !executor.done.includes(step)),
@@ -114,6 +139,7 @@ async function planAndExecute(
     ];
     await driver.finish(executor.done, remaining);
   }
+  if (refusal !== undefined) throw refusal;
   const unreachable = facts.flatMap(({ member, host }) => (host === undefined ? member.name : []));
   await recordSettingsInEffect(workspace, unreachable);
   return rollout;

@@ -9,6 +9,7 @@ import { command } from '../errors/hints.js';
 import { effectiveSettings, type Plan, quorumSize } from '../plan/plan.js';
 import { listEditedSettings, type PlanSettings, planSettingsSchema, settingsOfPlan } from '../plan/plan-settings.js';
 import type { MemberFacts } from '../runtime/driver.js';
+import { isStopped } from '../runtime/runtimes.js';
 import { findPlanField } from '../runtime/setting-texts.js';
 import { stripComments, stripInitialCluster } from '../runtime/settings-text.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -27,14 +28,15 @@ async function hasPlannedFiles({ plan, dir, runtime }: Workspace): Promise<boole
 }
 
 /**
- * Whether the members have the plan's settings, judging from DIR. For members that the user installs, the files in DIR
- * count as in effect.
+ * Whether the members have the plan's settings, judging from DIR. For a stopped local cluster, and for members that the
+ * user installs, the files in DIR count as in effect.
  * @param unreachable - Members whose hosts are down. A minority of them may lack the settings.
  */
 async function hasPlannedSettings(workspace: Workspace, unreachable: readonly string[] = []): Promise<boolean> {
   const { plan, dir, runtime } = workspace;
   if (!runtime.layout.hasMemberFiles) return false;
-  if (runtime.driver.runsPlannedSettings !== undefined) return runtime.driver.runsPlannedSettings(dir);
+  const { runsPlannedSettings } = runtime.driver;
+  if (runsPlannedSettings !== undefined && !(await isStopped(plan, dir))) return runsPlannedSettings(dir);
   const lacking = (await runtime.driver.pendingChanges(dir)).filter(({ scope }) => scope === 'settings');
   const hasMajority = plan.members.length - lacking.length >= quorumSize(plan.members.length);
   return hasMajority && lacking.every(({ member }) => unreachable.includes(member)) && hasPlannedFiles(workspace);

@@ -8,12 +8,14 @@ export interface DataFacts {
    */
   readonly state: 'present' | 'damaged' | 'lost' | 'never-started' | 'unreachable';
   readonly why?: string | undefined;
-  /** How to make an unreachable host usable again. */
+  /** How to make an unreachable host or an unmounted disk usable again. */
   readonly hint?: string | undefined;
   /** Whether the host is unreachable because its SSH host key has changed. */
   readonly hasChangedKey?: boolean;
   /** Whether the member has exited with an error since it was last started on request. */
   readonly hasExited?: boolean;
+  /** Whether the data seems lost because its disk is not mounted. */
+  readonly isUnmounted?: boolean;
   readonly isDiskFull?: boolean;
   /** The peer URL in the settings on the member's host. It differs from the plan's if the host has a new address. */
   readonly installedPeerUrl?: string | undefined;

@@ -152,8 +152,10 @@ export type HostStep = RolloutStep & HostAction;
 
 /** What preflight needs to know about the running cluster. */
 export interface PreflightContext {
-  /** The members to check. */
+  /** The members to check in full, because they get new settings, data or releases. */
   readonly names: readonly string[];
+  /** All members that will be started or restarted, for `requireStartable`. */
+  readonly started: readonly string[];
   /** Members that were added to the cluster and have never run. */
   readonly joining: readonly string[];
   /** The versions that members report. */

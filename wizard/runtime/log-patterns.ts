@@ -15,6 +15,9 @@ export interface ExitReason {
 /** Matches the last line that etcd logs before a fatal exit. A stack trace may follow it. */
 const fatalLinePattern = /^\{"level":"(fatal|panic|dpanic)"|^\d{4}-\d\d-\d\d [\d:.]+ C \| |^panic: |^fatal error: /;
 
+/** etcd does not log the rejection of its settings as a fatal error. */
+export const isRejectionOfSettings = (line: string): boolean => /(error verifying|failed to verify) flags/.test(line);
+
 const lostDataPattern =
   /damaged|not whole|no usable store|is missing|already been (started|bootstrapped)|cannot open database|invalid database|crc mismatch|\bwal: |\bsnap(shotter)?: |out of range|removed from the cluster/i;
 

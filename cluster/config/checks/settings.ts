@@ -12,14 +12,18 @@ interface SettingInfo {
   readonly name: string;
   /** Why the included store ignores it; undefined if it does not. */
   readonly ignoredBecause: string | undefined;
+  /** For a switch that has become a feature gate, the value that enables it: `InitialCorruptCheck=true`. */
+  readonly gate?: string;
 }
 
 /** Undefined if neither etcd nor the included store has such a flag. */
 export function describeSetting(given: string): SettingInfo | undefined {
-  const name = isFlagName(given) ? given : findReplacementFlag(given)?.name;
+  const successor = isFlagName(given) ? undefined : findReplacementFlag(given);
+  const name = isFlagName(given) ? given : successor?.name;
   if (name === undefined) return undefined;
   const flag: Flag<unknown> = flags[name];
-  return { name, ignoredBecause: flag.withoutEffect ? flag.description : undefined };
+  const gate = name === 'feature-gates' ? successor?.textFor('true') : undefined;
+  return { name, ignoredBecause: flag.withoutEffect ? flag.description : undefined, ...(gate && { gate }) };
 }
 
 /** The included store accepts any text for flags that it ignores, but etcd parses them. */

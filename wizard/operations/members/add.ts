@@ -17,6 +17,7 @@ import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { reopenWorkspace, type Workspace } from '../../workspace.js';
 import { changePlan } from '../change-plan.js';
 import { refusePendingMoves } from '../edits/moves.js';
+import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
 import { compareMemberLists, describeAbsentMembers } from '../member-state/unplanned.js';
 
 export interface MembershipOptions {
@@ -26,6 +27,12 @@ export interface MembershipOptions {
 
 /** `waits-for-start`: the new member is a learner and has to be started on its host. */
 export type JoinOutcome = 'voter' | 'waits-for-start';
+
+export interface Addition {
+  readonly outcome: JoinOutcome;
+  /** Whether the member was a voter before, so that the cluster's members have not changed. */
+  readonly wasVoter: boolean;
+}
 
 /** Runs a membership change under DIR's lock. `work` gets the workspace without pending edits of settings. */
 export const withMembershipLock = <Result>(
@@ -44,7 +51,7 @@ export const withMembershipLock = <Result>(
  * @throws {@link WizardError} `plan-refused`, `busy`, `host-unfit`, `unhealthy`
  * @throws {@link ClusterError} if the cluster rejects it
  */
-export const addMember = (given: Workspace, wanted: NewMember, options: MembershipOptions): Promise<JoinOutcome> =>
+export const addMember = (given: Workspace, wanted: NewMember, options: MembershipOptions): Promise<Addition> =>
   withMembershipLock(given, async (workspace) => {
     const { plan, dir, runtime } = workspace;
     const member: Member = { addresses: [], ...wanted, joins: true };
@@ -53,6 +60,7 @@ export const addMember = (given: Workspace, wanted: NewMember, options: Membersh
     await refusePendingMoves(workspace);
     await refuseUnfinishedRecovery(workspace, member.name);
     const isNew = known === undefined;
+    const wasVoter = !isNew && listEntryOf((await observeLiveMembers(workspace)).list ?? [], known)?.learner === false;
     await changePlan(workspace, {
       edit: isNew ? (text) => withMember(text, member) : noEdit,
       async prepare() {
@@ -60,7 +68,7 @@ export const addMember = (given: Workspace, wanted: NewMember, options: Membersh
         await withRootClient(plan, dir, (client) => addLearner(client, member, waitOptions(workspace)));
       },
     });
-    return startLearner(workspace, member, options);
+    return { outcome: await startLearner(workspace, member, options), wasVoter };
   });
 
 /** A member joins with the plan's member list, which etcd rejects unless it is the cluster's. */

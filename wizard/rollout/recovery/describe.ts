@@ -22,7 +22,7 @@ const texts: Readonly<Record<RecoveryStep['kind'], string>> = {
   install: 'install settings and certificates',
   'upload-certificates': 'update certificates',
   'replace-data': 'stop, move the data aside, and use the restored data',
-  'apply-access': "apply the plan's users and roles",
+  'apply-access': 'reapply users and roles after a rollback',
   deliver: 'update the member list and the revocations',
   'reclaim-space': 'compact the store, defragment one member at a time, and clear the alarm',
   'clear-alarm': 'clear the alarm CORRUPT, if it is raised',

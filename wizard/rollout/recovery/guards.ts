@@ -41,12 +41,13 @@ export const refuseUndecidedHosts = (situation: Situation, members: Members): Re
     members.filter((member) => !isReachable(member) && !leavesHost(situation, member)),
   );
 
-/** Neither a restart nor a new member helps on a full disk. */
-export const refuseFullDisks = (situation: Situation, members: Members): Refusal | undefined =>
-  refuseAny(
-    'disk-full',
-    members.filter((member) => member.isDiskFull === true && !leavesHost(situation, member)),
-  );
+/** Neither a restart nor a new member helps while a disk is full or not mounted. */
+export function refuseUnusableDisks(situation: Situation, members: Members): Refusal | undefined {
+  const staying = members.filter((member) => !leavesHost(situation, member));
+  const unmounted = staying.filter(({ isUnmounted }) => isUnmounted === true);
+  const full = staying.filter(({ isDiskFull }) => isDiskFull === true);
+  return refuseAny('unmounted', unmounted) ?? refuseAny('disk-full', full);
+}
 
 /** Before a new cluster is created: a running one must not be able to go on without the members that can be stopped. */
 export function refuseSplitBrain({ clusters, members }: Situation): Refusal | undefined {

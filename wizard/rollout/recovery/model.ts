@@ -173,6 +173,7 @@ export interface Refusal {
     | 'unplanned'
     | 'two-clusters'
     | 'disk-full'
+    | 'unmounted'
     | 'unreadable'
     | 'other-cluster'
     | 'ahead'

@@ -84,6 +84,11 @@ export function refusalError(
         { text: 'free some space or enlarge the disk, then run this command again' },
         { text: 'for another host', command: toNewHosts },
       ]);
+    case 'unmounted':
+      return unhealthy(`the data of ${names} may be intact on a disk that is not mounted`, [
+        ...[...new Set(members.flatMap(({ hint }) => hint ?? []))].map((text) => ({ text })),
+        { text: 'for another host', command: toNewHosts },
+      ]);
     case 'unreadable':
       return unhealthy(`the data of ${names} can't be read, and may be the most recent`, [
         { text: 'to discard it', command: ['recover', '--replace', ...subjects] },

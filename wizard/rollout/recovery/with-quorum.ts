@@ -1,7 +1,7 @@
 // The repairs of a cluster that serves. Pure.
 
 import { quorumSize } from '../../plan/plan.js';
-import { refuseAny, refuseFullDisks, refuseSplitBrain, refuseToDiscard, refuseUndecidedHosts } from './guards.js';
+import { refuseAny, refuseSplitBrain, refuseToDiscard, refuseUndecidedHosts, refuseUnusableDisks } from './guards.js';
 import {
   type Decision,
   findListed,
@@ -56,7 +56,7 @@ function planForStopped(situation: Situation, cluster: LiveCluster): Decision | 
   const moved = stopped.filter((member) => isMoved(cluster, member));
   const problem = moved.length > 0 ? 'moved' : 'stopped';
   const subjects = moved.length > 0 ? moved : stopped;
-  return refuseFullDisks(situation, stopped) ?? recovery(problem, namesOf(subjects), startSteps(stopped, moved));
+  return refuseUnusableDisks(situation, stopped) ?? recovery(problem, namesOf(subjects), startSteps(stopped, moved));
 }
 
 /** Finishes what an earlier command has begun. */
@@ -124,7 +124,7 @@ function refuseToReplace(situation: Situation, cluster: LiveCluster, members: Me
   );
   return (
     refuseUndecidedHosts(situation, members) ??
-    refuseFullDisks(situation, members) ??
+    refuseUnusableDisks(situation, members) ??
     refuseToDiscard(compared, {
       names: namesOf(cluster.serving),
       clusterId: cluster.id,

@@ -16,12 +16,13 @@ import type {
 } from '../driver.js';
 import { formatLogLines, hostRemedy, suggestsForeignData } from '../log-patterns.js';
 import { asHostError, unusableHostsError } from '../ssh/connect.js';
+import { requireStartable } from '../start-preflight.js';
 import { allowTunnels } from './allow-tunnels.js';
 import { rejectConflicts } from './conflicts.js';
 import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
 import { type HostFacts, type HostProbe, parseHostFacts } from './facts.js';
 import type { Host, HostContext } from './host.js';
-import { checkHost, hostWarnings, lacksAddress } from './host-checks.js';
+import { checkHost, hostWarnings, lacksAddress, startFactsOf } from './host-checks.js';
 import { type DeployTarget, inspectHosts } from './inspection.js';
 import { advanceLineage } from './lineage.js';
 import { downloadData, inspectHostData, readExitReason } from './member-data.js';
@@ -120,7 +121,7 @@ export class HostDriver implements RolloutDriver {
     return !(await isDeployed(this.#context.dir));
   }
 
-  async preflight({ names, joining, versions }: PreflightContext): Promise<void> {
+  async preflight({ names, started, joining, versions }: PreflightContext): Promise<void> {
     const { plan, dir, layout, report } = this.#context;
     const targets = names.map((name) => this.#target(name));
     const arriving = targets
@@ -144,6 +145,7 @@ export class HostDriver implements RolloutDriver {
       ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: check.member.name }))),
       ...(isExplained ? [] : ofNetwork),
     ]);
+    await this.#requireStartable(started, names);
     for (const warning of new Set(checks.flatMap(hostWarnings))) report.warnOnce(warning);
     const deployed = await deployedMembers(dir);
     // Members that are being taken over are exempt, because their data is still in its old folder.
@@ -161,6 +163,22 @@ export class HostDriver implements RolloutDriver {
         lost.map(({ member }) => member),
       );
     if (this.#request.isDeployment === true) await checkTakeOver(this.#context, this.#targets);
+  }
+
+  async #requireStartable(started: readonly string[], changed: readonly string[]): Promise<void> {
+    const { plan, layout } = this.#context;
+    const starts = started.map((name) => {
+      const { member, facts, release, state, hasRestoredData: isRestored } = this.#target(name);
+      const getsPlan = changed.includes(name);
+      return startFactsOf({ plan, layout, member, facts, release, isAdopted: state.isForeign, getsPlan, isRestored });
+    });
+    const running = plan.members.flatMap((member) => {
+      const target = this.#targets.find((each) => each.member.name === member.name);
+      if (target !== undefined) return target.state.isRunning ? target.present : [];
+      // A requested member without a target has an unreachable host.
+      return this.#request.members.some(({ name }) => name === member.name) ? [] : member;
+    });
+    await requireStartable(this.#context, starts, running);
   }
 
   /**

@@ -43,6 +43,8 @@ export interface HostFacts {
   readonly runs: boolean;
   /** The entries of the member's data folder, excluding archived data and what Debian's etcd package created. */
   readonly data: readonly string[];
+  /** The mount point of the data folder, if the folder has no data and that disk is not mounted. */
+  readonly unmountedDisk: string | undefined;
   /** The scopes of the changes for which the member has not been restarted yet. */
   readonly pendingRestart: readonly ChangeScope[];
   readonly ports: ReadonlySet<number>;
@@ -61,6 +63,8 @@ export interface HostFacts {
   readonly texts: ReadonlyMap<string, string>;
   /** The release that the member starts with. */
   readonly release: ReleaseName | undefined;
+  /** The version of the installed unit's binary, if the plan names another. Empty if that binary does not run. */
+  readonly unitVersion: string | undefined;
   /** The id of the release for the portal and for upkeep. */
   readonly toolsRelease: string | undefined;
   /** `release` and `toolsRelease`, if they were deployed with a Node.js whose version is known. */
@@ -128,6 +132,7 @@ export function parseHostFacts(text: string): HostFacts {
     architecture: one('architecture') ?? '',
     runs: ['active', 'activating', 'reloading'].includes(one('state') ?? ''),
     data: all('data'),
+    unmountedDisk: one('unmounted'),
     pendingRestart: changeScopes.filter((scope) => all('restart').includes(scope)),
     // /proc/net/tcp lists ports in hexadecimal: `0100007F:094B` is port 2379.
     ports: new Set(all('port').map((address) => Number.parseInt(splitAt(':', address)[1], 16))),
@@ -142,6 +147,7 @@ export function parseHostFacts(text: string): HostFacts {
         .map(([path, content]) => [path, Buffer.from(content, 'base64').toString()]),
     ),
     release,
+    unitVersion: all('unit-version')[0],
     installedRelease: parseInstalledRelease(release?.id, one('node')),
     installedTools: parseInstalledRelease(one('tools-release'), one('tools-node')),
     toolsRelease: one('tools-release'),

@@ -1,11 +1,13 @@
 // Whether a member can run on a host that is reached over SSH. Pure.
 
+import { engineFor } from '../../engine/engines.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
 import type { Release } from '../../packaging/release.js';
 import { canonicalHost, hostOfUrl } from '../../plan/address.js';
-import { hasPeerNetwork, type Member, type Plan, peerHostOf } from '../../plan/plan.js';
+import { hasPeerNetwork, type Member, type Plan, peerHostOf, plannedEtcdPath } from '../../plan/plan.js';
 import type { HostLayout } from '../host-layout.js';
+import type { Program, StartFacts } from '../start-preflight.js';
 import { findViolations, type HostRequirement } from './conditions.js';
 import type { HostFacts, HostProbe } from './facts.js';
 import { addressRequirements, hostRequirements } from './requirements.js';
@@ -91,3 +93,38 @@ function checkTakeOver({ layout, member, facts, release }: HostCheckInput): Find
 /** Preflight warnings. Those that don't name a member are identical for all hosts. */
 export const hostWarnings = (check: HostCheckInput): readonly string[] =>
   violationsOf(check, 'warning').map(({ what, isGeneral }) => (isGeneral ? what : `${check.member.name}: ${what}`));
+
+type StartInput = Pick<HostCheckInput, 'plan' | 'layout' | 'member' | 'facts' | 'release' | 'isAdopted'> & {
+  /** Whether the host also gets the plan's unit, and is checked with `checkHost`. */
+  readonly getsPlan: boolean;
+  /** Whether the member's data is replaced with a snapshot, which `checkHost` compares with the version. */
+  readonly isRestored: boolean;
+};
+
+/** The binary that a host already has, and that its unit starts next. */
+function installedProgram({ plan, facts, getsPlan }: StartInput): Program {
+  const ofUnit = getsPlan ? undefined : facts.unitVersion;
+  const version = ofUnit ?? facts.release?.version ?? '';
+  const path = ofUnit === undefined ? plannedEtcdPath(plan) : undefined;
+  return { name: path ?? engineFor(plan).command[0], runs: version !== '', version };
+}
+
+function nextProgram(input: StartInput): Program | undefined {
+  const { layout, facts, release, isAdopted } = input;
+  // A drop-in may start any binary.
+  if (isAdopted || facts.obstacles.some(({ kind }) => kind === 'override')) return undefined;
+  if (release === undefined) return layout.script === 'systemd' ? installedProgram(input) : undefined;
+  // A release is tested after its upload, and `checkHost` compares it with existing data.
+  return facts.data.length > 0 ? undefined : { name: 'the release', runs: true, version: release.version || undefined };
+}
+
+/** The facts about a host for `requireStartable`. */
+export function startFactsOf(input: StartInput): StartFacts {
+  const { member, facts, isRestored } = input;
+  const program = nextProgram(input);
+  return {
+    member,
+    program: program && isRestored ? { ...program, version: undefined } : program,
+    unmountedDisk: facts.unmountedDisk,
+  };
+}

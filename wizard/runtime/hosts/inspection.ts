@@ -8,7 +8,14 @@ import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import { clientUrl, type Member, peerUrl, plannedEtcdVersion, uncertifiedAddresses } from '../../plan/plan.js';
+import {
+  clientUrl,
+  hasHostUpkeep,
+  type Member,
+  peerUrl,
+  plannedEtcdVersion,
+  uncertifiedAddresses,
+} from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { FileChange, HostState, RolloutRequest, SettingChange } from '../driver.js';
 import { releaseCallbacks } from '../planned-release.js';
@@ -94,6 +101,18 @@ export function createReleaseResolver(context: HostContext, peers: readonly Host
     const offered = (await releaseFor(facts, false)) ?? (await releaseFor(facts, isEmpty));
     return chooseRelease('release', offered, { context, facts, options });
   };
+}
+
+/** Returns the release of Quorate that a new host needs for the portal or upkeep, if that is not the member's. */
+export async function toolsForNewHost(
+  context: HostContext,
+  { name }: Member,
+  { architecture }: HostFacts,
+  options: ReleaseOptions,
+): Promise<Release | undefined> {
+  const { plan, layout } = context;
+  if (!hasHostUpkeep(plan) && name !== plan.portal?.member) return undefined;
+  return layout.toolsRelease?.({ ...options, ...releaseCallbacks(context), architecture });
 }
 
 function presentAddress(member: Member, { runs, runsAt, foreign }: HostFacts): Member {

@@ -9,8 +9,9 @@ import { type ExitReason, lastExitReason, meansLostData } from '../log-patterns.
 import type { MemberFault } from '../runtime.js';
 import { asHostError, connectAllOrThrow } from '../ssh/connect.js';
 import { withSshPool } from '../ssh/ssh-pool.js';
+import { describeUnmountedDisk, type Remedy } from '../start-preflight.js';
 import { deployedMembers } from './deployed.js';
-import type { HostFacts } from './facts.js';
+import { type HostFacts, parseHostFacts } from './facts.js';
 import { Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
 
@@ -51,40 +52,54 @@ async function classify({ dir, layout }: HostContext, { host, facts }: HostWithF
 export const readFreeBytes = async (host: Host): Promise<number> =>
   1024 * Number.parseInt(await host.run('free_kilobytes'), 10);
 
+function explainUnmountedDisk({ layout }: HostContext, mountPoint: string): Remedy {
+  const { what, hint } = describeUnmountedDisk(mountPoint, layout.restartLine);
+  return { what, hint: `on its host: ${hint}` };
+}
+
 export async function inspectHostData(context: HostContext, target: HostWithFacts): Promise<DataFacts> {
-  const { host } = target;
+  const { host, facts } = target;
+  if (facts.unmountedDisk !== undefined) {
+    const { what, hint } = explainUnmountedDisk(context, facts.unmountedDisk);
+    return { state: 'lost', why: what, hint, isUnmounted: true };
+  }
   const freeBytes = await readFreeBytes(host);
   return withFreeSpace(await classify(context, target), context.layout.dataFolder(host.member), freeBytes);
 }
 
 /**
- * Returns the members on whose hosts the action prints anything. Skips hosts that can't be reached without a prompt.
+ * Returns what the action prints on each host, if anything. Skips hosts that can't be reached without a prompt.
  */
 async function findReporting(
   context: HostContext,
   members: readonly Member[],
   action: 'lost_data' | 'package_facts',
-): Promise<Member[]> {
-  const ask = async (member: Member): Promise<Member[]> => {
+): Promise<{ readonly member: Member; readonly output: string }[]> {
+  const ask = async (member: Member) => {
     const host = new Host(context, member);
     const output = await host.connection
       .connect(context.signal)
       .then(() => host.run(action))
       .catch(asHostError);
-    return typeof output === 'string' && output !== '' ? [member] : [];
+    return typeof output === 'string' && output !== '' ? [{ member, output }] : [];
   };
   return (await withSshPool(context, () => mapConcurrent(members, ask))).flat();
 }
 
 export async function findLostData(context: HostContext, members: readonly Member[]): Promise<MemberFault[]> {
-  return (await findReporting(context, members, 'lost_data')).map((member) => {
-    const why = `its data is gone from ${context.layout.dataFolder(member)}, so it stays down; is its disk mounted?`;
-    return { name: member.name, why, next: command('recover'), hasLostData: true };
+  return (await findReporting(context, members, 'lost_data')).map(({ member, output }) => {
+    const { unmountedDisk } = parseHostFacts(output);
+    const gone = {
+      what: `its data is gone from ${context.layout.dataFolder(member)}, so it stays down`,
+      hint: `if its disk is only not mounted, mount it and start the member; otherwise: ${command('recover')}`,
+    };
+    const { what, hint } = unmountedDisk === undefined ? gone : explainUnmountedDisk(context, unmountedDisk);
+    return { name: member.name, why: what, next: hint, hasLostData: true };
   });
 }
 
-export const findEtcdPackages = (context: HostContext, members: readonly Member[]): Promise<Member[]> =>
-  findReporting(context, members, 'package_facts');
+export const findEtcdPackages = async (context: HostContext, members: readonly Member[]): Promise<Member[]> =>
+  (await findReporting(context, members, 'package_facts')).map(({ member }) => member);
 
 export const downloadData = (host: Host, folder: string): Promise<void> =>
   host.download('send_data', (chunks) => unpackStream(chunks, folder));

@@ -6,11 +6,12 @@ import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
 import { successfulResults } from '../../util/concurrent.js';
 import { connectAll, connectAllOrThrow } from '../ssh/connect.js';
+import { requireStartable } from '../start-preflight.js';
 import { detectConflicts, rejectConflicts } from './conflicts.js';
 import type { HostFacts } from './facts.js';
 import { Host, type HostContext } from './host.js';
-import { checkHost } from './host-checks.js';
-import { createReleaseResolver } from './inspection.js';
+import { checkHost, startFactsOf } from './host-checks.js';
+import { createReleaseResolver, toolsForNewHost } from './inspection.js';
 import { checkNetwork, probeHost, throwFindings } from './preflight.js';
 
 /**
@@ -50,11 +51,24 @@ export async function prepareNewHost(context: HostContext, member: Member, optio
         peers.map((peer) => peer.facts),
         options,
       )(facts);
-  const check = { plan, layout, member, facts, probe: await probeHost(host), release, isAdopted: false, versions: [] };
+  const tools = await toolsForNewHost({ ...context, report: withSay(report, () => {}) }, member, facts, options);
+  const check = {
+    plan,
+    layout,
+    member,
+    facts,
+    probe: await probeHost(host),
+    release,
+    tools,
+    isAdopted: false,
+    versions: [],
+  };
   throwFindings([
     ...checkHost(check).map((finding) => ({ ...finding, member: member.name })),
     ...(await checkNetwork([{ host, facts }, ...peers], [member.name])),
   ]);
+  const running = peers.flatMap((peer) => (peer.facts.runs ? peer.host.member : []));
+  await requireStartable(context, [startFactsOf({ ...check, getsPlan: true, isRestored: false })], running);
 }
 
 /**

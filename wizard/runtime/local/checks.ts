@@ -39,7 +39,7 @@ export const isSelected = ({ only }: Pick<UpOptions, 'only'>, { name }: Member):
 export async function findStartupFaults(options: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
   const { plan, dir } = options;
   const { members } = plan;
-  for (const warning of await ignoredSettingWarnings(plan, idle)) options.report.say(warning);
+  for (const warning of await ignoredSettingWarnings(plan, idle)) options.report.warnOnce(warning);
   const leaving = idle.find(({ name }) => name === options.leaving);
   const states = await Promise.all(members.map((member) => dataState(plan, dir, member)));
   const hasBegun = states.includes('there');

@@ -1,14 +1,12 @@
 import assert from 'node:assert';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pathExists, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Variables } from '#templates';
-import { restoredFolder, runFolder } from '../../dir/layout.js';
+import { runFolder } from '../../dir/layout.js';
 import { requireLocalPids, usesOldDirPath } from '../../dir/pid-files.js';
 import type { Session } from '../../dir/session.js';
 import { ignoresEdits } from '../../dir/session.js';
-import { engineFor } from '../../engine/engines.js';
-import { requireReadableData } from '../../engine/restored-data.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -31,6 +29,7 @@ import { buildLaunchCommand, localSettings } from './launch.js';
 import { dataFault, inspectLocalData } from './member-faults.js';
 import { endLog } from './member-log.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
+import { requireLocalStart } from './preflight.js';
 import { readStartedSettings, unloadedChangeScopes, wasStartedWith } from './start-record.js';
 
 /**
@@ -140,9 +139,14 @@ export class LocalDriver implements RolloutDriver {
     return false;
   }
 
-  async preflight({ names, joining }: PreflightContext): Promise<void> {
+  async preflight({ names, started, joining }: PreflightContext): Promise<void> {
     if (names.length > 0) await requirePeerDomainApplied(this.#plan, this.#dir);
-    if (names[0] !== undefined) await this.#checkEngine(names[0]);
+    await requireLocalStart(
+      this.#session,
+      this.#plan,
+      started.map((name) => this.#member(name)),
+    );
+    if (names.length > 0) await refuseIgnoredSettings(this.#plan, this.#dir);
     for (const { member, present, host } of names.map((name) => this.#find(name))) {
       if (host?.isRunning === false) await checkPorts([member]);
       if (host?.isMoved === true) await checkNewPorts(member, present);
@@ -151,14 +155,6 @@ export class LocalDriver implements RolloutDriver {
       const hint = `if dataDir was changed: ${command('down')}, move the data there, then ${command('up')}`;
       throw new WizardError('member-failed', `${member.name} can't be restarted: ${fault.why}`, { hint });
     }
-  }
-
-  async #checkEngine(name: string): Promise<void> {
-    const engine = engineFor(this.#plan);
-    await engine.executable();
-    await refuseIgnoredSettings(this.#plan, this.#dir);
-    const staged = join(this.#dir, restoredFolder, name);
-    if (await pathExists(staged)) await requireReadableData(engine, staged, await engine.localVersion());
   }
 
   async begin(): Promise<void> {}

@@ -40,5 +40,5 @@ export async function refuseIgnoredSettings(plan: Plan, dir: string): Promise<vo
  */
 export async function ignoredSettingWarnings(plan: Plan, members: readonly Member[]): Promise<readonly string[]> {
   const names = members.flatMap((member) => settingNames(plan, member));
-  return (await findIgnored(plan, names)).map(({ what, hint }) => `warning: ${what}; ${hint}`);
+  return (await findIgnored(plan, names)).map(({ what, hint }) => `${what}; ${hint}`);
 }

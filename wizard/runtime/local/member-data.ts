@@ -7,6 +7,7 @@ import { type DataState, dataStateAt } from '../../engine/data-state.js';
 import { engineFor } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { localDataFolder } from './launch.js';
+import { findUnmountedDisk } from './mounts.js';
 
 export const dataState = (plan: Plan, dir: string, member: Member): Promise<DataState> =>
   dataStateAt(plan, localDataFolder(plan, member, dir));
@@ -34,4 +35,11 @@ export async function isWritingData(plan: Plan, dir: string, member: Member): Pr
   const before = await lastWriteIn(folder);
   await delay(writesWatchedMs);
   return (await lastWriteIn(folder)) !== before;
+}
+
+/** The mount point of the member's data folder, if that is outside DIR and has no data because its disk is missing. */
+export async function unmountedDiskOf(plan: Plan, dir: string, member: Member): Promise<string | undefined> {
+  const isInDir = (member.dataDir ?? plan.cluster.dataDir) === undefined;
+  if (isInDir || (await dataState(plan, dir, member)) !== 'missing') return undefined;
+  return findUnmountedDisk(localDataFolder(plan, member, dir));
 }

@@ -7,12 +7,19 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
 import { type DataFacts, withFreeSpace } from '../data-facts.js';
 import { upCommandLine } from '../hints.js';
-import { type ExitReason, hostRemedy, meansDiskFailure, meansLostData } from '../log-patterns.js';
+import {
+  type ExitReason,
+  hostRemedy,
+  isRejectionOfSettings,
+  meansDiskFailure,
+  meansLostData,
+} from '../log-patterns.js';
 import type { MemberFault, StopReason } from '../runtime.js';
+import { describeUnmountedDisk } from '../start-preflight.js';
 import { wasMember } from './known-members.js';
 import { localDataFolder } from './launch.js';
 import { lostAddressFault } from './lost-address.js';
-import { dataState, isWritingData, readClusterId } from './member-data.js';
+import { dataState, isWritingData, readClusterId, unmountedDiskOf } from './member-data.js';
 import { logPath, readIsolationReason, readLastLoggedError, readLastLogLine } from './member-log.js';
 
 /** The command for a member whose data is lost. A single member has no others to copy it from, and needs a backup. */
@@ -34,6 +41,11 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
       why: `its data was written by the other engine: the plan says engine: ${plan.cluster.engine}`,
       next,
     };
+  }
+  const mountPoint = await unmountedDiskOf(plan, dir, member);
+  if (mountPoint !== undefined) {
+    const { what, hint } = describeUnmountedDisk(mountPoint, upCommandLine());
+    return { name, why: what, next: hint, hasLostData: true };
   }
   if (!(await wasMember(dir, name))) return undefined;
   return {
@@ -203,6 +215,8 @@ export async function inspectLocalData(plan: Plan, dir: string, member: Member):
   const state = await dataState(plan, dir, member);
   // Another engine's data counts as damaged, because this engine would start with an empty store beside it.
   if (state === "another engine's") return { state: 'damaged', why: fault?.why };
+  if ((await unmountedDiskOf(plan, dir, member)) !== undefined)
+    return { state: 'lost', why: fault?.why, hint: fault?.next, isUnmounted: true };
   if (state === 'missing') {
     const hadData = member.joins === true || (await wasMember(dir, member.name));
     return hadData
@@ -211,6 +225,7 @@ export async function inspectLocalData(plan: Plan, dir: string, member: Member):
   }
   const folder = localDataFolder(plan, member, dir);
   const { bavail, bsize } = await statfs(folder);
-  const facts: DataFacts = { state: isLost ? 'damaged' : 'present', why: fault?.why, hasExited: fault !== undefined };
+  const hasExited = fault !== undefined || isRejectionOfSettings((await readLastLogLine(dir, member.name)) ?? '');
+  const facts: DataFacts = { state: isLost ? 'damaged' : 'present', why: fault?.why, hasExited };
   return withFreeSpace(facts, folder, bavail * bsize);
 }

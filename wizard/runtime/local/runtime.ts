@@ -123,9 +123,10 @@ function driverOf(plan: Plan): MemberDriver {
     },
     foreignMembers: async (dir) => ((await isAdopted(dir)) ? stoppedMembers(dir) : []),
     diagnose: (dir, silent) => diagnoseUnresponsive(plan, dir, silent),
-    async prepareMember({ dir }, member) {
+    async prepareMember(session, member) {
+      await (await import('./preflight.js')).requireLocalStart(session, plan, [member]);
       // Skip the check if a member with that name is running, because it may be using the ports itself.
-      if ((await requireLocalPid(dir, member.name)) === undefined) await checkPorts([member]);
+      if ((await requireLocalPid(session.dir, member.name)) === undefined) await checkPorts([member]);
     },
     async stopRemoved({ dir, now }, name) {
       await stopMember(dir, name);

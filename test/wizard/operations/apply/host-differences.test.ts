@@ -16,3 +16,11 @@ test('a new release is one change, which has the order of the restarts', (t) => 
     /installs it on m2; restarts m3, m1/,
   );
 });
+
+test('a change that has to wait names the member that is down', (t) => {
+  const members = ['m1', 'm2'];
+  t.regex(
+    releaseChange(release, live, { upgraded: members, members, upgradeWaitsFor: ['m3'] }).effect,
+    /; waits until m3 is back; the next apply then restarts m1, m2, one at a time$/,
+  );
+});

@@ -14,12 +14,12 @@ requires('etcd').test(
     t.is(refused.code, 1);
     t.regex(
       refused.stderr,
-      /etcd 3\.\d ignores the setting .*\nhint: use (log-level|experimental-corrupt-check-time) /,
+      /etcd 3\.\d\.\d+ ignores the setting .*\nhint: use (log-level|experimental-corrupt-check-time) /,
     );
     t.is(readSettings(), before);
 
     const started = await run(['up', '--detach']);
     t.is(started.code, 0, started.stderr);
-    t.regex(started.stderr, /warning: etcd 3\.\d ignores the setting/);
+    t.regex(started.stderr, /warning: etcd 3\.\d\.\d+ ignores the setting/);
   },
 );

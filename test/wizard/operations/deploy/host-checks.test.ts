@@ -331,7 +331,7 @@ test("a setting that the host's version of etcd would ignore is refused, with it
     withSetting('corrupt-check-time', '3.4.23'),
     /ignores the setting corrupt-check-time; use experimental-corrupt-check-time /,
   );
-  t.regex(withSetting('experimental-initial-corrupt-check', '3.7.1'), /; use feature-gates /);
+  t.regex(withSetting('experimental-initial-corrupt-check', '3.7.1'), /; use feature-gates: InitialCorruptCheck=true /);
   t.regex(withSetting('log-format', '3.5.33'), /; remove log-format /);
   for (const name of ['corrupt-check-time', 'experimental-corrupt-check-time']) t.is(withSetting(name, '3.6.14'), '');
 

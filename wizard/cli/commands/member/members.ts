@@ -61,7 +61,11 @@ export async function addMemberCommand(context: Context, typed: Options<'member 
     address === undefined ? await chooseAddress(plan, name) : await readNewMember(context, plan, name, address);
   const member = withClusterAddresses(plan, wanted);
   context.terminal.holdMessages();
-  const added = await addMember(openWorkspace(context, plan), member, membershipOptions(given));
+  const { outcome: added, wasVoter } = await addMember(openWorkspace(context, plan), member, membershipOptions(given));
+  if (wasVoter) {
+    if (given.json === true) context.terminal.json({ name, state: added });
+    return conclude(context, { headline: `${name} is a voter already` });
+  }
   // A learner rejects clients, so they are updated by the run that promotes it.
   if (added === 'voter') await printNewEndpoints(context, plan);
   return conclude(context, await describeAdding(context, given, member.name, added));

@@ -22,6 +22,9 @@ export interface PlannedRestarts {
   readonly members: readonly string[];
   /** The members that switch to another release, which explains their restart. */
   readonly upgraded: readonly string[];
+  /** The members that are down, if the restarts or the upgrade have to wait for them. */
+  readonly restartsWaitFor?: readonly string[];
+  readonly upgradeWaitsFor?: readonly string[];
 }
 
 /** Groups items by a key, in the order of their first appearance. */
@@ -53,18 +56,25 @@ function differencesOf({ member: { name: member }, host }: MemberFacts, planned:
 }
 
 /** Says how members get a change: those in `restarted` with a restart, in that order. */
-function describeAction(live: LiveMembers, members: readonly string[], restarted: readonly string[]): string {
+function describeAction(
+  live: LiveMembers,
+  members: readonly string[],
+  restarted: readonly string[],
+  awaited: readonly string[] = [],
+): string {
   const inTurn = restarted.filter((name) => members.includes(name));
   const others = members.filter((name) => !inTurn.includes(name));
-  return [
+  const action = [
     ...(others.length === 0 ? [] : [`installs it on ${others.join(', ')}`]),
     ...(inTurn.length === 0 ? [] : [describeRestarts(live, inTurn)]),
   ].join('; ');
+  if (awaited.length === 0) return action;
+  return `waits until ${formatNames(awaited)} ${awaited.length === 1 ? 'is' : 'are'} back; the next apply then ${action}`;
 }
 
 /** Lists the switch to another release together with its restarts. */
 export function releaseChange(release: ReleaseName, live: LiveMembers, planned: PlannedRestarts): Change {
-  const action = describeAction(live, planned.upgraded, planned.members);
+  const action = describeAction(live, planned.upgraded, planned.members, planned.upgradeWaitsFor);
   return automaticChange('member', 'change', 'release', `switches to ${formatRelease(release)}; ${action}`);
 }
 
@@ -78,7 +88,9 @@ export function listSettingChanges(
   return groupBy(differences, ({ member, ...rest }) => JSON.stringify(rest)).map((group) => {
     const [{ subject, was, restarts }] = group;
     const members = group.map(({ member }) => member);
-    const action = describeAction(live, members, restarts ? planned.members : []);
+    const action = restarts
+      ? describeAction(live, members, planned.members, planned.restartsWaitFor)
+      : describeAction(live, members, []);
     return automaticChange('member', 'change', subject, was === undefined ? action : `${was}; ${action}`);
   });
 }

@@ -6,6 +6,7 @@ import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
 import type { Member } from '../../../plan/plan.js';
+import type { PlannedRollout } from '../../../rollout/rollout.js';
 import type { MemberFacts, RolloutStep } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace.js';
 import { deploy, describeDowngrades } from '../../deploy/deploy.js';
@@ -23,6 +24,14 @@ import { compareEtcdVersion } from './running-version.js';
 const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): string[] => [
   ...new Set(steps.filter((step) => step.kind === kind).map(({ member }) => member)),
 ];
+
+/** Returns the members that are down, if steps of this kind are deferred because of them. */
+function awaitedBy({ deferred, facts, observed }: PlannedRollout, kind: RolloutStep['kind']): readonly string[] {
+  const reason = deferred.find((each) => each.step.kind === kind && each.reason !== 'scope')?.reason;
+  if (reason === undefined) return [];
+  if (reason === 'host') return facts.flatMap(({ member, host }) => (host === undefined ? member.name : []));
+  return observed.flatMap(({ name, role, isServing }) => (role === 'voter' && !isServing ? name : []));
+}
 
 /** Returns the members whose hosts have outdated files, judging from DIR alone. */
 async function findOutdatedHosts({ plan, dir, runtime }: Workspace, steps: readonly ApplyStep[]): Promise<string[]> {
@@ -87,7 +96,12 @@ async function previewRollout(
   const steps = [...rollout.phases.flat(), ...rollout.deferred.map(({ step }) => step)];
   const switched = steps.find((step) => step.kind === 'switch-release');
   const byHand = findWorkByHand(rollout.facts, ofDir.outdated);
-  const restarts = { members: membersWith(steps, 'restart'), upgraded: membersWith(steps, 'switch-release') };
+  const restarts = {
+    members: membersWith(steps, 'restart'),
+    upgraded: membersWith(steps, 'switch-release'),
+    restartsWaitFor: awaitedBy(rollout, 'restart'),
+    upgradeWaitsFor: awaitedBy(rollout, 'switch-release'),
+  };
   const changes = [
     ...describeDowngrades(rollout).map((versions) =>
       refusedChange(
