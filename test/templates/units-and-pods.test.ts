@@ -518,7 +518,7 @@ for (const [title, cluster, expected] of podCases)
 
 /** `expected` matches `PATH: PROBLEM; HINT`. */
 const refusals: readonly (readonly [cluster: object, expected: RegExp])[] = [
-  [service({ ExecStart: '/opt/etcd' }), /^cluster.systemd.Service.ExecStart: Quorate manages.*link it/],
+  [service({ ExecStart: '/opt/etcd' }), /^cluster.systemd.Service.ExecStart: Quorate manages.*etcdPath/],
   [service({ User: 'root' }), /Service.User: .*can't run as root/],
   [service({ EnvironmentFile: '/etc/default/etcd' }), /EnvironmentFile: Quorate manages/],
   [service({ Environment: ['A=1', 'B=2 "ETCD_NAME=x"'] }), /Environment: Quorate manages ETCD_NAME/],
