@@ -26,7 +26,7 @@ serial("only an edit of its field changes an application's prefix", async (t) =>
   await run('user grant pg --readwrite /db/shop/');
   t.notRegex(await run('user revoke pg --readwrite /db/'), /its prefix/);
   t.is(namespaceOf(dir, 'pg'), '/db/');
-  t.regex(added, /namespace of pg is \/db\/;/);
+  t.regex(added, /sets Patroni's namespace to \/db\/;/);
   rmSync(settingsPath(dir, 'pg'));
   t.regex(await run('user add pg --for patroni'), /verified/);
   t.is(namespaceOf(dir, 'pg'), '/db/');
@@ -70,7 +70,7 @@ serial("an adopted user's prefix comes from its keys, or from the administrator"
   const { args, environment } = etcd.adoption();
   await runHere([...args, '--dir', dir], 0, environment);
 
-  t.regex(await run('user add shop --for patroni --password'), /namespace of shop is \/db\/;/);
+  t.regex(await run('user add shop --for patroni --password'), /sets Patroni's namespace to \/db\/;/);
   await run('user add successor --for patroni --readwrite /db/shop/');
 
   const addEmpty = 'user add empty --for patroni --password';
