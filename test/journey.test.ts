@@ -79,6 +79,10 @@ test('the wizard writes systemd units for servers', async (t) => {
     ['Which files', ''],
     ['Engine', ''],
     ['Addresses', '192.0.2.1 192.0.2.2 192.0.2.3'],
+    ['Save daily backups', ''],
+    ...(process.platform === 'linux' ? [] : [["The servers' processor", ''] as const]),
+    // Installers may need a download of Node.js.
+    ['Where do the servers get the Node.js', 'write no installers'],
     ['What will use it', ''],
     ['Cluster name', ''],
     ['Write it now', ''],

@@ -34,7 +34,7 @@ portal: { host: ${h1.address}, member: m1 }
 
   await done('snapshot', 'restore', join(dir, 'snapshot.db'));
   const said = await done('deploy', '--restore', '--yes');
-  t.regex(said, /were removed since: dan\n/);
+  t.regex(said, /were removed again: dan\n/);
   await until('the portal is healthy again', isHealthy);
   await done('user', 'renew', eve);
   await joined('dan', 'dan-again');

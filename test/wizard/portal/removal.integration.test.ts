@@ -33,7 +33,7 @@ serial(`${engine}: a restore brings no removed user back, and loses no user who 
   const rob = await joined(t, portal, 'rob');
 
   const said = await restore();
-  t.regex(said, /were removed since: dan\n/);
+  t.regex(said, /were removed again: dan\n/);
   t.regex(said, /missing from the snapshot: eve, rob\n/);
   const { auth } = rootClient(t, cluster);
   t.false((await auth.userList()).includes('dan'));
