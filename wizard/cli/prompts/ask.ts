@@ -2,7 +2,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { DistinctQuestion } from 'inquirer';
 import { WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
-import { countRows } from '../live-lines.js';
 import { whilePrompting } from '../prompting.js';
 import { questionColumns, wrapQuestion } from '../wrap.js';
 import {
@@ -15,6 +14,7 @@ import {
   type Question,
 } from './question.js';
 import { askWithPlainPrompt, EndOfInputError, findingText, usesPlainPrompts } from './screen-reader.js';
+import { countRows } from './screen-rows.js';
 import { askInTwoMenus } from './two-menus.js';
 
 // The only file that uses inquirer, which is loaded at the first prompt. Prompts go to stderr: stdout is for results.

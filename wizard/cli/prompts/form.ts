@@ -1,11 +1,12 @@
 // A series of questions whose screen shows only the answers that still hold.
 
 import { escapeInvisible, pluralize } from '../../util/format.js';
-import { countRows, eraseLiveLines, lingerLiveLines, showLiveLines } from '../live-lines.js';
+import { eraseLiveLines, lingerLiveLines, showLiveLines } from '../live-lines.js';
 import type { Terminal } from '../terminal.js';
 import { wrapQuestion } from '../wrap.js';
 import { askBelow, prompter, promptRows } from './ask.js';
 import { type Answer, backAnswer, describeAnswer, type Prompter, type Question } from './question.js';
+import { countRows } from './screen-rows.js';
 
 interface Answered {
   readonly id: string;
@@ -53,7 +54,7 @@ export class Form implements Prompter {
     const earlier = this.#answered;
     // If the user quits here, the introduction stays on the screen. It may be an error that they want to fix.
     this.#answered = [...earlier, { id: question.id, introduction, lines: [] }];
-    const answer = await askBelow(question, mayGoBack, { room, drawAbove: () => showLiveLines(above) });
+    const answer = await askBelow(question, mayGoBack, { room, drawAbove: () => showLiveLines(above, countRows) });
     lingerLiveLines();
     this.#answered =
       answer === backAnswer
