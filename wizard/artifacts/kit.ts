@@ -49,7 +49,8 @@ function kitOf(plan: Plan, user: User, dir: string): Kit {
     ...(user.password ? { passwordFile: join(dir, files.password) } : {}),
     ...(user.needsPassword ? { needsPassword: true } : {}),
     needsMlDsa: [plan.pki, ...plan.members, user].some(({ keyType }) => isMlDsa(keyType)),
-    permissions: permissions.map(words),
+    // Sorted, because the store and the plan list the same permissions in different orders.
+    permissions: permissions.map(words).sort(),
     isRoot,
     ...(hasApplication(user) && { applicationText: applicationReadme(plan, user) }),
     ...(example === undefined ? {} : { example }),
