@@ -197,6 +197,8 @@ export async function writeInstallers(
     workspace.report.say(`the installers are for Linux on ${architecture}; --arch chooses another processor`);
   else if (options.architecture !== undefined)
     workspace.report.warn('--arch has no effect: the installers contain no release');
+  for (const { what, hint } of release === undefined ? [] : workspace.engine.versionWarnings(release.version))
+    workspace.report.warn(`${what}; ${hint}`);
   await ensureFolder(folder);
   const lineage = await advanceLineage(plan, dir);
   const paths: string[] = [];
