@@ -17,9 +17,9 @@ onServers.serial(`${engine}: a host's backups are listed, restored by name, and 
   await done('apply', '--live', '--yes', ...programOf(engine));
   await host.run('systemctl stop quorate-upkeep.timer quorate-upkeep.service');
   const app = await clientOf(t, booted, admin, 'app');
-  t.regex(await done('status'), /no backup leaves the hosts/);
+  t.regex(await done('status'), /exist only on the hosts/);
   await done('upkeep');
-  t.notRegex(await done('status'), /no backup leaves the hosts/);
+  t.notRegex(await done('status'), /exist only on the hosts/);
 
   // As if the host's last backup were a day old.
   await host.run('rm -f /var/backups/quorate/*.db /var/lib/quorate-upkeep/state.json');

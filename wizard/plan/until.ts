@@ -38,12 +38,15 @@ export function formatEndDate(until: string): string {
 
 export type EndDateFormat = typeof formatEndDate;
 
+function expiryHint(value: string): string {
+  if (/^\d{4}-\d\d-\d\d$/.test(value)) return 'the calendar has no such day; write YEAR-MONTH-DAY';
+  const examples = 'examples: 2030-01-31, 2030-01-31T18:00+01:00';
+  return /\d:\d\d/.test(value) ? `a time needs its zone; ${examples}` : examples;
+}
+
 export const expiryRule: ValidationRule<string> = (value) =>
   Number.isNaN(parseExpiry(value))
-    ? {
-        what: `${quoteValue(value)} is not a date`,
-        hint: 'a time needs its zone; examples: 2030-01-31, 2030-01-31T18:00+01:00',
-      }
+    ? { what: `${quoteValue(value)} is not a date`, hint: expiryHint(value) }
     : undefined;
 
 const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: dayMs };

@@ -202,7 +202,7 @@ testDecisions('grant', (state, text: string) => decideGrant(state, requestOf(tex
 
 const left = (role: string): string => `the role ${role} is unchanged; ann no longer has it`;
 const copiedTo = (role: string): string =>
-  `${left('team')}, and keeps its other permissions in ${role}, which does not follow its later changes`;
+  `${left('team')}, and keeps the other permissions in ${role}; later changes of the role don't apply to them`;
 const teamWithdrawn: Given = {
   storedUsers: { ann: 'team' },
   events: [{ kind: 'granted', user: 'ann', role: 'team', source: 'plan' }],

@@ -48,12 +48,13 @@ const accessKinds = { role: 'role', application: 'application' } as const;
 
 function endDateFinding(until: string): Finding | undefined {
   if (until === noEndDate || parseDuration(until) > 0) return undefined;
+  if (/^\d{1,5}$/.test(until)) return { what: `${until} has no unit`, hint: `for days, type ${until}d` };
   return expiryRule(until) ?? (parseExpiry(until) > Date.now() ? undefined : { what: `${until} is in the past` });
 }
 
-export const endDateQuestion = (id: string, proposal = noEndDate): Question => ({
-  ...createTextQuestion(id, 'End date:', proposal, endDateFinding),
-  explanation: 'The last day of their access, such as 2030-01-31, or a duration, such as 30d.',
+export const endDateQuestion = (id: string, subject = 'their access'): Question => ({
+  ...createTextQuestion(id, 'End date:', noEndDate, endDateFinding),
+  explanation: `The last day of ${subject}, such as 2030-01-31, or a duration, such as 30d.`,
   remark: describeAmbiguousDuration,
 });
 
@@ -88,6 +89,7 @@ export function checkNewNames(plan: Plan, names: readonly string[]): Finding | u
 export const namesQuestion = (id: string, plan: () => Plan): TextQuestion => ({
   ...createListQuestion(`${id}Names`, 'Names of the users:', '', (text) => checkNewNames(plan(), splitList(text))),
   explanation: 'Name one user, or several who get the same access, such as: ann bob carol',
+  remark: (text) => (splitList(text).includes('and') ? '"and" is read as the name of a user' : undefined),
 });
 
 export const applicationChoices: readonly ChoiceRow[] = applicationNames.map((name) =>

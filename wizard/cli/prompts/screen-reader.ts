@@ -21,7 +21,7 @@ export async function askWithPlainPrompt(question: Question, mayGoBack: boolean)
   if (question.kind === 'choice') for (const line of menuLines(question)) say(line);
   const ways = `${proposal(question)}${mayGoBack ? `, ${backWord} to go back` : ''}`;
   for (;;) {
-    const typed = (await readLine(`${wrapQuestion(`${question.message} [${ways}]:`)} `)).trim();
+    const typed = (await readLine(`${wrapQuestion(`${question.message.replace(/:$/, '')} [${ways}]:`)} `)).trim();
     if (mayGoBack && typed === backWord) return backAnswer;
     const read = await understand(question, typed);
     if ('answer' in read) return read.answer;

@@ -68,10 +68,15 @@ function prefixTasks(users: readonly User[]): readonly MenuTask[] {
   return [
     {
       ...granting,
-      followUps: (answers) => [...(granting.followUps?.(answers) ?? []), endDateQuestion('until')],
+      followUps: (answers) => [...(granting.followUps?.(answers) ?? []), endDateQuestion('until', 'this permission')],
       command: (answers) => [...granting.command(answers), `--until=${answers.until}`],
     },
-    permissionTask(['user', 'revoke'], 'revoke a prefix from a user', description, userQuestion(users)),
+    permissionTask(
+      ['user', 'revoke'],
+      'revoke a prefix from a user',
+      'if a shared role gives it, they leave that role, and keep the rest in a role of their own',
+      userQuestion(users),
+    ),
   ];
 }
 
@@ -136,7 +141,7 @@ function grantTasks(plan: Plan): readonly MenuTask[] {
     id: 'grant-role',
     label: 'give a user a role',
     description: 'permanently, or until a date',
-    questions: [userQuestion(users), roleQuestion(plan), endDateQuestion('until')],
+    questions: [userQuestion(users), roleQuestion(plan), endDateQuestion('until', 'this role')],
     confirmation: 'here',
     command: ({ name, role, until }) => [
       'user',

@@ -1,6 +1,7 @@
 import { parseMemberLine } from '../../cli/prompts/member-line.js';
 import { canDeployOverSsh, runsLocally } from '../../cli/prompts/offers.js';
 import { type ChoiceRow, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
+import { snapshotName } from '../../client/snapshot-save.js';
 import type { RotationStage } from '../../dir/rotation-stage.js';
 import type { Finding } from '../../errors/finding.js';
 import { withMember } from '../../plan/edit-text.js';
@@ -102,14 +103,15 @@ export const rotation = (stage: RotationStage): MenuTask => ({
   command: ({ how }) => ['cert', 'rotate-ca', ...(how === 'finish' ? ['--finish'] : [])],
 });
 
-const backup: MenuTask = {
+/** Proposes the name that `snapshot list` recognizes. */
+const backupTask = ({ cluster }: Plan): MenuTask => ({
   id: 'backup',
   label: 'save a snapshot',
   description: "a backup of the whole store, which etcd's tools can read as well",
-  questions: [createTextQuestion('file', 'File', 'backup.db', checkPathAbsent)],
+  questions: [createTextQuestion('file', 'File', snapshotName(cluster.name, new Date()), checkPathAbsent)],
   confirmation: 'here',
   command: (answers) => ['snapshot', 'save', pathAnswer(answers, 'file')],
-};
+});
 
 const restoration: MenuTask = {
   id: 'restore',
@@ -210,7 +212,7 @@ export const taskGroups = ({ plan, stage }: ExistingCluster): readonly TaskGroup
   {
     label: 'backup and repair',
     tasks: [
-      backup,
+      backupTask(plan),
       commandTask('list the backups', 'on this machine and on the servers', ['snapshot', 'list']),
       restoration,
       scheduleTask,

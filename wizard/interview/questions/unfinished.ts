@@ -77,10 +77,11 @@ function taskFor(problem: DoctorFinding, stage: RotationStage): MenuTask | undef
 
 /**
  * Returns the tasks that fix these problems, without duplicates. An interrupted recovery comes first, because it has to
- * be finished before anything else.
+ * be finished before anything else. Starting the members is next, because most other tasks need them.
  */
 export function suggestTasks(problems: readonly DoctorFinding[], stage: RotationStage): readonly MenuTask[] {
   const urgent = problems.filter(({ code }) => code === 'recovery-unfinished');
-  const tasks = [...urgent, ...problems].flatMap((problem) => taskFor(problem, stage) ?? []);
+  const stopped = problems.filter(({ command }) => command?.[0] === 'up');
+  const tasks = [...urgent, ...stopped, ...problems].flatMap((problem) => taskFor(problem, stage) ?? []);
   return [...new Map(tasks.map((task) => [task.label, task])).values()];
 }

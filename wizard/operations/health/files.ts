@@ -57,7 +57,7 @@ const rewritesReadme = ({ action, artifact }: ApplyStep): boolean =>
 
 /** READMEs get a single note, because a new release rewords them, and nothing depends on them. */
 const readmeNote = (count: number): DoctorFinding => ({
-  ...doctorInfoFinding('file-differs', 'DIR', `${pluralize(count, 'README is', 'READMEs are')} outdated`, [
+  ...doctorInfoFinding('file-differs', 'the folder', `${pluralize(count, 'README is', 'READMEs are')} outdated`, [
     { command: ['apply'] },
   ]),
   fixedByApply: true,

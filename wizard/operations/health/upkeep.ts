@@ -36,7 +36,9 @@ function offSiteProblems({ plan, lastLocalBackup = 0 }: Health, now: Date): Doct
   const hasLocalCopy = now.getTime() - lastLocalBackup < 2 * backups.everyHours * hourMs;
   if (hasLocalCopy || backups.command !== undefined || backups.hostFolder !== undefined) return [];
   const hint = `set upkeep.backups.command in the plan, or save one on this machine: ${command('upkeep')}`;
-  return [doctorInfoFinding('backups-on-hosts-only', 'backups', 'no backup leaves the hosts', hint)];
+  return [
+    doctorInfoFinding('backups-on-hosts-only', 'backups', 'they exist only on the hosts, and are lost with them', hint),
+  ];
 }
 
 /** Reports if all backups are on hosts that do not respond, or if only one host has a recent backup. */

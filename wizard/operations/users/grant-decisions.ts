@@ -245,7 +245,9 @@ function leaveSharedRole(
   if (rest.length === 0 || (state === 'overdue' && !isPlanned)) decision.notes.push(note);
   else {
     const copy = grantThroughRole(decision, holder, kept, existing);
-    decision.notes.push(`${note}, and keeps its other permissions in ${copy}, which does not follow its later changes`);
+    decision.notes.push(
+      `${note}, and keeps the other permissions in ${copy}; later changes of the role don't apply to them`,
+    );
   }
 }
 

@@ -68,6 +68,17 @@ const states: Record<string, readonly [state: Partial<Health>, codes: string[], 
     ['unreachable', 'renewal-unscheduled'],
     ['repair the cluster', 'schedule upkeep'],
   ],
+  'stopped local members and an end date': [
+    {
+      plan: samplePlan('etcd', 'local', 1),
+      manager: 'local',
+      hasRun: true,
+      cluster: clusterWith({ state: 'unreachable', ended: 'stopped' }),
+      unenforcedEndDates: { what: 'nothing enforces it', steps: [{ command: ['upkeep', '--install'] }] },
+    },
+    ['end-date-unenforced', 'store-unreachable'],
+    ['start the members', 'schedule upkeep'],
+  ],
   'a member that could not be compared': [{ cluster: clusterWith({ isUncompared: true }) }, ['agreement-unknown'], []],
   'reports of backups that could not be read': [
     { cluster: { ...clusterWith(), report: { ...clusterWith().report, hostUpkeepError: 'no response' } } },

@@ -51,7 +51,7 @@ test('READMEs with the wording of another release get one note', async (t) => {
   const cluster = await appliedCluster(t);
   for (const user of ['app', 'root']) appendFileSync(cluster.at(`users/${user}/README.md`), 'Another sentence.\n');
   const { stderr } = await cluster.run(['status']);
-  t.regex(stderr, /^note: DIR: 2 READMEs are outdated\nhint: quorate apply --dir/m);
+  t.regex(stderr, /^note: the folder: 2 READMEs are outdated\nhint: quorate apply --dir/m);
   t.notRegex(stderr, /warning/);
 });
 
