@@ -2,6 +2,7 @@ import { requireCa } from '../../artifacts/missing-ca.js';
 import { withRootClient } from '../../client/client.js';
 import { pollHealth } from '../../client/health.js';
 import { withAdvancingLog } from '../../client/idle-log.js';
+import { listEntryOf } from '../../client/member-match.js';
 import { addLearner, tryPromote } from '../../client/membership.js';
 import { withLock } from '../../dir/lock.js';
 import { noEdit } from '../../dir/plan-store.js';
@@ -17,7 +18,7 @@ import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { reopenWorkspace, type Workspace } from '../../workspace.js';
 import { changePlan } from '../change-plan.js';
 import { refusePendingMoves } from '../edits/moves.js';
-import { listEntryOf, observeLiveMembers } from '../member-state/live.js';
+import { observeLiveMembers } from '../member-state/live.js';
 import { compareMemberLists, describeAbsentMembers } from '../member-state/unplanned.js';
 
 export interface MembershipOptions {
@@ -60,7 +61,8 @@ export const addMember = (given: Workspace, wanted: NewMember, options: Membersh
     await refusePendingMoves(workspace);
     await refuseUnfinishedRecovery(workspace, member.name);
     const isNew = known === undefined;
-    const wasVoter = !isNew && listEntryOf((await observeLiveMembers(workspace)).list ?? [], known)?.learner === false;
+    const entry = isNew ? undefined : listEntryOf((await observeLiveMembers(workspace)).list ?? [], known);
+    const wasVoter = entry?.learner === false && entry.name !== '';
     await changePlan(workspace, {
       edit: isNew ? (text) => withMember(text, member) : noEdit,
       async prepare() {
