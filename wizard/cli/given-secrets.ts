@@ -1,4 +1,5 @@
-import { createReadStream } from 'node:fs';
+import { read } from 'node:fs';
+import { promisify } from 'node:util';
 import { WizardError } from '../errors/errors.js';
 import { usageError } from '../errors/usage.js';
 
@@ -58,15 +59,19 @@ async function readSecretLine(fd: number, option: string, what: string, hint: st
   }
 }
 
-/** Returns the first line, and stops reading once it has a newline, because stdin may continue with an answers file. */
+/**
+ * Returns the first line. It reads one byte at a time, because the rest belongs to another reader: an answers file, or
+ * the secret of the next command.
+ */
 async function firstLine(fd: number): Promise<Buffer> {
-  let read = Buffer.alloc(0);
-  for await (const chunk of createReadStream('', { fd, highWaterMark: maxBytes, autoClose: false })) {
-    read = Buffer.concat([read, chunk as Buffer]);
-    if (read.includes(0x0a) || read.length > maxBytes) break;
+  const line = Buffer.alloc(maxBytes + 1);
+  let length = 0;
+  while (length < line.length) {
+    const { bytesRead } = await promisify(read)(fd, line, length, 1, null);
+    if (bytesRead === 0 || line[length] === 0x0a) break;
+    length++;
   }
-  const end = read.indexOf(0x0a);
-  return end === -1 ? read : read.subarray(0, end);
+  return line.subarray(0, length);
 }
 
 /**

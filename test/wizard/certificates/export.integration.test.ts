@@ -214,6 +214,8 @@ test('a secret is read from a file descriptor, and rejected if it is empty, shor
     return String(openSync(file, 'r'));
   };
   t.is(await ask({ descriptor: holding(' correct horse \n') }), ' correct horse ');
+  const shared = { descriptor: holding('first secret\r\nsecond secret') };
+  t.deepEqual([await ask(shared), await ask(shared)], ['first secret', 'second secret']);
   const findings: readonly (readonly [Partial<SecretInput>, RegExp])[] = [
     [{ descriptor: holding('\n') }, /--password-fd \d+: the first line is empty/],
     [{ descriptor: holding('short') }, /too short/],
