@@ -3,12 +3,29 @@
 import { quoteShellIfNeeded } from '#templates';
 import { kitFolder } from '../dir/layout.js';
 import type { Session } from '../dir/session.js';
-import { command } from '../errors/hints.js';
-import { applications, applicationUsersOf } from '../plan/applications.js';
+import { renderHint } from '../errors/hints.js';
+import { type ApplicationUser, applications, applicationUsersOf } from '../plan/applications.js';
 import type { Plan } from '../plan/plan.js';
 import { readKitPrefix } from './application-kit.js';
-import { accessVerb, effectOf, keyLayouts, permissionsOf, usablePart } from './application-prefix.js';
+import { accessVerb, effectOf, type KeyLayout, keyLayouts, permissionsOf, usablePart } from './application-prefix.js';
 import type { ApplyStep } from './apply.js';
+
+interface PrefixNeed {
+  readonly need: string;
+  /** The arguments of the command that meets it. */
+  readonly grant: readonly string[];
+}
+
+export function describePrefixNeed(
+  { name, application }: ApplicationUser,
+  layout: KeyLayout,
+  prefix: string,
+): PrefixNeed {
+  return {
+    need: `${applications[application].title} has to ${accessVerb(layout)} its prefix ${quoteShellIfNeeded(prefix)}`,
+    grant: ['user', 'grant', name, `--${layout.access}`, prefix],
+  };
+}
 
 /** Checks the kits that these steps have changed. A kit's README lists its permissions, and so changes with them. */
 export async function warnOfUnusablePrefixes(
@@ -28,8 +45,9 @@ export async function warnOfUnusablePrefixes(
         `${name} can read only some zones in ${quoteShellIfNeeded(prefix)}, and CoreDNS fails for other names instead of forwarding them: list those zones in the Corefile, as in "etcd ZONE {"`,
       );
     if (part !== undefined) continue;
-    const need = `${applications[application].title} has to ${accessVerb(layout)} its prefix ${quoteShellIfNeeded(prefix)}`;
-    const grant = command('user grant', name, `--${layout.access}`, prefix);
-    report.warn(`${need}, which the plan's roles of ${name} don't allow; to allow it: ${grant}`);
+    const { need, grant } = describePrefixNeed(user, layout, prefix);
+    report.warn(
+      `${need}, which the plan's roles of ${name} don't allow; to allow it: ${renderHint([{ command: grant }])}`,
+    );
   }
 }

@@ -17,6 +17,7 @@ import type { SkippedCheck } from '../errors/skipped.js';
 import { type Plan, peerEndpoint, rootUserAndRole } from '../plan/plan.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import { accessDriftFindings, userCertificateFindings } from './access.js';
+import { unusablePrefixFindings } from './applications.js';
 import { isOfOtherCa } from './connection.js';
 import { validityFindings } from './expiry.js';
 import {
@@ -109,6 +110,7 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
         return [
           ...accessDriftFindings(facts),
           ...ofCertificates,
+          ...(await unusablePrefixFindings(facts.store, plan, dir)),
           ...(await exposedGatewayFindings({ ...around, plan })),
         ];
       });

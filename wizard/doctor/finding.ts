@@ -212,6 +212,7 @@ const ownReasons = {
   'portal-down': 'invitations do not work, kits from the portal expire, and leavers are not detected',
   'requests-waiting': 'a request expires unless an administrator approves or rejects it',
   'user-unverified': 'a user who has left keeps their roles until the portal suspends them',
+  'prefix-denied': 'the store denies the requests of the application, and Patroni then demotes its primary',
   'name-shared': 'removing or restricting one of them does not affect the other',
   'upkeep-late': 'certificates expire, and the latest backup gets old',
   'backup-in-future': 'a clock is or was wrong; upkeep neither counts this backup nor removes it',

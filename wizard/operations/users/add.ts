@@ -55,7 +55,7 @@ export async function addUsers(
   const state = await readStateOfUsers(workspace, names.filter(Boolean));
   const login = await chooseLogin(workspace, state, request, names);
   const decision = decideNewUsers(state, request, names, { ...(placeCsr && { key: 'elsewhere' }), ...login });
-  await decidePrefixes(workspace, decision);
+  await decidePrefixes(workspace, decision, request.roles.length + request.permissions.length > 0);
   const result = await commitAccess(workspace, decision, {
     admits: true,
     newCsr: placeCsr && kitFiles(request.name).csr,

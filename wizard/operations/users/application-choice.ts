@@ -1,6 +1,7 @@
 // Chooses the key prefix for an application whose kit gets its first settings file.
 
 import { keyFromLatin1 } from '#cluster';
+import { quoteShellIfNeeded } from '#templates';
 import { readKitPrefix } from '../../artifacts/application-kit.js';
 import {
   effectOf,
@@ -10,17 +11,19 @@ import {
   permissionsOf,
   proposePrefix,
   unknownPrefixError,
+  usablePart,
   usablePrefixes,
 } from '../../artifacts/application-prefix.js';
 import { withRootClient } from '../../client/client.js';
 import { isAdopted } from '../../dir/adoption.js';
-import { type ApplicationUser, hasApplication } from '../../plan/applications.js';
+import { WizardError } from '../../errors/errors.js';
+import { type ApplicationUser, applications, hasApplication } from '../../plan/applications.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { rootUserAndRole, type User } from '../../plan/plan.js';
 import { toFlowYaml } from '../../plan/yaml-cuts.js';
 import type { Workspace } from '../../workspace.js';
 import { requireLogin, requireUsablePrefix } from './application-checks.js';
-import { findPatroniNamespaces, selectPrefixesWithKeys } from './application-keys.js';
+import { findPatroniNamespaces, findPrefixesAnywhere, selectPrefixesWithKeys } from './application-keys.js';
 import type { AccessDecision } from './decision.js';
 import { roleAfter } from './file-scope.js';
 import { type AccessState, requireStore, rolesInEffect } from './state.js';
@@ -65,17 +68,64 @@ function permissionsAfter(decision: AccessDecision, user: User): readonly PlanPe
   return permissionsOf(defined, { ...user, roles });
 }
 
+/** Returns the other prefixes that hold an application's keys, if its default prefix is empty. */
+function findKeysOutsideDefault(
+  { plan, dir, signal }: Workspace,
+  { application }: ApplicationUser,
+  { defaultPrefix }: KeyLayout,
+): Promise<readonly string[]> {
+  return withRootClient(plan, dir, async (client) => {
+    const isUsed = (await selectPrefixesWithKeys(client, [defaultPrefix], signal)).length > 0;
+    return isUsed ? [] : findPrefixesAnywhere(client, application, signal);
+  });
+}
+
+function keysElsewhereError(
+  { application }: ApplicationUser,
+  { access, defaultPrefix }: KeyLayout,
+  found: readonly string[],
+): WizardError {
+  const prefixes = found.map(quoteShellIfNeeded);
+  const options = prefixes.map((prefix) => `--${access} ${prefix}`).join(' or ');
+  const what = `${applications[application].title} has keys in ${prefixes.join(', ')}, and none in its default prefix`;
+  return new WizardError('answer-refused', `${what} ${defaultPrefix}`, {
+    hint: `to use those keys, give the user ${options}; for a new installation, --${access} ${defaultPrefix}`,
+  });
+}
+
+/**
+ * An adopted etcd may serve the application already. With an empty prefix, it would lose its data when it gets the kit.
+ * The default is therefore refused while the keys are elsewhere, unless the user's permissions rule those out.
+ * @param chosen - The permissions, if the administrator has chosen them.
+ */
+async function refuseEmptyDefault(
+  workspace: Workspace,
+  { state }: AccessDecision,
+  user: ApplicationUser,
+  layout: KeyLayout,
+  chosen: readonly PlanPermission[] | undefined,
+): Promise<void> {
+  if (chosen === undefined) requireStore(state);
+  if (state.unreachable !== undefined) return;
+  const elsewhere = await findKeysOutsideDefault(workspace, user, layout);
+  if (elsewhere.length === 0) return;
+  if (chosen === undefined) throw keysElsewhereError(user, layout, elsewhere);
+  const held = effectOf(chosen);
+  if (elsewhere.some((prefix) => usablePart(layout, prefix, held) !== undefined)) askForPrefix(state, user, layout);
+}
+
 async function choosePrefix(
   workspace: Workspace,
   decision: AccessDecision,
   user: ApplicationUser,
   layout: KeyLayout,
+  namesAccess: boolean,
 ): Promise<string> {
   const { state } = decision;
   const permissions = [...permissionsAfter(decision, user), ...storedPrefixes(state, user.name)];
   const proposed = proposePrefix(layout, permissions);
-  const exists =
-    state.facts.store.users.has(user.name) || state.plan.access.users.some(({ name }) => name === user.name);
+  const isPlanned = state.plan.access.users.some(({ name }) => name === user.name);
+  const exists = isPlanned || state.facts.store.users.has(user.name);
   const isAmbiguous = mayIncludeScope(layout, proposed);
   if (isAmbiguous && (await isAdopted(workspace.dir))) requireStore(state);
   // Search for a new user too if the prefix is ambiguous, as `/db/shop/` is: the user may replace the user of a running
@@ -86,6 +136,8 @@ async function choosePrefix(
   // If a prefix may include a scope, only Patroni's existing keys show where the prefix ends.
   const isCertain = !mayIncludeScope(layout, prefix) || (user.application === 'patroni' && used.length === 1);
   if (used.length > 1 || (exists && !isCertain)) askForPrefix(state, user, layout);
+  if (prefix === layout.defaultPrefix && (await isAdopted(workspace.dir)))
+    await refuseEmptyDefault(workspace, decision, user, layout, namesAccess || isPlanned ? permissions : undefined);
   requireUsablePrefix(user, layout, prefix, permissions);
   return prefix;
 }
@@ -93,13 +145,19 @@ async function choosePrefix(
 /**
  * Sets `prefix` for each application user in the decision, unless the plan or the user's kit already has one. It throws
  * `answer-refused` if an application could not start, or its prefix is unknown.
+ * @param namesAccess - Whether the command names roles or permissions.
  */
-export async function decidePrefixes(workspace: Workspace, decision: AccessDecision): Promise<void> {
+export async function decidePrefixes(
+  workspace: Workspace,
+  decision: AccessDecision,
+  namesAccess: boolean,
+): Promise<void> {
   for (const user of [...decision.users.values()]) {
     if (user === undefined || !hasApplication(user)) continue;
     requireLogin(user);
     const layout = keyLayouts[user.application];
     if (layout === undefined || (user.prefix ?? (await readKitPrefix(workspace.dir, user))) !== undefined) continue;
-    decision.users.set(user.name, { ...user, prefix: await choosePrefix(workspace, decision, user, layout) });
+    const prefix = await choosePrefix(workspace, decision, user, layout, namesAccess);
+    decision.users.set(user.name, { ...user, prefix });
   }
 }

@@ -2,6 +2,7 @@
 
 import { type EtcdClient, keyFromLatin1 } from '#cluster';
 import type { EffectivePermissions } from '../../client/permissions.js';
+import type { ApplicationName } from '../../plan/applications.js';
 import { prefixEnd } from '../../plan/permissions.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 
@@ -15,23 +16,80 @@ const maxKeys = 10_000;
 const initializeKey = /^(\/|\/.+\/)[^/]+\/initialize$/;
 const citusInitializeKey = /^(\/.+\/)[^/]+\/\d+\/initialize$/;
 
-/**
- * Finds the namespaces of the Patroni clusters that these permissions can read. If a key fits two namespaces, both are
- * returned.
- */
+/** The keys that show where an application has its data. The first group of each pattern is the prefix. */
+const typicalKeys: Readonly<Record<ApplicationName, readonly RegExp[]>> = {
+  patroni: [initializeKey, citusInitializeKey],
+  // Every API server registers its APIs, and these keys sort before nearly all others.
+  kubernetes: [/^(\/|\/.+\/)apiregistration\.k8s\.io\/apiservices\//],
+  traefik: [/^([^/].*?)\/(?:http|tcp|udp)\/(?:routers|services|middlewares)\//],
+  coredns: [],
+  http: [],
+};
+
+/** If a key fits two prefixes, both are returned. */
+function prefixesOf(application: ApplicationName, keys: readonly string[]): readonly string[] {
+  const found = keys.flatMap((key) => typicalKeys[application].flatMap((pattern) => pattern.exec(key)?.[1] ?? []));
+  return [...new Set(found)];
+}
+
+async function readKeys(client: EtcdClient, key: Uint8Array, end: Uint8Array, signal: AbortSignal): Promise<string[]> {
+  const { kvs } = await client.range({ key, end, limit: maxKeys, keysOnly: true }, { signal });
+  return kvs.map((each) => Buffer.from(each.key).toString());
+}
+
+/** Finds the namespaces of the Patroni clusters that these permissions can read. */
 export async function findPatroniNamespaces(
   client: EtcdClient,
   held: EffectivePermissions,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const keys = await mapConcurrent(held.read, async ({ from, to = '\0' }) => {
-    const range = { key: keyFromLatin1(from || '\0'), end: keyFromLatin1(to), limit: maxKeys, keysOnly: true };
-    const { kvs } = await client.range(range, { signal });
-    return kvs.map(({ key }) => Buffer.from(key).toString());
-  });
-  const namespacesOf = (key: string): readonly string[] =>
-    [initializeKey, citusInitializeKey].flatMap((pattern) => pattern.exec(key)?.[1] ?? []);
-  return [...new Set(keys.flat().flatMap(namespacesOf))];
+  const keys = await mapConcurrent(held.read, ({ from, to = '\0' }) =>
+    readKeys(client, keyFromLatin1(from || '\0'), keyFromLatin1(to), signal),
+  );
+  return prefixesOf('patroni', keys.flat());
+}
+
+interface Folder {
+  /** The first segment of its keys, such as `/db/` or `traefik/`. */
+  readonly prefix: Buffer;
+  readonly firstValue: Buffer;
+}
+
+const maxFolders = 200;
+
+/** Lists the top-level folders with one request each, so that a large one does not hide those after it. */
+async function listFolders(client: EtcdClient, signal: AbortSignal): Promise<readonly Folder[]> {
+  const folders: Folder[] = [];
+  const noEnd = Buffer.from([0]);
+  let next: Uint8Array = noEnd;
+  for (let count = 0; count < maxFolders; count++) {
+    const [first] = (await client.range({ key: next, end: noEnd, limit: 1 }, { signal })).kvs;
+    if (first === undefined) break;
+    const key = Buffer.from(first.key);
+    const slash = key.indexOf('/', 1);
+    const prefix = key.subarray(0, slash + 1);
+    if (slash !== -1) folders.push({ prefix, firstValue: Buffer.from(first.value) });
+    next = slash === -1 ? Buffer.concat([key, noEnd]) : prefixEnd(prefix);
+  }
+  return folders;
+}
+
+/** The keys of CoreDNS are domain names, so only a value shows that they are its records. */
+const holdsDnsRecords = ({ prefix, firstValue }: Folder): boolean =>
+  prefix.indexOf('/') === 0 && /^\s*\{(?:.*,)?\s*"(?:host|text)"\s*:/s.test(firstValue.toString());
+
+/** Finds an application's prefixes in the whole store. It reads at most `maxKeys` keys of each top-level folder. */
+export async function findPrefixesAnywhere(
+  client: EtcdClient,
+  application: ApplicationName,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const folders = await listFolders(client, signal);
+  if (application === 'coredns') return folders.filter(holdsDnsRecords).map(({ prefix }) => prefix.toString());
+  const found = await mapConcurrent(folders, async ({ prefix }) =>
+    prefixesOf(application, await readKeys(client, prefix, prefixEnd(prefix), signal)),
+  );
+  return [...new Set(found.flat())];
 }
 
 export async function selectPrefixesWithKeys(

@@ -50,9 +50,11 @@ serial("only an edit of its field changes an application's prefix", async (t) =>
     /warning: Patroni has to read and write its prefix \/db\//,
   );
   t.is(namespaceOf(dir, 'pg'), '/db/');
+  t.regex(await run('doctor', 2), /user pg.*its prefix \/db\/.*user grant pg --readwrite \/db\//s);
   t.regex(await run('plan', 2), /changes from \/db\/ to \/other\//);
   t.regex(await run('apply --yes'), /changes from \/db\/ to \/other\/.*replace the copies/s);
   t.is(namespaceOf(dir, 'pg'), '/other/');
+  t.notRegex(await run('doctor'), /its prefix/);
 });
 
 serial("an adopted user's prefix comes from its keys, or from the administrator", async (t) => {
@@ -83,4 +85,40 @@ serial("an adopted user's prefix comes from its keys, or from the administrator"
   editPlan(dir, (text) => withUser(text, { roles: [], ...parse(entry.replace('VALUE', '/db/')) }));
   await run(addCitus);
   for (const name of ['shop', 'successor', 'empty', 'citus']) t.is(namespaceOf(dir, name), '/db/', name);
+});
+
+const keysElsewhere = [
+  { application: 'patroni', key: '/db/shop/initialize', option: '--readwrite /db/', usual: '--readwrite /service/' },
+  { application: 'coredns', key: '/dns/org/example/www', option: '--read /dns/', usual: '--read /skydns/' },
+  { application: 'traefik', key: 'edge/http/routers/web/rule', option: '--read edge', usual: '--read traefik' },
+  {
+    application: 'kubernetes',
+    key: '/k8s/apiregistration.k8s.io/apiservices/v1.',
+    option: '--readwrite /k8s/',
+    usual: '--readwrite /registry/',
+  },
+];
+
+serial('an adopted etcd gives no application an empty prefix while its keys are elsewhere', async (t) => {
+  const etcd = await startHandMade(t, { auth: 'certificate' });
+  const { dir, run } = storeIn(t, join(temporaryFolder(t), 'quorate'));
+  const { args, environment } = etcd.adoption();
+  await runHere([...args, '--dir', dir], 0, environment);
+  for (const key of ['/app/config', '/flat']) await etcd.etcdctl(['put', key, '{"size":1}']);
+
+  for (const { application, key, option, usual } of keysElsewhere) {
+    await run(`user add ${application}-first --for ${application}`);
+    await etcd.etcdctl(['put', key, application === 'coredns' ? '{"ttl":60,"host":"192.0.2.1"}' : '1']);
+    const refusal = await run(`user add ${application}-second --for ${application}`, 1);
+    t.true(refusal.includes(`give the user ${option}; for a new installation, ${usual}`), refusal);
+    await run(`user add ${application}-second --for ${application} ${option}`);
+    await run(`user add ${application}-new --for ${application} ${usual}`);
+  }
+  t.is(namespaceOf(dir, 'patroni-second'), '/db/');
+  t.is(namespaceOf(dir, 'patroni-new'), undefined, "Patroni's default");
+  t.regex(await run('user add admin --for patroni --role root', 1), /can't determine the prefix/);
+
+  await etcd.etcdctl(['put', '/service/other/initialize', '1']);
+  await run('user add other --for patroni');
+  t.is(namespaceOf(dir, 'other'), undefined);
 });

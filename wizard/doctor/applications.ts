@@ -1,0 +1,26 @@
+// Finds the applications whose permissions in the store don't cover the prefix in their kit.
+
+import { effectiveUserPermissions, type UsersAndRoles } from '../access/users-and-roles.js';
+import { readKitPrefix } from '../artifacts/application-kit.js';
+import { keyLayouts, usablePart } from '../artifacts/application-prefix.js';
+import { describePrefixNeed } from '../artifacts/application-warnings.js';
+import { applicationUsersOf } from '../plan/applications.js';
+import type { Plan } from '../plan/plan.js';
+import { quoteIfNeeded } from '../util/format.js';
+import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
+
+export async function unusablePrefixFindings(store: UsersAndRoles, plan: Plan, dir: string): Promise<DoctorFinding[]> {
+  const findings: DoctorFinding[] = [];
+  // A user who is not in the store has a finding of their own.
+  for (const user of applicationUsersOf(plan).filter(({ name }) => store.users.has(name))) {
+    const layout = keyLayouts[user.application];
+    const prefix = await readKitPrefix(dir, user);
+    if (layout === undefined || prefix === undefined) continue;
+    if (usablePart(layout, prefix, effectiveUserPermissions(store, user.name)) !== undefined) continue;
+    const { need, grant } = describePrefixNeed(user, layout, prefix);
+    const where = `user ${quoteIfNeeded(user.name)}`;
+    const what = `${need}, which the user's roles don't allow`;
+    findings.push(doctorAdvisoryFinding('prefix-denied', where, what, [{ text: 'to allow it', command: grant }]));
+  }
+  return findings;
+}
