@@ -30,11 +30,12 @@ onServers.test('installers continue from an older or a new folder only on reques
   const revocation = await admin.quorate('cert', 'revoke', 'eve', '--yes');
   t.is(revocation.code, 1);
   t.regex(revocation.stderr, /the revoked certificate of eve still works at m1/);
-  t.regex(revocation.stderr, /restart each member only once it has the revocation list/);
+  t.regex(revocation.stderr, /to install the revocation list: .*then, to close the connections that it has opened/s);
   t.regex(await admin.done('status'), /the revoked certificate of eve still works at m1/);
   await copyInstaller(admin, host, 'install.sh');
   await host.run('sh install.sh');
   t.notRegex(await admin.done('status'), /revoked certificate/);
+  t.regex(await admin.done('status'), /a certificate of eve was revoked, but etcd keeps serving connections/);
 
   const list = join(host.disk, 'etc/quorate-crl/ca.crl.der');
   t.regex(await old.done('deploy', '--recover', '--crl', list, '--yes'), /imported 1 revocation/);

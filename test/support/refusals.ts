@@ -26,7 +26,7 @@ const volatilePaths = /^(run|data|portal-state)$|\.mdb-lock$/;
 const gitignore = '.gitignore';
 
 /** What commands have observed at the members and hosts, and record for the next one. */
-const observations = ['localMembers', 'hasRun', 'lineage', 'unconfirmedRevocations', 'upkeep'].map(
+const observations = ['localMembers', 'hasRun', 'lineage', 'lateRejections', 'unconfirmedRevocations', 'upkeep'].map(
   (name) => `${stateFile} ${name}`,
 );
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
 import { currentAdoptedUsers, removedAdoptedUsers } from '../dir/adoption.js';
 import { withDirAuthority, withDirLedger } from '../dir/authority.js';
+import { type RejectionTest, recordRejectionTests } from '../dir/late-rejections.js';
 import { pkiFolder } from '../dir/layout.js';
 import { rosterSection } from '../dir/roster-section.js';
 import { listCaFolders } from '../dir/rotation-stage.js';
@@ -13,6 +14,7 @@ import {
   type UnconfirmedRevocation,
   updateUnconfirmedRevocations,
 } from '../dir/unconfirmed-revocations.js';
+import { engineFor } from '../engine/engines.js';
 import { command, type Hint, type NextStep } from '../errors/hints.js';
 import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
@@ -103,12 +105,15 @@ const ignoredList: NextStep = {
   text: 'if it has the current list already, remove --listen-client-http-urls, with which etcd before 3.5.32 and 3.6.13 ignores it',
 };
 
+const closingStep: NextStep = { text: 'then, to close the connections that it has opened', command: ['restart'] };
+
 /**
  * Removing the user ends the access on any etcd, if auth is enabled.
  * @param user - empty if the certificate signs in as none
  */
 async function remedies(target: ProbeTarget, { member }: ProbedMember, user: string, authIsOn: boolean): Promise<Hint> {
-  const enforce = await enforcementSteps(target, member.name);
+  const closing = engineFor(target.plan).closesRevokedConnections ? [] : [closingStep];
+  const enforce = [...(await enforcementSteps(target, member.name)), ...closing];
   const isForeign = (await runtimeFor(target.plan).driver.foreignMembers(target.dir)).includes(member.name);
   if (!isForeign) return enforce;
   if (user === '' || user === rootUserAndRole) return [...enforce, ignoredList];
@@ -166,10 +171,12 @@ function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: Un
 }
 
 /** Whether the member has let the revoked certificate connect. */
-export const isAccepted = ({ claim, outcome }: Verification): boolean =>
-  claim === 'certificate-rejected'
-    ? outcome === 'refuted'
-    : ['certificate-unusable', 'certificate-ignored'].includes(claim);
+export const isAccepted = (result: Verification): boolean =>
+  isStillValid(result) || ['certificate-unusable', 'certificate-ignored'].includes(result.claim);
+
+/** Whether a revoked certificate still gives access at the member. */
+export const isStillValid = ({ claim, outcome }: Verification): boolean =>
+  claim === 'certificate-rejected' && outcome === 'refuted';
 
 type Filter = (revocation: UnconfirmedRevocation) => boolean;
 
@@ -191,6 +198,36 @@ export async function probeRevocations(
 }
 
 /**
+ * Records which members may still accept a certificate. One that does not respond may start with an old revocation
+ * list, unless it runs on this machine, and reads the list in DIR.
+ */
+async function recordLateRejections(
+  { plan, dir, now }: RevocationTarget,
+  results: readonly Verification[],
+): Promise<void> {
+  const revocations = await readUnconfirmedRevocations(dir, now());
+  if (revocations.length === 0 || engineFor(plan).closesRevokedConnections) return;
+  const readsDir = (await runtimeFor(plan).driver.manager(dir)) === 'local';
+  const tests = revocations.flatMap(({ serial, subject: user, notAfter }): RejectionTest[] =>
+    results
+      .filter((result) => result.serial === serial && user !== '')
+      .flatMap((result) => {
+        const isRejected = result.outcome === 'unverified' ? readsDir : !isAccepted(result);
+        const members = result.member === undefined ? plan.members.map(({ name }) => name) : [result.member];
+        return members.map((member) => ({ user, member, notAfter, isRejected }));
+      }),
+  );
+  await recordRejectionTests(dir, tests, now());
+}
+
+/** Tries the unconfirmed revocations, and records which members reject them by now. */
+export async function observeRejections(target: RevocationTarget): Promise<readonly Verification[]> {
+  const results = await probeRevocations(target, () => true);
+  await recordLateRejections(target, results);
+  return results;
+}
+
+/**
  * Like `probeRevocations`, and forgets those that every member enforces. Needs DIR's lock.
  * @returns the wanted ones, and `more`
  */
@@ -202,6 +239,7 @@ export async function confirmRevocations(
   const { dir, now } = target;
   const serials = new Set((await readUnconfirmedRevocations(dir, now())).filter(wanted).map(({ serial }) => serial));
   const results = await probeRevocations(target, wanted, more);
+  await recordLateRejections(target, results);
   const isEnforced = (serial: string): boolean => {
     const own = results.filter((each) => each.serial === serial);
     return own.length > 0 && own.every((each) => each.outcome === 'confirmed' && !isAccepted(each));

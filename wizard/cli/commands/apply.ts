@@ -73,8 +73,8 @@ async function applyEverything(
   if (edit !== undefined) terminal.done(`updated ${terminal.path(join(dir, planFile))}`);
   const difference = await compare();
   reportDifference(terminal, difference);
-  await offerToCloseConnections(context, given, workspace.plan);
   const revocations = await verifyAllRevocations(workspace);
+  await offerToCloseConnections(context, given, workspace.plan);
   const verifications = [...revocations, ...(left.length === 0 ? (planned.unverified ?? []) : [])];
   const json = { dir, steps: planned.steps.map(stepJson), changes: planned.changes, left, difference };
   if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });

@@ -16,6 +16,7 @@ import {
   uploadCertificates,
 } from '../../operations/deliver-certificates.js';
 import type { Plan } from '../../plan/plan.js';
+import { isStillValid } from '../../probes/revocations.js';
 import type { Verification } from '../../probes/verification.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Context, GlobalOptions } from '../command.js';
@@ -43,12 +44,8 @@ export async function offerToCloseConnections(
   if (open === undefined && users !== undefined) terminal.warnOnce(unobservedConnectionsWarning());
   if (open === undefined || open.length === 0) return false;
   const isManaged = (await workspace.runtime.driver.manager(dir)) !== 'user';
-  const awaitsCopy = !isManaged && workspace.runtime.layout.hasMemberFiles;
   const warn = (): void => {
     for (const warning of openConnectionWarnings(open)) terminal.warnOnce(warning);
-    // A member that restarts without the list accepts the certificate again, and `status` can't tell that later.
-    if (awaitsCopy && open.some(({ kind }) => kind === 'connections'))
-      terminal.warnOnce('restart each member only once it has the revocation list, also a member that is down now');
   };
   if (terminal.interactive && yes !== true && isManaged) {
     // Upload the revocation list first. Until the hosts have it, they also accept new connections.
@@ -75,8 +72,8 @@ export interface RevocationOutcome {
 }
 
 /**
- * Finishes a command that has revoked certificates: uploads the revocation list, offers to close open connections, and
- * verifies that the credentials are rejected.
+ * Finishes a command that has revoked certificates: uploads the revocation list, verifies that the credentials are
+ * rejected, and offers to close open connections.
  * @param describe - Prints the command's JSON, if any, and returns the rest of its result.
  */
 export async function concludeRevocation(
@@ -92,8 +89,10 @@ export async function concludeRevocation(
   const uploadFailure = await deliverRevocations(workspace);
   // A restart is useless if the list was not uploaded. Setting `yes` suppresses the offer.
   const asking = uploadFailure === undefined ? given : { ...given, yes: true };
-  const isClosed = ended.names.length > 0 && (await offerToCloseConnections(context, asking, plan, ended.names));
   const verifications = await verifyEndedCredentials(workspace, ended);
+  // If a certificate is still accepted, the hint of that failure has the restart as its last step.
+  const offers = ended.names.length > 0 && !verifications.some(isStillValid);
+  const isClosed = offers && (await offerToCloseConnections(context, asking, plan, ended.names));
   const left = ended.stillWorks.filter((each) => !(isClosed && isOpenConnection(each)));
   const result = await describe({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
   const code = printResult(context.terminal, { ...result, verifications });

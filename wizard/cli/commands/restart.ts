@@ -1,5 +1,6 @@
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { confirmRejectionsBeforeRestart } from '../../operations/credentials/connections.js';
 import { selectMembersByName } from '../../operations/deploy/deploy.js';
 import { orderForRestart, restartInTurn } from '../../operations/members/restart.js';
 import type { Member } from '../../plan/plan.js';
@@ -16,6 +17,7 @@ export async function restartCommand(context: Context, given: Options<'restart'>
   await refuseOnHost(context);
   const workspace = await readWorkspace(context);
   const members = selectMembersByName(workspace.plan, given.members ?? []);
+  await confirmRejectionsBeforeRestart(workspace);
   const manager = await workspace.runtime.driver.manager(dir);
   if (manager !== 'local' && manager !== 'ssh') return printManualSteps(context, given, workspace, members);
   const restarted = await restartInTurn(workspace, members);

@@ -8,11 +8,14 @@ import { accessLog } from '../../access/history/log.js';
 import { readAccess } from '../../access/live.js';
 import { locateUnplannedMembers, type MemberQuery } from '../../client/unplanned-members.js';
 import { rootTls } from '../../client/versions.js';
+import { isStillAccepted, type LateRejection, readLateRejections } from '../../dir/late-rejections.js';
 import { scrapeMetrics } from '../../doctor/metrics.js';
 import { engineFor } from '../../engine/engines.js';
 import type { NextStep } from '../../errors/hints.js';
 import { renderHint } from '../../errors/hints.js';
 import { clientUrl, type Plan } from '../../plan/plan.js';
+import { observeRejections } from '../../probes/revocations.js';
+import { summarizeVerifications } from '../../probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { tryAsRoot } from './observe.js';
@@ -28,11 +31,13 @@ export interface OpenConnections {
   /** `connections` can send any request that the user's roles allow. `watches` only receive events. */
   readonly kind: 'connections' | 'watches';
   readonly user: string;
-  /** The members that have been running since before the revocation. */
+  /** The members that have not restarted since they last let the user in. */
   readonly members: readonly string[];
+  /** Those of them that have not been seen to reject the revoked certificate yet. */
+  readonly accepting: readonly string[];
 }
 
-interface Loss extends Omit<OpenConnections, 'members'> {
+interface Loss extends Pick<OpenConnections, 'kind' | 'user'> {
   readonly at: string;
 }
 
@@ -52,6 +57,14 @@ function findLosses({ log, store, authIsOn }: ConnectionFacts): Loss[] {
   });
 }
 
+/** A member that got the revocation list late may have accepted connections until then. */
+function findLateRejection(late: readonly LateRejection[], loss: Loss, member: string): LateRejection | undefined {
+  if (loss.kind !== 'connections') return undefined;
+  return late.find(
+    (each) => each.user === loss.user && each.member === member && Date.parse(each.acceptsUntil) > Date.parse(loss.at),
+  );
+}
+
 /**
  * Finds the users who may still have connections or watches from before they lost access. It reads each member's start
  * time and watch count, and skips members that do not respond.
@@ -64,6 +77,7 @@ export async function findOpenConnections(
   const losses = engineFor(plan).closesRevokedConnections ? [] : findLosses(facts);
   if (losses.length === 0) return [];
   const tls = await rootTls(dir);
+  const lateRejections = await readLateRejections(dir);
   const unplanned = (await locateUnplannedMembers({ plan, dir, signal, only })) ?? [];
   const members = [...only, ...unplanned.flatMap((each) => ('member' in each ? each.member : []))];
   const observed = await Promise.all(
@@ -72,15 +86,19 @@ export async function findOpenConnections(
       if (metrics === undefined) return [];
       const startedMs = ((metrics.get('process_start_time_seconds') ?? 0) + startTimeErrorSeconds) * 1000;
       const hasWatches = Boolean(metrics.get('etcd_debugging_mvcc_watcher_total'));
-      return losses
-        .filter(({ kind, at }) => Date.parse(at) > startedMs && (kind === 'connections' || hasWatches))
-        .map((loss) => ({ ...loss, member: member.name }));
+      return losses.flatMap((loss) => {
+        const late = findLateRejection(lateRejections, loss, member.name);
+        const hasRestarted = Date.parse(late?.acceptsUntil ?? loss.at) <= startedMs;
+        if (hasRestarted || (loss.kind === 'watches' && !hasWatches)) return [];
+        return { ...loss, member: member.name, accepts: late !== undefined && isStillAccepted(late, new Date()) };
+      });
     }),
   );
   return [...groupByUser(observed.flat())].map(([user, found]) => ({
     kind: found.some(({ kind }) => kind === 'connections') ? 'connections' : 'watches',
     user,
     members: [...new Set(found.map(({ member }) => member))],
+    accepting: found.filter(({ accepts }) => accepts).map(({ member }) => member),
   }));
 }
 
@@ -103,7 +121,21 @@ export function describeOpenConnections(
 
 export function restartSteps(open: readonly OpenConnections[]): readonly NextStep[] {
   const names = [...new Set(open.flatMap(({ members }) => members))];
-  return [{ text: `to close them, restart ${names.join(', ')}`, command: ['restart'] }];
+  const accepting = [...new Set(open.flatMap(({ accepting }) => accepting))];
+  const first = accepting.length === 0 ? '' : `first get the revocation list to ${accepting.join(', ')}, and then `;
+  return [{ text: `to close them, ${first}restart ${names.join(', ')}`, command: ['restart'] }];
+}
+
+/**
+ * Tries the revoked certificates at the members that have accepted one. Call it before a restart, which counts only if
+ * the member was seen to reject them before.
+ */
+export async function confirmRejectionsBeforeRestart(workspace: Workspace): Promise<void> {
+  const late = await readLateRejections(workspace.dir);
+  if (!late.some((each) => isStillAccepted(each, workspace.now()))) return;
+  const results = await observeRejections(workspace);
+  for (const { text, hint } of summarizeVerifications(results).filter((each) => each.outcome === 'refuted'))
+    workspace.report.warnOnce(`${text}, and a restart alone does not end that; ${renderHint(hint)}`);
 }
 
 /** Returns a warning for each kind (connections or watches), with the command that closes them. */
@@ -118,6 +150,7 @@ export async function closeConnections(workspace: Workspace): Promise<boolean> {
   const { dir, runtime } = workspace;
   const { restartMembers, resumeRestart } = await import('../../rollout/deliver.js');
   await resumeRestart(workspace);
+  await confirmRejectionsBeforeRestart(workspace);
   if ((await runtime.driver.stoppedMembers(dir)).length > 0 || !(await restartMembers(workspace))) return false;
   return (await locateUnplannedMembers(workspace))?.length === 0;
 }

@@ -2,6 +2,7 @@
 
 import { accessDriftFindings, authFindings } from '../../doctor/access.js';
 import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.js';
+import { isStillValid } from '../../probes/revocations.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import { describeOpenConnections, restartSteps } from '../credentials/connections.js';
 import { type Health, ifReadable } from './health.js';
@@ -23,7 +24,10 @@ const missingUsersProblem = (names: readonly string[]): DoctorFinding =>
 
 function storeProblems({ plan, cluster, examination }: Health): DoctorFinding[] {
   if ('error' in cluster || cluster.access === undefined) return [];
-  const { report, access, openConnections } = cluster;
+  const { report, access, revocations = [] } = cluster;
+  // A certificate that still works has an error of its own, whose last step is the restart.
+  const stillValid = revocations.filter(isStillValid).map(({ subject }) => subject);
+  const openConnections = cluster.openConnections.filter(({ user }) => !stillValid.includes(user));
   const authIsOn = report.members.every(({ authEnabled }) => authEnabled !== false);
   const found = authFindings(authIsOn, plan, cluster.servesKubernetesWithoutAuth);
 
