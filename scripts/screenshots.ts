@@ -63,6 +63,16 @@ async function captureWizard(browser: Browser): Promise<void> {
   await shell.reply(/after ssh:/, addresses.join(' '));
   await choose(shell, 'What will use it', 'my own', slowMs);
   await shell.reply(/Cluster name \(main\)/, '');
+  await choose(shell, 'Install it now', 'Add users', slowMs);
+  await shell.reply(/Names of the users:/, 'ann bob carol');
+  await choose(shell, 'What may they do', 'read and write');
+  await shell.reply(/Key prefixes:/, '/shop/');
+  await choose(shell, 'Another permission', 'read a prefix');
+  await shell.reply(/Key prefixes:/, '/billing/');
+  await choose(shell, 'Another permission', 'no');
+  await shell.reply(/role: \(shop\)/, '');
+  await shell.reply(/End date: \(never\)/, '');
+  await shell.reply(/when you are done\)/, '');
   await choose(shell, 'Install it now', 'Install');
   await shell.ends();
   const screen = shell.colored().replace(shellLines, reset).replace(nodeWarnings, reset);
