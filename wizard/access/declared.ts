@@ -3,15 +3,16 @@ import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNewFile } f
 import { kitFiles } from '../dir/layout.js';
 import { generatePassword, readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
+import { rootUserAndRole } from '../plan/plan.js';
 import { pluralize } from '../util/format.js';
+import { desiredAccess } from './desired/desired.js';
 import type { AccessFacts } from './desired/facts.js';
 import type { NewAccessEvent } from './history/events.js';
-import { addPasswordChanges, findPasswordDifferences, type PasswordDifference, updatePasswords } from './passwords.js';
+import { findPasswordDifferences, type PasswordDifference, toPasswordChanges, updatePasswords } from './passwords.js';
 import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
-import type { AccessChange } from './plan-access.js';
-import { planAccess } from './plan-access.js';
+import { previewAccess, type UserOrRoleChange } from './preview.js';
 import { applyAccess, interruptedRunError } from './reconcile.js';
-import { type AccessPhase, type AccessStep, flattenPhases } from './steps.js';
+import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from './steps.js';
 import { type AccessSite, logEvents, readAccessFacts } from './sync.js';
 import type { DeclaredAccess } from './users-and-roles.js';
 
@@ -32,7 +33,9 @@ interface CompareOptions {
 
 interface Compared {
   readonly facts: AccessFacts;
-  readonly changes: readonly AccessChange[];
+  readonly changes: readonly UserOrRoleChange[];
+  /** The number of requests, passwords and end dates that the changes take. */
+  readonly stepCount: number;
   readonly phases: readonly AccessPhase[];
   readonly passwords: readonly PasswordDifference[];
   readonly decisions: readonly NewAccessEvent[];
@@ -43,13 +46,28 @@ interface Compared {
  * @throws {@link WizardError} `locked-out` if applying the declaration would take the role root from the operator.
  * @throws {@link ClusterError} if a request to the store fails.
  */
-export async function compareAccess(options: CompareOptions): Promise<Compared> {
-  const { site, prune, operator } = options;
+export async function planDeclaredAccess(options: CompareOptions): Promise<Compared> {
+  const { site, operator, isOfDir } = options;
   const facts = await readAccessFacts(site);
-  const { changes, phases, decisions } = planAccess(facts, prune, operator);
+  const desired = desiredOf(options, facts);
+  if (operator !== undefined && !desired.target.users.get(operator)?.includes(rootUserAndRole)) {
+    const what = `you are signed in as ${operator}, who would lose the role root`;
+    const hint = `add { name: ${operator}, roles: [root] } to the users, or sign in as root`;
+    throw new WizardError('locked-out', what, { hint });
+  }
+  const phases = planAccessPhases(facts.store, desired.target);
   const passwords = await passwordsOf(options);
-  return { facts, changes: addPasswordChanges(changes, passwords), phases, passwords, decisions };
+  const { changes, users } = previewAccess(facts, {
+    desired,
+    passwords: toPasswordChanges(passwords),
+    keepsEndDates: !isOfDir,
+  });
+  const stepCount = flattenPhases(phases).length + passwords.length + users.flatMap(({ redated }) => redated).length;
+  return { facts, changes, stepCount, phases, passwords, decisions: desired.decisions };
 }
+
+const desiredOf = ({ prune }: CompareOptions, facts: AccessFacts) =>
+  desiredAccess(facts, { level: prune ? 'prune' : 'exact' });
 
 const passwordsOf = ({ site, declared, dir, isOfDir, signal }: CompareOptions) =>
   findPasswordDifferences(site.client.auth, isOfDir ? declared.users : [], dir, signal);
@@ -72,9 +90,9 @@ interface ApplyOptions extends CompareOptions {
  */
 export async function applyDeclaredAccess(
   options: ApplyOptions,
-  { facts, phases, decisions }: Compared,
+  { facts, phases, decisions, stepCount, passwords: differing }: Compared,
 ): Promise<{ readonly steps: number; readonly after: AccessFacts }> {
-  const { site, prune, operator, dir, signal } = options;
+  const { site, dir, signal } = options;
   const { auth } = site.client;
   const steps = flattenPhases(phases);
   await site.checkSteps?.(steps);
@@ -88,8 +106,8 @@ export async function applyDeclaredAccess(
     throw interruptedRunError(error, 'all changes were made, but not verified', signal);
   });
   await logEvents(site, after.log, permissionEventsAfter(facts, phases, after.store));
-  const { length: left } = flattenPhases(planAccess(after, prune, operator).phases);
-  if (left === 0) return { steps: steps.length + changed.length, after };
+  const { length: left } = flattenPhases(planAccessPhases(after.store, desiredOf(options, after).target));
+  if (left === 0) return { steps: stepCount - differing.length + changed.length, after };
   const what = `${pluralize(left, 'difference')} left: another client is changing users or roles at the same time`;
   throw new WizardError('plan-differs', what, { hint: 'run the same command again' });
 }

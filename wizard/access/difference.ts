@@ -1,5 +1,4 @@
-// Compares what users can do before and after a command, to report the access that they gain and lose. The comparison
-// is pure.
+// Lists a comparison of access by what each user can do, and words the result for the reports of commands.
 
 import {
   type EffectivePermissions,
@@ -10,13 +9,13 @@ import {
 } from '../client/permissions.js';
 import type { Reporter } from '../dir/session.js';
 import { rootUserAndRole } from '../plan/plan.js';
-import { formatEndDate, formatExactEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
+import { formatEndDate, formatExactEndDate, parseExpiry } from '../plan/until.js';
 import { formatNames, pluralize, quoteIfNeeded } from '../util/format.js';
 import type { AccessDifference } from './access-difference.js';
+import { accessInEffect, compareAccess, type DatedRole, type UserComparison } from './comparison.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';
 import { formatPermissionDifference } from './format-keys.js';
-import { effectiveRolePermissions } from './users-and-roles.js';
 
 export const newPasswordOf = (user: string): AccessDifference => ({ user, change: 'gains', access: 'a new password' });
 
@@ -39,13 +38,7 @@ const allOf = (terms: readonly Term[]): EffectivePermissions =>
 /**
  * Groups a user's permissions by their end date. If several roles allow the same access, the latest end date applies.
  */
-function termsOf(facts: AccessFacts, user: string): readonly Term[] {
-  const logged = facts.log.users.get(user)?.open ?? [];
-  const roles = heldRoles(facts, user).map((held): Term => {
-    // Prefer the end date in the log. The plan may have a different date that has not been applied yet.
-    const { until } = logged.find(({ role, source }) => role === held.role && source === held.source) ?? held;
-    return { until: until && toPlanExpiry(until), allowed: effectiveRolePermissions(facts.store, held.role) };
-  });
+function termsOf(roles: readonly DatedRole[] = []): readonly Term[] {
   return [...new Set(roles.map(({ until }) => until))].map((until) => {
     const own = allOf(roles.filter((role) => role.until === until));
     const longer = allOf(roles.filter((role) => endOf(role.until) > endOf(until)));
@@ -79,30 +72,40 @@ function compareTerms(user: string, before: readonly Term[], after: readonly Ter
 }
 
 /**
- * Compares one user's access. Gaining or losing the role root is reported as one entry instead of its key permissions,
+ * Lists the changes of one user's access. Gaining or losing the role root is reported as one entry instead of its key permissions,
  * because that role also administers users and members.
  */
-function compareUser(user: string, before: AccessFacts, after: AccessFacts): readonly AccessDifference[] {
-  const ofKeys = compareTerms(user, termsOf(before, user), termsOf(after, user));
-  const isRoot = ({ store }: AccessFacts): boolean => store.users.get(user)?.includes(rootUserAndRole) === true;
-  if (isRoot(before) === isRoot(after)) return ofKeys;
-  const change = isRoot(after) ? 'gains' : 'loses';
-  const end = heldRoles(after, user).find(({ role }) => role === rootUserAndRole)?.until;
-  const until = end && toPlanExpiry(end);
+export function differencesOf({
+  name: user,
+  before,
+  after,
+  gained,
+  lost,
+}: UserComparison): readonly AccessDifference[] {
+  const ofKeys = compareTerms(user, termsOf(before), termsOf(after));
+  const root = [...gained, ...lost].find(({ role }) => role === rootUserAndRole);
+  if (root === undefined) return ofKeys;
+  const change = gained.includes(root) ? 'gains' : 'loses';
+  const until = change === 'gains' ? root.until : undefined;
   const others = ofKeys.filter((entry) => entry.change !== change || entry.until !== until);
   return [{ user, change, access: 'the role root', ...(until && { until }) }, ...others];
 }
 
 /** Returns how each user's access differs. `before` and `after` must cover the same users, and include all roles. */
 export function compareUserAccess(before: AccessFacts, after: AccessFacts): readonly AccessDifference[] {
-  const users = new Set([...before.store.users.keys(), ...after.store.users.keys()]);
-  return [...users].flatMap((user) => compareUser(user, before, after));
+  return compareAccess(accessInEffect(before), accessInEffect(after)).users.flatMap(differencesOf);
+}
+
+interface DatedChange extends Pick<AccessDifference, 'change'> {
+  readonly until?: string | undefined;
+  readonly previousUntil?: string | undefined;
 }
 
 export const formatTerm = (until: string | undefined, formatDate = formatEndDate): string =>
   until === undefined ? 'without an end date' : `until ${formatDate(until)}`;
 
-function describeEnd({ change, until, previousUntil }: AccessDifference): string {
+/** Words the end date that follows what is gained or kept. The text is empty, or starts with a space. */
+export function describeEnd({ change, until, previousUntil }: DatedChange): string {
   if (change !== 'keeps') return until === undefined ? '' : ` ${formatTerm(until)}`;
   const formatDate = formatTerm(until) === formatTerm(previousUntil) ? formatExactEndDate : formatEndDate;
   return ` ${formatTerm(until, formatDate)}, instead of ${formatTerm(previousUntil, formatDate)}`;

@@ -5,9 +5,8 @@ import { hasAdminFiles } from '../dir/admin-files.js';
 import type { Plan } from '../plan/plan.js';
 import type { AccessFacts } from './desired/facts.js';
 import { observeAccess } from './dir-site.js';
-import { addPasswordChanges, findPasswordDifferences, type PasswordDifference } from './passwords.js';
-import type { AccessChange } from './plan-access.js';
-import { planAccess } from './plan-access.js';
+import { findPasswordDifferences, type PasswordDifference, toPasswordChanges } from './passwords.js';
+import { previewAccess, type UserOrRoleChange } from './preview.js';
 
 const connectTimeoutMs = 1_000;
 
@@ -24,7 +23,7 @@ export type LiveAccess =
 
 /** How users and roles of the running cluster differ from the plan, or why that is unknown. */
 export type AccessDrift =
-  { readonly changes: readonly AccessChange[]; readonly authIsOn: boolean } | { readonly unknown: string };
+  { readonly changes: readonly UserOrRoleChange[]; readonly authIsOn: boolean } | { readonly unknown: string };
 
 /** Compares the running cluster's users and roles with the plan. Returns undefined if root has no certificate yet. */
 export async function detectAccessDrift(
@@ -38,8 +37,8 @@ export async function detectAccessDrift(
 
 export function computeDrift(live: LiveAccess): AccessDrift {
   if ('unknown' in live) return live;
-  const { changes } = planAccess(live.facts);
-  return { authIsOn: live.authIsOn, changes: addPasswordChanges(changes, live.passwords) };
+  const { changes } = previewAccess(live.facts, { passwords: toPasswordChanges(live.passwords) });
+  return { authIsOn: live.authIsOn, changes };
 }
 
 /**

@@ -9,7 +9,7 @@ import { beginWork } from '../errors/work.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { quoteIfNeeded } from '../util/format.js';
-import type { AccessChange } from './plan-access.js';
+import type { PasswordChanges } from './comparison.js';
 import { recreateUser } from './reconcile.js';
 import type { DeclaredAccess } from './users-and-roles.js';
 
@@ -81,21 +81,8 @@ export async function findPasswordDifferences(
   return found;
 }
 
-/** Adds password differences to the changes that are shown. */
-export const addPasswordChanges = (
-  changes: readonly AccessChange[],
-  differences: readonly PasswordDifference[],
-): readonly AccessChange[] =>
-  changes.map((change) => {
-    const found = differences.find(({ user }) => change.kind === 'user' && change.name === user);
-    if (found === undefined) return change;
-    const [because, line] =
-      found.password === undefined
-        ? ['the plan allows no password, but the one in the client kit still works', '- password']
-        : ['the password in the client kit does not work', '+ password of the client kit'];
-    const isKept = change.action === 'keep';
-    return { ...change, action: 'change', because: isKept ? because : change.because, diff: [...change.diff, line] };
-  });
+export const toPasswordChanges = (differences: readonly PasswordDifference[]): PasswordChanges =>
+  new Map(differences.map(({ user, password }) => [user, password === undefined ? 'removed' : 'set']));
 
 /**
  * Sets the passwords in the store to those in the client kits. The earlier passwords stop working.

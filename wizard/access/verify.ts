@@ -10,8 +10,10 @@ import { type Member, type Plan, rootUserAndRole, type User } from '../plan/plan
 import { noCertificate, tryAs } from '../probes/admission.js';
 import { isDenial, probeTimeoutMs } from '../probes/members.js';
 import { quoteIfNeeded } from '../util/format.js';
+import type { AccessFacts } from './desired/facts.js';
 import { observeAccess } from './dir-site.js';
-import { gainsOf, lossesOf, planAccess } from './plan-access.js';
+import { formatPermissions } from './format-keys.js';
+import { type AccessPreview, formatRole, previewAccess } from './preview.js';
 import { testDeniedRead } from './try-kit.js';
 import { effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
@@ -40,22 +42,16 @@ export async function verifyAccess(
   ]);
   if (!enabled)
     throw unverified('auth is disabled again', `${command('bootstrap')} enables it; was it disabled by someone else?`);
-  const { changes: all, unowned: strangers } = planAccess(facts);
-  // Ignore the portal's users here, because they are reconciled in a later step.
-  const changes = all.filter(({ kind, name }) => kind === 'role' || facts.plan?.users.has(name));
-  const lacking = changes.filter((each) => each.action === 'create' || gainsOf(each).length > 0);
-  if (lacking.length > 0) {
-    const names = lacking.map(({ kind, name }) => `${kind} ${quoteIfNeeded(name)}`).join(', ');
+  const preview = previewAccess(facts);
+  const strangers = preview.unowned;
+  const { lacking, beyond } = findDeviations(facts, preview);
+  if (lacking.length > 0)
     throw unverified(
-      `the store is missing permissions that the plan grants to ${names}`,
+      `the store is missing permissions that the plan grants to ${lacking.join(', ')}`,
       `${command('access plan')} shows it`,
     );
-  }
   const anonymous = await tryWithoutCertificate(plan, dir, signal);
   const tried = await checkWithoutPermission(facts.store, plan, dir, signal);
-  const beyond = changes
-    .filter((each) => each.action === 'change' && lossesOf(each).length > 0)
-    .map((each) => `${each.kind} ${quoteIfNeeded(each.name)} (${lossesOf(each).join(', ')})`);
   const notes = describeOpenMembers(anonymous);
   if (beyond.length > 0)
     notes.push(
@@ -66,6 +62,31 @@ export async function verifyAccess(
       `the store has users that are not in the plan: ${strangers.map(quoteIfNeeded).join(', ')}; ${command('access apply --prune')} removes them`,
     );
   return { verified: describeRejections(anonymous, tried), notes };
+}
+
+/**
+ * Names the roles and users that have less in the store than in the plan, and those that have more. It ignores the
+ * portal's users, because they are reconciled in a later step.
+ */
+function findDeviations({ plan }: AccessFacts, { roles, users }: AccessPreview) {
+  const entries = [
+    ...roles.map(({ name, before, gained, lost }) => ({
+      subject: `role ${quoteIfNeeded(name)}`,
+      isLacking: before === undefined || formatPermissions(gained).length > 0,
+      surplus: formatPermissions(lost),
+    })),
+    ...users
+      .filter(({ name }) => plan?.users.has(name))
+      .map(({ name, before, gained, lost }) => ({
+        subject: `user ${quoteIfNeeded(name)}`,
+        isLacking: before === undefined || gained.length > 0,
+        surplus: lost.map(formatRole),
+      })),
+  ];
+  return {
+    lacking: entries.flatMap(({ subject, isLacking }) => (isLacking ? subject : [])),
+    beyond: entries.flatMap(({ subject, surplus }) => (surplus.length > 0 ? `${subject} (${surplus.join(', ')})` : [])),
+  };
 }
 
 const unverified = (what: string, hint: string): WizardError => new WizardError('unverified', what, { hint });

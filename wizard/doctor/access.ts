@@ -3,7 +3,7 @@ import type { Ledger } from '#pki';
 import { quoteShellIfNeeded, quoteShellPrintable } from '#templates';
 import type { AccessFacts } from '../access/desired/facts.js';
 import { reportAccess } from '../access/desired/report.js';
-import { planAccess } from '../access/plan-access.js';
+import { previewAccess } from '../access/preview.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { missingApiServerUserHint } from '../client/client.js';
 import { command, renderHint } from '../errors/hints.js';
@@ -55,7 +55,7 @@ export async function missingUserFindings(
 }
 
 export function accessDriftFindings(facts: AccessFacts): DoctorFinding[] {
-  const { changes } = planAccess(facts);
+  const { changes } = previewAccess(facts);
   const differences = changes
     .filter(({ action }) => action !== 'keep')
     .map(({ kind, name, because, diff }) =>

@@ -46,16 +46,12 @@ const rows: readonly (readonly [title: string, before: Given, after: Given, ...l
     'ann keeps read prefix /ops/ without an end date, instead of until 2031-01-31',
   ],
   [
-    'dates of other grants',
-    {
-      ...annHas('ops'),
-      events: [
-        { ...logged, role: 'copy' },
-        { ...logged, source: 'request' },
-      ],
-    },
+    'a requested role that the plan takes over',
+    { ...annHas('ops'), events: [{ ...logged, source: 'request' }] },
     annHas('ops'),
+    'ann keeps read prefix /ops/ without an end date, instead of until 2031-01-31',
   ],
+  ['the date of another role', { ...annHas('ops'), events: [{ ...logged, role: 'copy' }] }, annHas('ops')],
 ];
 
 for (const [title, before, after, ...lines] of rows)

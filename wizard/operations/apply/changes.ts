@@ -112,7 +112,7 @@ export async function listChanges(
   const phase = await memberPhaseOf(workspace, live);
   // These run sequentially, because building the hosts' release blocks this thread and would use up the timeouts of
   // concurrent requests.
-  const access = await listAccessChanges(workspace, live, options);
+  const access = await listAccessChanges(workspace, live, options, observed.steps);
   const members = await phase.list(workspace, { ...observed, ...options });
   const changes = [
     ...describeFiles(workspace, observed.steps),

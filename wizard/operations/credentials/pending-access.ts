@@ -1,5 +1,5 @@
 import { computeDrift, readLiveAccess } from '../../access/drift.js';
-import type { AccessChange } from '../../access/plan-access.js';
+import type { UserOrRoleChange } from '../../access/preview.js';
 import { userFindings } from '../../doctor/access.js';
 import { command } from '../../errors/hints.js';
 import { quoteIfNeeded } from '../../util/format.js';
@@ -10,7 +10,7 @@ import { warnOfOpenConnections } from './connections.js';
 
 const maxShown = 10;
 
-const isPending = ({ action }: AccessChange): boolean => action !== 'keep';
+const isPending = ({ action }: UserOrRoleChange): boolean => action !== 'keep';
 
 /** Warns if users and roles of the running cluster differ from the plan, or are not enforced. */
 export async function printPendingAccess(workspace: Workspace): Promise<void> {

@@ -1,5 +1,5 @@
 import { computeDrift } from '../../access/drift.js';
-import type { AccessChange } from '../../access/plan-access.js';
+import type { UserOrRoleChange } from '../../access/preview.js';
 import { type DoctorFinding, dedupeAndSortFindings, doctorAdvisoryFinding } from '../../doctor/finding.js';
 import type { HostInstallation } from '../upkeep/on-host/installation.js';
 import type { Health } from './health.js';
@@ -14,7 +14,7 @@ export interface HealthSummary
   extends StatusReport,
     ServiceStatus,
     Pick<Health, 'lastBackup' | 'fingerprint' | 'outdated' | 'pendingOnHosts'> {
-  readonly pendingAccess: readonly AccessChange[];
+  readonly pendingAccess: readonly UserOrRoleChange[];
   readonly findings: readonly DoctorFinding[];
 }
 

@@ -1,13 +1,12 @@
 import type { EtcdClient } from '#cluster';
 import { type PkiError, readText } from '#pki';
 import { standaloneEtcdctlLine } from '#templates';
-import { applyDeclaredAccess, compareAccess } from '../../../access/declared.js';
+import { applyDeclaredAccess, planDeclaredAccess } from '../../../access/declared.js';
 import { type AccessFacts, declarationOnly, planFacts } from '../../../access/desired/facts.js';
 import { compareUserAccess, newPasswordOf, reportDifference } from '../../../access/difference.js';
 import { openDirSite } from '../../../access/dir-site.js';
 import { recordDeclaredAccess } from '../../../access/ever-declared.js';
 import { parseAccessDeclaration } from '../../../access/export.js';
-import { flattenPhases } from '../../../access/steps.js';
 import type { AccessSite } from '../../../access/sync.js';
 import type { DeclaredAccess } from '../../../access/users-and-roles.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../client/client.js';
@@ -32,10 +31,9 @@ export async function accessPlanCommand(context: Context, given: Options<'access
   const { terminal, signal } = context;
   const { declared, own } = await readDeclaration(context, given);
   return withStore(context, given, async (store) => {
-    const { changes, phases, passwords } = await compareAccess(
+    const { changes, stepCount: steps } = await planDeclaredAccess(
       await comparisonOf(context, given, { declared, own }, store),
     );
-    const steps = flattenPhases(phases).length + passwords.length;
     if (given.json === true) terminal.json({ authIsOn: store.authIsOn, changes, steps });
     else showChanges(terminal, changes);
     terminal.say(`users and roles: ${formatChangeCounts(changes)}`);
@@ -57,7 +55,7 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
       say,
       progress,
     };
-    const compared = await compareAccess(options);
+    const compared = await planDeclaredAccess(options);
     const { changes } = compared;
     if (given.json !== true) showChanges(terminal, changes);
     if (options.isOfDir) await recordDeclaredAccess(context.dir, declared);

@@ -1,11 +1,13 @@
 // `quorate apply` in scripts: writes the files and sets passwords, and leaves settings, members and roles pending.
 
 import { ClusterError } from '#cluster';
+import type { AccessFacts } from '../../../access/desired/facts.js';
+import { differencesOf } from '../../../access/difference.js';
 import type { LiveAccess } from '../../../access/drift.js';
 import { readLiveAccess } from '../../../access/drift.js';
 import { updatePasswords } from '../../../access/passwords.js';
+import { previewAccess } from '../../../access/preview.js';
 import { usersMissingFromPlan } from '../../../access/records/roster.js';
-import { describeWithdrawnAccess } from '../../../access/withdrawn.js';
 import { requireCa } from '../../../artifacts/missing-ca.js';
 import { withRootClient } from '../../../client/client.js';
 import { recordSighting } from '../../../dir/has-run.js';
@@ -14,7 +16,7 @@ import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { isFilesOnly, type Plan } from '../../../plan/plan.js';
 import { isStopped } from '../../../runtime/runtimes.js';
-import { formatNames } from '../../../util/format.js';
+import { formatNames, quoteIfNeeded } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
@@ -91,6 +93,13 @@ const maxUsersNamed = 10;
 
 const mayBeServing = async (workspace: Workspace, { serving }: LiveMembers): Promise<boolean> =>
   serving.length > 0 || ((await hasRun(workspace)) && !(await isStopped(workspace.plan, workspace.dir)));
+
+/** Returns a line for each user who has more access in the store than planned, such as `ann (write prefix /app/)`. */
+const describeWithdrawnAccess = (facts: AccessFacts): readonly string[] =>
+  previewAccess(facts).users.flatMap((user) => {
+    const lost = differencesOf(user).flatMap(({ change, access }) => (change === 'loses' ? access : []));
+    return lost.length === 0 ? [] : `${quoteIfNeeded(user.name)} (${lost.join(', ')})`;
+  });
 
 async function warnOfWithdrawnAccess(workspace: Workspace, live: LiveMembers, apply: string): Promise<void> {
   const { plan, dir, signal, report } = workspace;

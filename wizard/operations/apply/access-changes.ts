@@ -1,0 +1,79 @@
+// Words what an apply grants and revokes, for its list of changes. The functions are pure.
+
+import type { RoleComparison, UserComparison } from '../../access/comparison.js';
+import type { AccessFacts } from '../../access/desired/facts.js';
+import { describeEnd } from '../../access/difference.js';
+import { formatPermissions } from '../../access/format-keys.js';
+import { type PasswordDifference, toPasswordChanges } from '../../access/passwords.js';
+import { formatRole, previewAccess } from '../../access/preview.js';
+import type { ApplyStep } from '../../artifacts/apply.js';
+import { noPermissions } from '../../client/permissions.js';
+import type { Plan } from '../../plan/plan.js';
+import { quoteIfNeeded } from '../../util/format.js';
+import { automaticChange, type Change } from '../edits/change.js';
+
+/**
+ * A role that both gains and loses permissions is described as "new instead of old". The exact difference of two
+ * prefixes would be a set of ranges that is hard to read.
+ */
+function effectsOnRole({ before = noPermissions, after = noPermissions, gained, lost }: RoleComparison): string[] {
+  const effects = [
+    ...formatPermissions(gained).map((line) => `gains ${line}`),
+    ...formatPermissions(lost).map((line) => `loses ${line}`),
+  ];
+  const [had, has] = [formatPermissions(before), formatPermissions(after)];
+  const gone = had.filter((line) => !has.includes(line));
+  const added = has.filter((line) => !had.includes(line));
+  const isReplaced = effects.length > 0 && gone.length > 0 && added.length > 0;
+  return isReplaced ? [`${added.join(', ')} instead of ${gone.join(', ')}`] : effects;
+}
+
+const passwordEffects = { set: 'gains password of the client kit', removed: 'loses password' } as const;
+
+const effectsOnUser = ({ gained, lost, redated, password }: UserComparison): string[] => [
+  ...gained.map((held) => `gains ${formatRole(held)}${describeEnd({ ...held, change: 'gains' })}`),
+  ...lost.map((held) => `loses ${formatRole(held)}`),
+  ...redated.map((held) => `keeps ${formatRole(held)}${describeEnd({ ...held, change: 'keeps' })}`),
+  ...(password === undefined ? [] : [passwordEffects[password]]),
+];
+
+function toChanges(
+  kind: 'role' | 'user',
+  { name, before }: RoleComparison | UserComparison,
+  effects: readonly string[],
+): Change[] {
+  const subject = `${kind} ${quoteIfNeeded(name)}`;
+  const effect = effects.join(', ');
+  if (before === undefined) return [automaticChange(kind, 'add', subject, effect || 'missing in the cluster')];
+  return effect === '' ? [] : [automaticChange(kind, 'change', subject, effect)];
+}
+
+interface ObservedAccess {
+  readonly facts: AccessFacts;
+  readonly passwords: readonly PasswordDifference[];
+}
+
+/**
+ * Lists the users and roles that an apply adds or changes. That includes the single sign-on users to whose groups the
+ * plan gives other roles.
+ * @param steps - The pending steps for DIR's files, which show who gets a new password.
+ */
+export function listPlannedAccess(
+  { portal }: Pick<Plan, 'portal'>,
+  { facts, passwords }: ObservedAccess,
+  steps: readonly ApplyStep[],
+): readonly Change[] {
+  const newPasswords = steps.flatMap(({ action, artifact }) =>
+    artifact.kind === 'password' && action === 'create' && facts.store.users.has(artifact.user)
+      ? [[artifact.user, 'set'] as const]
+      : [],
+  );
+  const { roles, users } = previewAccess(
+    { ...facts, groupRoles: portal && (portal.signIn ?? { roles: {} }) },
+    { passwords: new Map([...toPasswordChanges(passwords), ...newPasswords]) },
+  );
+  return [
+    ...roles.flatMap((role) => toChanges('role', role, effectsOnRole(role))),
+    ...users.flatMap((user) => toChanges('user', user, effectsOnUser(user))),
+  ];
+}
