@@ -14,7 +14,7 @@ import { recordDeclaredAccess } from './ever-declared.js';
 import { findPasswordDifferences, updatePasswords } from './passwords.js';
 import { describeRestoredAccess, formatAccessSteps } from './step-lines.js';
 import { flattenPhases } from './steps.js';
-import { type AccessChangeSet, applyAccessChange, planAccessChange } from './sync.js';
+import { type AccessUpdate, applyAccessUpdate, planAccessUpdate } from './sync.js';
 
 interface BootstrapOptions {
   readonly enablesAuth?: boolean;
@@ -43,7 +43,7 @@ export async function bootstrapUsersAndRoles(
   const override = { plan: planFacts(plan.access, await recordDeclaredAccess(dir, plan.access)) };
   const isRestored = await hasRestoredAccess(dir);
   const site = await openDirSite(client, { plan, dir, signal, copies: isRestored ? 'all' : 'store', override });
-  const change = await planAccessChange(site, { level: isRestored && !(await isAdopted(dir)) ? 'restored' : 'update' });
+  const change = await planAccessUpdate(site, { level: isRestored && !(await isAdopted(dir)) ? 'restored' : 'update' });
   const passwords = await passwordsOfNewUsers(plan, dir, change);
   const summary = isRestored ? describeRestoredAccess(change) : [];
   const steps = formatAccessSteps(flattenPhases(change.phases), change.facts.store);
@@ -51,7 +51,7 @@ export async function bootstrapUsersAndRoles(
   for (const line of steps) announceStep(line);
   const startsAuth = enablesAuth && !(await auth.status({ signal })).enabled;
   if (startsAuth) await recordAdditions(dir, flattenPhases(change.phases));
-  await applyAccessChange(site, change, passwords);
+  await applyAccessUpdate(site, change, passwords);
   const last: string[] = [];
   if (startsAuth) {
     if (signal.aborted) throw new WizardError('cancelled', 'interrupted before auth was enabled', { hint: resumeHint });
@@ -74,7 +74,7 @@ export async function bootstrapUsersAndRoles(
 export async function passwordsOfNewUsers(
   plan: Plan,
   dir: string,
-  { facts, target }: AccessChangeSet,
+  { facts, target }: AccessUpdate,
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const passwords = new Map<string, string | undefined>();
   for (const user of usersOf(plan))

@@ -11,8 +11,8 @@ import type { NewAccessEvent } from './history/events.js';
 import { findPasswordDifferences, type PasswordDifference, toPasswordChanges, updatePasswords } from './passwords.js';
 import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
 import { previewAccess, type UserOrRoleChange } from './preview.js';
-import { applyAccess, interruptedRunError } from './reconcile.js';
-import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from './steps.js';
+import { interruptedRunError, takeSteps } from './reconcile.js';
+import { type AccessPhase, type AccessStep, flattenPhases, orderSteps } from './steps.js';
 import { type AccessSite, logEvents, readAccessFacts } from './sync.js';
 import type { DeclaredAccess } from './users-and-roles.js';
 
@@ -55,7 +55,7 @@ export async function planDeclaredAccess(options: CompareOptions): Promise<Compa
     const hint = `add { name: ${operator}, roles: [root] } to the users, or sign in as root`;
     throw new WizardError('locked-out', what, { hint });
   }
-  const phases = planAccessPhases(facts.store, desired.target);
+  const phases = orderSteps(facts.store, desired.target);
   const passwords = await passwordsOf(options);
   const { changes, users } = previewAccess(facts, {
     desired,
@@ -99,14 +99,14 @@ export async function applyDeclaredAccess(
   const passwords = await newPasswords(options, steps);
   const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
   await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
-  await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
+  await takeSteps({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
   // Compare the passwords again, because the steps may have added users.
   const changed = await updatePasswords(auth, await passwordsOf(options), dir, signal);
   const after = await readAccessFacts(site).catch((error: unknown) => {
     throw interruptedRunError(error, 'all changes were made, but not verified', signal);
   });
   await logEvents(site, after.log, permissionEventsAfter(facts, phases, after.store));
-  const { length: left } = flattenPhases(planAccessPhases(after.store, desiredOf(options, after).target));
+  const { length: left } = flattenPhases(orderSteps(after.store, desiredOf(options, after).target));
   if (left === 0) return { steps: stepCount - differing.length + changed.length, after };
   const what = `${pluralize(left, 'difference')} left: another client is changing users or roles at the same time`;
   throw new WizardError('plan-differs', what, { hint: 'run the same command again' });

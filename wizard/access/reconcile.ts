@@ -22,7 +22,7 @@ const alreadyDoneCodes: Readonly<Record<AccessStep['does'], ClusterErrorCode | u
   'take-role': 'role-not-granted',
 };
 
-interface ApplyAccess {
+interface TakeStepsOptions {
   readonly auth: Auth;
   readonly phases: readonly AccessPhase[];
   /** The password of a new user; undefined if they sign in with a certificate only. */
@@ -32,7 +32,7 @@ interface ApplyAccess {
   readonly signal: AbortSignal;
 }
 
-type StepOptions = Pick<ApplyAccess, 'auth' | 'passwordOf' | 'signal'>;
+type StepOptions = Pick<TakeStepsOptions, 'auth' | 'passwordOf' | 'signal'>;
 
 /**
  * The timeout for one step. Concurrent steps share one disk sync, and an etcd with thousands of permissions needs tens
@@ -46,7 +46,7 @@ const timeoutMs = 10_000;
  * @throws {@link WizardError} `cancelled` if it is interrupted, or `not-running` if the connection is lost.
  * @throws {@link ClusterError} if the store rejects a step.
  */
-export async function applyAccess(options: ApplyAccess): Promise<void> {
+export async function takeSteps(options: TakeStepsOptions): Promise<void> {
   const { phases, progress, signal } = options;
   const whole = flattenPhases(phases).length;
   let taken = 0;

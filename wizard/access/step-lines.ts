@@ -8,7 +8,7 @@ import { quoteIfNeeded } from '../util/format.js';
 import { isOfPortal } from './desired/user.js';
 import { formatPermissions } from './format-keys.js';
 import type { AccessStep } from './steps.js';
-import type { AccessChangeSet } from './sync.js';
+import type { AccessUpdate } from './sync.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
 
 const sameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
@@ -57,7 +57,7 @@ export function describeRestoredAccess({
   facts: { store: live, plan },
   target,
   users,
-}: AccessChangeSet): readonly string[] {
+}: AccessUpdate): readonly string[] {
   const undeclared = users.flatMap((user) =>
     live.users.has(user.name) && !plan?.users.has(user.name) && !isOfPortal(user) && !live.people?.has(user.name)
       ? user.name

@@ -28,7 +28,7 @@ const membershipsOnlyIn = (a: UsersAndRoles, b: UsersAndRoles): Membership[] =>
  * - A user keeps a role until after its permissions change only if the user may have its new permissions.
  * - Users are deleted before any role gets more permissions, and roles are deleted last.
  */
-export function planAccessPhases(live: UsersAndRoles, wanted: UsersAndRoles): AccessPhase[] {
+export function orderSteps(live: UsersAndRoles, wanted: UsersAndRoles): AccessPhase[] {
   const allowed = rightsBeforeOrAfter(live, wanted);
   const may =
     (rights: (role: string) => EffectivePermissions) =>

@@ -14,10 +14,10 @@ import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './histor
 import { type AccessLog, accessLog } from './history/log.js';
 import { type AccessScope, readAccess, type UsersAtRevision } from './live.js';
 import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
-import { applyAccess } from './reconcile.js';
+import { takeSteps } from './reconcile.js';
 import { type PortalUser, readPortalRecords, replacePortalRecord } from './records/people.js';
 import type { EncryptedStore } from './records/sealed.js';
-import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from './steps.js';
+import { type AccessPhase, type AccessStep, flattenPhases, orderSteps } from './steps.js';
 
 /**
  * The place from which access is changed: DIR, the portal or a host. It supplies the facts known there, and records
@@ -37,7 +37,7 @@ export interface AccessSite {
   record(events: readonly NewAccessEvent[]): Promise<AccessHistory>;
 }
 
-export interface AccessChangeSet extends DesiredAccess {
+export interface AccessUpdate extends DesiredAccess {
   readonly facts: AccessFacts;
   readonly phases: readonly AccessPhase[];
   /** The revision of each of the portal's records when it was read, by user name. */
@@ -87,7 +87,7 @@ export const findPendingUsers = async (site: AccessSite): Promise<readonly strin
  * @throws {@link ClusterError} if a request to the store fails.
  * @throws {@link WizardError} `files-refused` if a local file is damaged.
  */
-export async function planAccessChange(site: AccessSite, filter: AccessFilter): Promise<AccessChangeSet> {
+export async function planAccessUpdate(site: AccessSite, filter: AccessFilter): Promise<AccessUpdate> {
   const isWhole = filter.users === undefined && filter.level !== 'decisions';
   const { facts, revisions } = await read(site, filter.users, (known) =>
     isWhole ? undefined : rolesOfNamedUsers(known, filter),
@@ -96,7 +96,7 @@ export async function planAccessChange(site: AccessSite, filter: AccessFilter): 
   // Only applying the whole plan may create the role root, so a partial change treats that role as already there.
   const withRoot = <Access extends AccessFacts['store']>(access: Access): Access =>
     isWhole ? access : { ...access, roles: new Map(access.roles).set(rootUserAndRole, []) };
-  return { ...desired, facts, revisions, phases: planAccessPhases(withRoot(facts.store), withRoot(desired.target)) };
+  return { ...desired, facts, revisions, phases: orderSteps(withRoot(facts.store), withRoot(desired.target)) };
 }
 
 /**
@@ -104,11 +104,11 @@ export async function planAccessChange(site: AccessSite, filter: AccessFilter): 
  * @param change - Gets a role's permissions in the store, and returns its new permissions. In both places, undefined
  *   means that the role does not exist.
  */
-export async function planRoleChange(
+export async function planRoleUpdate(
   site: AccessSite,
   names: readonly string[],
   change: (held: readonly Permission[] | undefined, name: string) => readonly Permission[] | undefined,
-): Promise<AccessChangeSet> {
+): Promise<AccessUpdate> {
   const { facts, revisions } = await read(site, [], () => names);
   const roles = new Map(facts.store.roles);
   for (const name of names) {
@@ -117,7 +117,7 @@ export async function planRoleChange(
     else roles.set(name, wanted);
   }
   const target = { ...facts.store, roles };
-  const phases = planAccessPhases(facts.store, target);
+  const phases = orderSteps(facts.store, target);
   return { facts, revisions, target, phases, decisions: [], records: new Map(), users: [] };
 }
 
@@ -135,9 +135,9 @@ export const logEvents = async (
  * @throws {@link WizardError} `cancelled` if it is interrupted, or `not-running` if the connection is lost.
  * @throws {@link ClusterError} if the store rejects a step.
  */
-export async function applyAccessChange(
+export async function applyAccessUpdate(
   site: AccessSite,
-  change: AccessChangeSet,
+  change: AccessUpdate,
   passwords?: ReadonlyMap<string, string | undefined>,
 ): Promise<AccessFacts> {
   const { client, store, signal } = site;
@@ -160,7 +160,7 @@ export async function applyAccessChange(
     if (record === undefined) await write(name, undefined);
     else if (!facts.store.users.has(name)) await write(name, { ...record, roles: [] });
   });
-  await applyAccess({
+  await takeSteps({
     auth: client.auth,
     phases,
     passwordOf: async (user) => passwords?.get(user),
@@ -174,7 +174,7 @@ export async function applyAccessChange(
 }
 
 export interface AccessOutcome {
-  readonly change: AccessChangeSet;
+  readonly change: AccessUpdate;
   /** The facts after the change. */
   readonly facts: AccessFacts;
   readonly expired: readonly NewAccessEvent[];
@@ -186,7 +186,7 @@ interface SyncOptions {
    * author to record for a user's changes that follow from the plan.
    */
   readonly authorOf?: (name: string) => string;
-  readonly passwordsOf?: (change: AccessChangeSet) => Promise<ReadonlyMap<string, string | undefined>>;
+  readonly passwordsOf?: (change: AccessUpdate) => Promise<ReadonlyMap<string, string | undefined>>;
 }
 
 /**
@@ -199,8 +199,8 @@ export async function syncAccess(
   filter: AccessFilter,
   { authorOf, passwordsOf }: SyncOptions = {},
 ): Promise<AccessOutcome> {
-  const change = await planAccessChange(site, filter);
-  const facts = await applyAccessChange(site, change, await passwordsOf?.(change));
+  const change = await planAccessUpdate(site, filter);
+  const facts = await applyAccessUpdate(site, change, await passwordsOf?.(change));
   const names = change.users.map(({ name }) => name);
   const observed = observedEvents(facts, names, authorOf ?? (() => unknownAuthor));
   const expired = observed.filter(({ kind }) => kind === 'expired');

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { desiredAccess as decide } from '../../../wizard/access/desired/desired.js';
 import { declarationOnly } from '../../../wizard/access/desired/facts.js';
-import { type AccessPhase, type AccessStep, flattenPhases, planAccessPhases } from '../../../wizard/access/steps.js';
+import { type AccessPhase, type AccessStep, flattenPhases, orderSteps } from '../../../wizard/access/steps.js';
 import { effectiveUserPermissions, type UsersAndRoles } from '../../../wizard/access/users-and-roles.js';
 import {
   arePermissionsEqual,
@@ -103,7 +103,7 @@ test('the steps reach the declared access, and never grant a permission that a u
         unionPermissions(effectiveUserPermissions(live, name), effectiveUserPermissions(wanted, name)),
       );
       let state = live;
-      for (const step of inSomeOrder(planAccessPhases(live, wanted), (below) => numbers.next().value % below)) {
+      for (const step of inSomeOrder(orderSteps(live, wanted), (below) => numbers.next().value % below)) {
         state = take(state, step);
         for (const [at, name] of names.entries()) {
           if (!coversPermissions(allowed[at] as never, effectiveUserPermissions(state, name))) return false;
@@ -112,7 +112,7 @@ test('the steps reach the declared access, and never grant a permission that a u
       const reached = names.every((name) =>
         arePermissionsEqual(effectiveUserPermissions(state, name), effectiveUserPermissions(wanted, name)),
       );
-      return reached && planAccessPhases(state, desiredAccess(state, declared, prune)).length === 0;
+      return reached && orderSteps(state, desiredAccess(state, declared, prune)).length === 0;
     }),
     { numRuns: 3000 },
   );
@@ -126,7 +126,7 @@ test('a permission that a role has before and after a change is kept at every st
       const live: UsersAndRoles = { roles: new Map([['r1', has]]), users };
       const goal: UsersAndRoles = { roles: new Map([['r1', wanted]]), users };
       let state = live;
-      for (const step of flattenPhases(planAccessPhases(live, goal))) {
+      for (const step of flattenPhases(orderSteps(live, goal))) {
         state = take(state, step);
         const now = effectiveUserPermissions(state, 'ann');
         const lost = [effectiveUserPermissions(live, 'ann'), effectiveUserPermissions(goal, 'ann')];

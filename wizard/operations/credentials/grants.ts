@@ -14,7 +14,7 @@ import { unloggedPermissions } from '../../access/history/permissions.js';
 import { readAccess } from '../../access/live.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
 import type { RemovedUser } from '../../access/records/roster.js';
-import { type AccessChangeSet, type AccessOutcome, type AccessSite, logEvents, syncAccess } from '../../access/sync.js';
+import { type AccessOutcome, type AccessSite, type AccessUpdate, logEvents, syncAccess } from '../../access/sync.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 
 export interface GrantsJob extends Omit<DirSiteOptions, 'copies'> {
@@ -33,7 +33,7 @@ export async function updateGrants(client: EtcdClient, job: GrantsJob, filter: A
   const administrator = currentUsername();
   const authorOf = (user: string): string =>
     isUnattended !== true && (hasBegun || filter.users?.includes(user)) ? administrator : unknownAuthor;
-  const passwordsOf = (change: AccessChangeSet) => passwordsOfNewUsers(plan, dir, change);
+  const passwordsOf = (change: AccessUpdate) => passwordsOfNewUsers(plan, dir, change);
   const outcome = await syncAccess(site, filter, { authorOf, passwordsOf });
   // The first run records all users, without knowing who granted their existing roles.
   const { facts } =
@@ -79,7 +79,7 @@ export async function beginHistory(client: EtcdClient, job: GrantsJob): Promise<
 export async function resetInheritedPasswords(
   { auth }: EtcdClient,
   { plan, dir, signal }: GrantsJob,
-  { users, target }: AccessChangeSet,
+  { users, target }: AccessUpdate,
   removed: readonly RemovedUser[],
 ): Promise<readonly string[]> {
   const replaced: string[] = [];

@@ -33,7 +33,7 @@ import { acceptedCertificates, type Credential, isOpenConnection } from '../cred
 import type { StoreDeletion } from '../credentials/store-users.js';
 import { verifyEndedCredentials } from '../credentials/verify.js';
 import { deliverRevocations } from '../deliver-certificates.js';
-import { checkAccessChange, writeAccessChange } from './commit.js';
+import { checkDecision, writeDecision } from './commit.js';
 import { AccessDecision } from './decision.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
 import { ownRolesOf } from './own-role.js';
@@ -157,9 +157,9 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   requireRemovableName(name);
   const state = await readStateForRemoval(workspace, name);
   await requireKnownUser(workspace, state, name, now);
-  const change = await checkAccessChange(workspace, decideUserRemoval(state, name), { endsAccess: true });
+  const change = await checkDecision(workspace, decideUserRemoval(state, name), { endsAccess: true });
   const { ended, store, watchesEnded, leases, unseen, leasesError } = await endAccess(workspace, name);
-  const { workspace: edited, difference } = await writeAccessChange(change);
+  const { workspace: edited, difference } = await writeDecision(change);
   const { result: revoked, later, listed, delivered, complete } = ended;
   const hasCa = !(await needsCaImport(plan, dir));
   // An invalid user name has no kit, and is not safe to use in a path.

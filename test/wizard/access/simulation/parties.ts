@@ -24,7 +24,7 @@ import {
   timeAfterRemovals,
 } from '../../../../wizard/access/records/revocations.js';
 import type { RemovedUser } from '../../../../wizard/access/records/roster.js';
-import { type AccessStep, flattenPhases, planAccessPhases } from '../../../../wizard/access/steps.js';
+import { type AccessStep, flattenPhases, orderSteps } from '../../../../wizard/access/steps.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
 import type { FakeStore } from './store.js';
 
@@ -91,7 +91,7 @@ export abstract class Party {
     this.record(decisions);
     for (const [name, record] of records)
       if (record === undefined || !store.users.has(name)) write(name, record && { ...record, roles: [] });
-    for (const step of flattenPhases(planAccessPhases(facts.store, target))) {
+    for (const step of flattenPhases(orderSteps(facts.store, target))) {
       world.beforeWrite();
       world.checkStep(step, filter, this);
       store.take(step);
