@@ -1,20 +1,16 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { pathExists } from '#pki';
-import { servesKubernetes } from '../client/client.js';
-import { isAdopted } from '../dir/adoption.js';
 import { kitFiles } from '../dir/layout.js';
 import { hasRestoredAccess } from '../dir/restore-record.js';
 import type { Session } from '../dir/session.js';
 import { engineFor } from '../engine/engines.js';
-import { apiServerUser } from '../plan/applications.js';
-import { type Plan, rootUserAndRole } from '../plan/plan.js';
+import type { Plan } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import { bootstrapUsersAndRoles } from './bootstrap.js';
-import { isEnablingAuth, settleAuth } from './enable-auth.js';
+import { bootstrapUsersAndRoles, type PlannedCluster } from './bootstrap.js';
+import { canEnableAuth, isEnablingAuth, settleAuth } from './enable-auth.js';
 
-interface AccessOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
-  readonly plan: Plan;
+interface AccessOptions extends PlannedCluster, Pick<Session, 'report'> {
   /** Whether the cluster is new. */
   readonly begins?: boolean;
   /**
@@ -34,11 +30,15 @@ export async function applyAccessAtStart(client: EtcdClient, options: AccessOpti
   // Do not print a line for each user and role of a new cluster.
   const isQuiet = enablesAuth && options.begins === true && !isRestored;
   const applicable = await withoutMissingPasswords(plan, dir, client, signal);
-  await bootstrapUsersAndRoles(client, applicable, dir, signal, {
-    enablesAuth,
-    announce: isQuiet ? () => {} : report.say,
-    ...(isRestored && { announceStep: (line: string) => report.detail(line) }),
-  });
+  await bootstrapUsersAndRoles(
+    client,
+    { ...options, plan: applicable },
+    {
+      enablesAuth: enablesAuth ? 'if-safe' : 'never',
+      announce: isQuiet ? () => {} : report.say,
+      ...(isRestored && { announceStep: (line: string) => report.detail(line) }),
+    },
+  );
 }
 
 /**
@@ -54,18 +54,6 @@ export const hasPendingAccess = async (client: EtcdClient, options: AccessOption
 async function shouldEnableAuth(client: EtcdClient, { plan, dir, signal }: AccessOptions): Promise<boolean> {
   if (engineFor(plan).readsInitialAccess || (await client.auth.status({ signal })).enabled) return false;
   return canEnableAuth(client, { plan, dir, signal });
-}
-
-/** Whether enabling auth is known to lock out no existing client. */
-export async function canEnableAuth(
-  client: EtcdClient,
-  { plan, dir, signal }: Pick<AccessOptions, 'plan' | 'dir' | 'signal'>,
-): Promise<boolean> {
-  if (await isAdopted(dir)) return false;
-  const hasApiServer = plan.access.users.some(
-    ({ name, roles }) => name === apiServerUser && roles.includes(rootUserAndRole),
-  );
-  return hasApiServer || !(await servesKubernetes(client, signal));
 }
 
 /**

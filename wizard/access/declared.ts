@@ -1,19 +1,17 @@
+// `access plan` and `access apply`: makes a cluster's users and roles match a declaration, from the plan or a file.
+
 import { join } from 'node:path';
 import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
 import { kitFiles } from '../dir/layout.js';
 import { generatePassword, readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
-import { rootUserAndRole } from '../plan/plan.js';
 import { pluralize } from '../util/format.js';
-import { desiredAccess } from './desired/desired.js';
 import type { AccessFacts } from './desired/facts.js';
-import type { NewAccessEvent } from './history/events.js';
 import { findPasswordDifferences, type PasswordDifference, toPasswordChanges, updatePasswords } from './passwords.js';
-import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
 import { previewAccess, type UserOrRoleChange } from './preview.js';
-import { interruptedRunError, takeSteps } from './reconcile.js';
-import { type AccessPhase, type AccessStep, flattenPhases, orderSteps } from './steps.js';
-import { type AccessSite, logEvents, readAccessFacts } from './sync.js';
+import { interruptedRunError } from './reconcile.js';
+import { type AccessStep, flattenPhases } from './steps.js';
+import { type AccessSite, type AccessUpdate, applyAccessUpdate, planAccessUpdate } from './sync.js';
 import type { DeclaredAccess } from './users-and-roles.js';
 
 interface CompareOptions {
@@ -22,24 +20,26 @@ interface CompareOptions {
   readonly declared: DeclaredAccess;
   /** Whether to also delete the users and roles that are not declared. */
   readonly prune: boolean;
-  /** The authenticated user; undefined while auth is disabled. */
-  readonly operator: string | undefined;
   /** The absolute path of DIR. */
   readonly dir: string;
-  /** Whether `declared` comes from the plan in DIR, in which case the passwords are in the client kits. */
+  /**
+   * Whether `declared` comes from the plan in DIR. Only then are the passwords in the client kits, and are the end dates
+   * recorded.
+   */
   readonly isOfDir: boolean;
   readonly signal: AbortSignal;
 }
 
 interface Compared {
-  readonly facts: AccessFacts;
+  readonly update: AccessUpdate;
   readonly changes: readonly UserOrRoleChange[];
-  /** The number of requests, passwords and end dates that the changes take. */
-  readonly stepCount: number;
-  readonly phases: readonly AccessPhase[];
   readonly passwords: readonly PasswordDifference[];
-  readonly decisions: readonly NewAccessEvent[];
+  /** The number of requests to the store, passwords and end dates that the changes consist of. */
+  readonly stepCount: number;
 }
+
+const planUpdate = ({ site, prune }: CompareOptions): Promise<AccessUpdate> =>
+  planAccessUpdate(site, { level: prune ? 'prune' : 'exact' });
 
 /**
  * Compares the users, roles, permissions and passwords of a cluster with a declaration.
@@ -47,27 +47,17 @@ interface Compared {
  * @throws {@link ClusterError} if a request to the store fails.
  */
 export async function planDeclaredAccess(options: CompareOptions): Promise<Compared> {
-  const { site, operator, isOfDir } = options;
-  const facts = await readAccessFacts(site);
-  const desired = desiredOf(options, facts);
-  if (operator !== undefined && !desired.target.users.get(operator)?.includes(rootUserAndRole)) {
-    const what = `you are signed in as ${operator}, who would lose the role root`;
-    const hint = `add { name: ${operator}, roles: [root] } to the users, or sign in as root`;
-    throw new WizardError('locked-out', what, { hint });
-  }
-  const phases = orderSteps(facts.store, desired.target);
+  const update = await planUpdate(options);
   const passwords = await passwordsOf(options);
-  const { changes, users } = previewAccess(facts, {
-    desired,
+  const { changes, users } = previewAccess(update.facts, {
+    desired: update,
     passwords: toPasswordChanges(passwords),
-    keepsEndDates: !isOfDir,
+    keepsEndDates: !options.isOfDir,
   });
-  const stepCount = flattenPhases(phases).length + passwords.length + users.flatMap(({ redated }) => redated).length;
-  return { facts, changes, stepCount, phases, passwords, decisions: desired.decisions };
+  const redated = users.flatMap((user) => user.redated);
+  const stepCount = flattenPhases(update.phases).length + passwords.length + redated.length;
+  return { update, changes, passwords, stepCount };
 }
-
-const desiredOf = ({ prune }: CompareOptions, facts: AccessFacts) =>
-  desiredAccess(facts, { level: prune ? 'prune' : 'exact' });
 
 const passwordsOf = ({ site, declared, dir, isOfDir, signal }: CompareOptions) =>
   findPasswordDifferences(site.client.auth, isOfDir ? declared.users : [], dir, signal);
@@ -90,24 +80,19 @@ interface ApplyOptions extends CompareOptions {
  */
 export async function applyDeclaredAccess(
   options: ApplyOptions,
-  { facts, phases, decisions, stepCount, passwords: differing }: Compared,
+  { update, passwords, stepCount }: Compared,
 ): Promise<{ readonly steps: number; readonly after: AccessFacts }> {
-  const { site, dir, signal } = options;
-  const { auth } = site.client;
-  const steps = flattenPhases(phases);
-  await site.checkSteps?.(steps);
-  const passwords = await newPasswords(options, steps);
+  const { dir, signal } = options;
+  const site = { ...options.site, passwordsOf: () => newPasswords(options, flattenPhases(update.phases)) };
   const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
-  await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
-  await takeSteps({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
+  await applyAccessUpdate(site, update, { progress });
   // Compare the passwords again, because the steps may have added users.
-  const changed = await updatePasswords(auth, await passwordsOf(options), dir, signal);
-  const after = await readAccessFacts(site).catch((error: unknown) => {
+  const changed = await updatePasswords(site.client.auth, await passwordsOf(options), dir, signal);
+  const { facts: after, phases } = await planUpdate(options).catch((error: unknown) => {
     throw interruptedRunError(error, 'all changes were made, but not verified', signal);
   });
-  await logEvents(site, after.log, permissionEventsAfter(facts, phases, after.store));
-  const { length: left } = flattenPhases(orderSteps(after.store, desiredOf(options, after).target));
-  if (left === 0) return { steps: stepCount - differing.length + changed.length, after };
+  const { length: left } = flattenPhases(phases);
+  if (left === 0) return { steps: stepCount - passwords.length + changed.length, after };
   const what = `${pluralize(left, 'difference')} left: another client is changing users or roles at the same time`;
   throw new WizardError('plan-differs', what, { hint: 'run the same command again' });
 }

@@ -15,7 +15,7 @@ import { type AccessHistory, eventSchema } from './history/events.js';
 import { type AccessLog, accessLog } from './history/log.js';
 import { EncryptedStore, storeCallOptions } from './records/sealed.js';
 import { type AccessStep, flattenPhases } from './steps.js';
-import { applyAccessUpdate, planAccessUpdate } from './sync.js';
+import { syncAccess } from './sync.js';
 
 const prefix = '/quorate/access/end-dates/';
 /** The store key of the record in which the portal finds the hosts' encryption keys. */
@@ -111,7 +111,6 @@ export async function enforceEndDates(
   if (users.length === 0) return [];
   const known = { plan: undefined, log: accessLog(events), isLogCurrent: false, removals: new Map() };
   const site = { client, store: undefined, now, signal, read: async () => known, record: async () => events };
-  const change = await planAccessUpdate(site, { level: 'decisions', users });
-  await applyAccessUpdate(site, change);
-  return flattenPhases(change.phases);
+  const { update } = await syncAccess(site, { level: 'decisions', users });
+  return flattenPhases(update.phases);
 }

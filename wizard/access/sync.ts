@@ -1,8 +1,9 @@
-// Makes the store, the portal's records and the access history agree with `desiredAccess`. Commands, the portal and
-// upkeep all change access through this file.
+// The one sequence in which access is written: plan an update, apply it to the store, and record the result. Commands,
+// the portal and upkeep differ only in their `AccessSite`, and in the part of `desiredAccess` that they select.
 
 import type { EtcdClient } from '#cluster';
 import type { Permission } from '../client/permissions.js';
+import { WizardError } from '../errors/errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { type DesiredAccess, desiredAccess, usersWithPendingDecisions } from './desired/desired.js';
@@ -10,6 +11,7 @@ import type { AccessFacts, Authorities } from './desired/facts.js';
 import type { AccessFilter } from './desired/filter.js';
 import { observedEvents } from './desired/observed.js';
 import { rolesOfNamedUsers } from './desired/roles.js';
+import { isOfPortal, type ResolvedUser } from './desired/user.js';
 import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './history/events.js';
 import { type AccessLog, accessLog } from './history/log.js';
 import { type AccessScope, readAccess, type UsersAtRevision } from './live.js';
@@ -30,15 +32,31 @@ export interface AccessSite {
   readonly now: Date;
   readonly signal: AbortSignal;
   readonly earlierUsers?: UsersAtRevision | undefined;
+  /** The user whom `client` signs in as, if that may be another one than root. No update takes their role root. */
+  readonly operator?: string | undefined;
   read(): Promise<Authorities>;
   /** Throws if a step would also give access to the holder of another certificate with the same user name. */
   checkSteps?(steps: readonly AccessStep[]): Promise<void>;
   /** Adds events to the access history, and returns the whole history. */
   record(events: readonly NewAccessEvent[]): Promise<AccessHistory>;
+  /**
+   * Returns the author to record for a user's changes that follow from the plan. A site without this method records
+   * only expiries, and not the other differences between the log and the store.
+   */
+  authorOf?(user: string, update: AccessUpdate): string;
+  /** Returns the passwords of the users whom an update adds. It is called before the first step. */
+  passwordsOf?(update: AccessUpdate): Promise<ReadonlyMap<string, string | undefined>>;
+  /** Updates what else follows from the history, once an update is recorded. */
+  afterUpdate?(outcome: AccessOutcome): Promise<void>;
 }
 
+/** A planned write to the store. */
 export interface AccessUpdate extends DesiredAccess {
   readonly facts: AccessFacts;
+  /** The users to whom the update is limited. Undefined if it is for all users. */
+  readonly named: readonly string[] | undefined;
+  /** The users whose roles are compared with the log afterwards. */
+  readonly recorded: readonly string[];
   readonly phases: readonly AccessPhase[];
   /** The revision of each of the portal's records when it was read, by user name. */
   readonly revisions: ReadonlyMap<string, number>;
@@ -82,13 +100,36 @@ export async function readRecordFacts(site: AccessSite): Promise<AccessFacts> {
 export const findPendingUsers = async (site: AccessSite): Promise<readonly string[]> =>
   usersWithPendingDecisions(await readRecordFacts(site));
 
+const appliesWholePlan = ({ users, level }: AccessFilter): boolean => users === undefined && level !== 'decisions';
+
 /**
- * Plans the change that a filter selects. It reads only what the filter needs, and changes nothing.
+ * Returns the users whose roles an update records. Applying the whole plan leaves out those that neither the plan nor
+ * the portal manages, because a restore may have brought back removed users, who are deleted next.
+ */
+export const recordedUsers = (facts: AccessFacts, filter: AccessFilter, users: readonly ResolvedUser[]): string[] =>
+  users
+    .filter((user) => !appliesWholePlan(filter) || isOfPortal(user) || facts.plan?.users.has(user.name))
+    .map(({ name }) => name);
+
+/** Refuses steps that take the role root from the operator, who could then neither finish nor undo them. */
+function refuseOwnLockout({ operator }: AccessSite, phases: readonly AccessPhase[]): void {
+  const locksOut = (step: AccessStep): boolean =>
+    (step.does === 'delete-user' || (step.does === 'take-role' && step.role === rootUserAndRole)) &&
+    step.user === operator;
+  if (!flattenPhases(phases).some(locksOut)) return;
+  const what = `you are signed in as ${operator}, who would lose the role root`;
+  const hint = `add { name: ${operator}, roles: [root] } to the users, or sign in as root`;
+  throw new WizardError('locked-out', what, { hint });
+}
+
+/**
+ * Plans the update that a filter selects. It reads only what the filter needs, and changes nothing.
  * @throws {@link ClusterError} if a request to the store fails.
- * @throws {@link WizardError} `files-refused` if a local file is damaged.
+ * @throws {@link WizardError} `files-refused` if a local file is damaged, or `locked-out` if the site's operator would
+ *   lose the role root.
  */
 export async function planAccessUpdate(site: AccessSite, filter: AccessFilter): Promise<AccessUpdate> {
-  const isWhole = filter.users === undefined && filter.level !== 'decisions';
+  const isWhole = appliesWholePlan(filter);
   const { facts, revisions } = await read(site, filter.users, (known) =>
     isWhole ? undefined : rolesOfNamedUsers(known, filter),
   );
@@ -96,11 +137,15 @@ export async function planAccessUpdate(site: AccessSite, filter: AccessFilter): 
   // Only applying the whole plan may create the role root, so a partial change treats that role as already there.
   const withRoot = <Access extends AccessFacts['store']>(access: Access): Access =>
     isWhole ? access : { ...access, roles: new Map(access.roles).set(rootUserAndRole, []) };
-  return { ...desired, facts, revisions, phases: orderSteps(withRoot(facts.store), withRoot(desired.target)) };
+  const phases = orderSteps(withRoot(facts.store), withRoot(desired.target));
+  // End dates and recorded removals are enforced in any case.
+  if (filter.level !== 'decisions' || filter.revoked !== undefined) refuseOwnLockout(site, phases);
+  const recorded = recordedUsers(facts, filter, desired.users);
+  return { ...desired, facts, revisions, phases, named: filter.users, recorded };
 }
 
 /**
- * Plans a change to only these roles, whatever the plan says about them.
+ * Plans an update of only these roles, whatever the plan says about them.
  * @param change - Gets a role's permissions in the store, and returns its new permissions. In both places, undefined
  *   means that the role does not exist.
  */
@@ -118,7 +163,7 @@ export async function planRoleUpdate(
   }
   const target = { ...facts.store, roles };
   const phases = orderSteps(facts.store, target);
-  return { facts, revisions, target, phases, decisions: [], records: new Map(), users: [] };
+  return { facts, revisions, target, phases, decisions: [], records: new Map(), users: [], named: [], recorded: [] };
 }
 
 /** Adds events to the history, and returns the updated log. */
@@ -128,24 +173,33 @@ export const logEvents = async (
   events: readonly NewAccessEvent[],
 ): Promise<AccessLog> => (events.length === 0 ? log : accessLog(await site.record(events)));
 
+export interface AccessOutcome {
+  readonly update: AccessUpdate;
+  /** The facts after the update. */
+  readonly facts: AccessFacts;
+  readonly expired: readonly NewAccessEvent[];
+}
+
+export interface UpdateOptions {
+  /** Called once the update has passed its checks, and before anything is written. */
+  readonly onStart?: () => Promise<void>;
+  /** Called after each step, with the number of steps taken and their total. */
+  readonly progress?: (taken: number, whole: number) => void;
+}
+
 /**
- * Logs a planned change, makes it in the store, and updates the portal's records. It is safe to interrupt.
- * @param passwords - The passwords of the users who are added.
- * @returns The facts afterwards.
- * @throws {@link WizardError} `cancelled` if it is interrupted, or `not-running` if the connection is lost.
- * @throws {@link ClusterError} if the store rejects a step.
+ * Takes an update's steps, and writes the portal's records along with them.
+ * @returns The store's users, roles and records afterwards.
  */
-export async function applyAccessUpdate(
-  site: AccessSite,
-  change: AccessUpdate,
-  passwords?: ReadonlyMap<string, string | undefined>,
-): Promise<AccessFacts> {
-  const { client, store, signal } = site;
-  const { facts, phases, decisions, target } = change;
-  await site.checkSteps?.(flattenPhases(phases));
-  const decided = await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
+async function writeToStore(
+  { client, store, signal }: AccessSite,
+  update: AccessUpdate,
+  passwords: ReadonlyMap<string, string | undefined> | undefined,
+  progress: UpdateOptions['progress'] = () => {},
+): Promise<Pick<AccessFacts, 'store' | 'records'>> {
+  const { facts, phases, target } = update;
   const records = new Map(facts.records);
-  const revisions = new Map(change.revisions);
+  const revisions = new Map(update.revisions);
   const write = async (name: string, record: PortalUser | undefined): Promise<void> => {
     // Don't overwrite a record that has changed since it was read, because it may have a new refresh token. It then
     // lags behind the log until the next run.
@@ -155,59 +209,50 @@ export async function applyAccessUpdate(
     if (record === undefined) records.delete(name);
     else records.set(name, record);
   };
-  await mapConcurrent([...change.records], async ([name, record]) => {
+  await mapConcurrent([...update.records], async ([name, record]) => {
     // Write a new user's record before creating the user, so that the user never appears to be unmanaged.
     if (record === undefined) await write(name, undefined);
     else if (!facts.store.users.has(name)) await write(name, { ...record, roles: [] });
   });
-  await takeSteps({
-    auth: client.auth,
-    phases,
-    passwordOf: async (user) => passwords?.get(user),
-    progress: () => {},
-    signal,
-  });
-  await mapConcurrent([...change.records], async ([name, record]) => record && write(name, record));
-  const log = await logEvents(site, decided, permissionEventsAfter(facts, phases, target));
-  const people = new Map([...(facts.store.people ?? [])].filter(([name]) => !change.records.has(name)));
-  return { ...facts, log, store: { ...target, people }, records: facts.records && records };
+  await takeSteps({ auth: client.auth, phases, passwordOf: async (user) => passwords?.get(user), progress, signal });
+  await mapConcurrent([...update.records], async ([name, record]) => record && write(name, record));
+  const people = new Map([...(facts.store.people ?? [])].filter(([name]) => !update.records.has(name)));
+  return { store: { ...target, people }, records: facts.records && records };
 }
 
-export interface AccessOutcome {
-  readonly change: AccessUpdate;
-  /** The facts after the change. */
-  readonly facts: AccessFacts;
-  readonly expired: readonly NewAccessEvent[];
-}
-
-interface SyncOptions {
-  /**
-   * If given, every difference between the log and the store is logged, not only expiries. This function returns the
-   * author to record for a user's changes that follow from the plan.
-   */
-  readonly authorOf?: (name: string) => string;
-  readonly passwordsOf?: (change: AccessUpdate) => Promise<ReadonlyMap<string, string | undefined>>;
+/** Adds to the history what an update has changed: permissions, roles and end dates. */
+async function recordUpdate(site: AccessSite, update: AccessUpdate, written: AccessFacts): Promise<AccessOutcome> {
+  const observed = observedEvents(written, update.recorded, (user) => site.authorOf?.(user, update) ?? unknownAuthor);
+  const expired = observed.filter(({ kind }) => kind === 'expired');
+  const log = await logEvents(site, written.log, [
+    ...permissionEventsAfter(update.facts, update.phases, update.target),
+    ...(site.authorOf === undefined ? expired : observed),
+  ]);
+  const outcome = { update, expired, facts: { ...written, log } };
+  await site.afterUpdate?.(outcome);
+  return outcome;
 }
 
 /**
- * Plans and applies the change that a filter selects, and logs the grants that have expired.
+ * Checks a planned update, logs its decisions, applies it to the store, and records the result. It is safe to
+ * interrupt.
  * @throws {@link WizardError} `cancelled` if it is interrupted, or `not-running` if the connection is lost.
- * @throws {@link ClusterError} if the store rejects a request.
+ * @throws {@link ClusterError} if the store rejects a step.
  */
-export async function syncAccess(
+export async function applyAccessUpdate(
   site: AccessSite,
-  filter: AccessFilter,
-  { authorOf, passwordsOf }: SyncOptions = {},
+  update: AccessUpdate,
+  { onStart, progress }: UpdateOptions = {},
 ): Promise<AccessOutcome> {
-  const change = await planAccessUpdate(site, filter);
-  const facts = await applyAccessUpdate(site, change, await passwordsOf?.(change));
-  const names = change.users.map(({ name }) => name);
-  const observed = observedEvents(facts, names, authorOf ?? (() => unknownAuthor));
-  const expired = observed.filter(({ kind }) => kind === 'expired');
-  const events = authorOf === undefined ? expired : observed;
-  return {
-    change,
-    expired,
-    facts: { ...facts, log: await logEvents(site, facts.log, events) },
-  };
+  const { facts, phases, decisions } = update;
+  await site.checkSteps?.(flattenPhases(phases));
+  const passwords = await site.passwordsOf?.(update);
+  await onStart?.();
+  const log = await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
+  const stored = await writeToStore(site, update, passwords, progress);
+  return recordUpdate(site, update, { ...facts, ...stored, log });
 }
+
+/** Plans and applies the update that a filter selects. */
+export const syncAccess = async (site: AccessSite, filter: AccessFilter): Promise<AccessOutcome> =>
+  applyAccessUpdate(site, await planAccessUpdate(site, filter));

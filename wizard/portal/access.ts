@@ -67,9 +67,9 @@ export class PortalAccess {
       const site = await this.site(true);
       const users = await findPendingUsers(site);
       if (users.length > 0) {
-        const { change, expired } = await syncAccess(site, { level: 'decisions', users });
+        const { update, expired } = await syncAccess(site, { level: 'decisions', users });
         for (const { user, role } of expired) log('role expired', { name: user, role });
-        const changed = new Set(flattenPhases(change.phases).flatMap((step) => ('user' in step ? step.user : [])));
+        const changed = new Set(flattenPhases(update.phases).flatMap((step) => ('user' in step ? step.user : [])));
         for (const { user } of expired) changed.delete(user);
         for (const name of changed) log('reconciled roles', { name });
       }

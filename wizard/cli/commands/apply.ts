@@ -153,9 +153,8 @@ async function review(
 async function writeFiles(context: Context, given: Options<'apply'>, workspace: Workspace): Promise<ExitCode> {
   const { terminal } = context;
   terminal.holdMessages();
-  const { steps, isPortalOutdated } = await applyFilesOnly(workspace, {
-    reviewRevocations: revocationPrompt(context, given),
-  });
+  const reviewRevocations = revocationPrompt(context, given);
+  const { steps, isPortalOutdated } = await applyFilesOnly(workspace, { reviewRevocations }, given.yes === true);
   if (given.json === true) context.terminal.json({ dir: context.dir, steps: steps.map(stepJson) });
   if (!isPortalOutdated) {
     await uploadCertificates(workspace);

@@ -1,4 +1,3 @@
-import type { UsersAtRevision } from '../../access/live.js';
 import { withLock } from '../../dir/lock.js';
 import { command } from '../../errors/hints.js';
 import { usersOf } from '../../plan/plan.js';
@@ -9,15 +8,14 @@ import { reportCrlDistribution, uploadCertificates } from '../deliver-certificat
 import type { GroupRolesUpload } from '../portal/group-roles.js';
 import { revokedCertificatesOf } from './certificates.js';
 import { recordAdoptedRemovals } from './end.js';
-import { reconcileUsers, type UserReconcileResult } from './reconcile.js';
+import { type ReconcileJob, reconcileUsers, type UserReconcileResult } from './reconcile.js';
 import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
 
 // User maintenance steps that several commands run, with their output.
 
-interface ReconcileOptions {
+interface ReconcileOptions extends ReconcileJob {
   /** Whether to upload the mapping from groups to roles if the portal's copy is outdated. */
   readonly updatesPortal?: boolean;
-  readonly earlierUsers?: UsersAtRevision | undefined;
 }
 
 /**
@@ -26,10 +24,10 @@ interface ReconcileOptions {
  */
 export async function reconcileUsersAndReport(
   workspace: Workspace,
-  { updatesPortal = false, earlierUsers }: ReconcileOptions = {},
+  { updatesPortal = false, ...job }: ReconcileOptions = {},
 ): Promise<UserReconcileResult & { readonly upload: GroupRolesUpload }> {
   const { plan, report } = workspace;
-  const result = await reconcileUsers(workspace, earlierUsers);
+  const result = await reconcileUsers(workspace, job);
   const { list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
     if (names.length > 0) report.say(line(formatNames(names)));

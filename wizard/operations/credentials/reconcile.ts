@@ -4,9 +4,9 @@ import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { currentUsername } from '#pki';
 import { byName } from '../../access/desired/facts.js';
 import { isOfPortal } from '../../access/desired/user.js';
+import type { AccessJob } from '../../access/dir-writer.js';
 import type { NewAccessEvent } from '../../access/history/events.js';
 import { approvedUsers } from '../../access/history/log.js';
-import type { UsersAtRevision } from '../../access/live.js';
 import { type RemovedUser, readRoster } from '../../access/records/roster.js';
 import { hasPortal, type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
 import { flattenPhases } from '../../access/steps.js';
@@ -79,6 +79,8 @@ const notReached: UserReconcileResult = {
   signInOutdated: false,
 };
 
+export type ReconcileJob = Pick<AccessJob, 'earlierUsers' | 'recordsEndDates'>;
+
 const connectTimeoutMs = 1_000;
 const timeoutMs = 30_000;
 
@@ -86,10 +88,7 @@ const timeoutMs = 30_000;
  * Deletes the users that DIR records as removed from the store, and makes the portal's records and the history agree
  * with the ledger and the plan. If there is nothing to do, it only reads, and needs neither DIR's lock nor the CA key.
  */
-export async function reconcileUsers(
-  workspace: Workspace,
-  earlierUsers?: UsersAtRevision,
-): Promise<UserReconcileResult> {
+export async function reconcileUsers(workspace: Workspace, options: ReconcileJob = {}): Promise<UserReconcileResult> {
   const { plan, dir } = workspace;
   const now = workspace.now();
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
@@ -100,7 +99,7 @@ export async function reconcileUsers(
   if (view.store === undefined) return failed;
 
   const known: KnownToDir = { view, removed, applied: await readAppliedPortal(workspace) };
-  const outcome = await reconcileStore(workspace, known, now, earlierUsers);
+  const outcome = await reconcileStore(workspace, known, now, options);
   const { result: revoked, ...list } = await revokeCertificatesOfRemovedUsers(workspace, view, now);
   if (outcome === undefined) return { ...failed, revoked, list };
 
@@ -135,7 +134,7 @@ async function reconcileStore(
   workspace: Workspace,
   { view, removed, applied }: KnownToDir,
   now: Date,
-  earlierUsers: UsersAtRevision | undefined,
+  options: ReconcileJob,
 ): Promise<AccessOutcome | undefined> {
   const { plan, dir, signal } = workspace;
   const override = {
@@ -147,10 +146,10 @@ async function reconcileStore(
     const job = { plan, dir, now, signal: late };
     const outcome = await updateGrants(
       client,
-      { ...job, override, earlierUsers },
+      { ...job, ...options, override },
       { level: 'decisions', removals: true },
     );
-    await resetInheritedPasswords(client, job, outcome.change, removed);
+    await resetInheritedPasswords(client, job, outcome.update, removed);
     return outcome;
   };
   try {
@@ -173,9 +172,9 @@ function findMissingUsers(plan: Plan, { facts: { store } }: AccessOutcome): read
 
 const signInRules = (portal: PortalSettings | undefined) => [portal?.signIn?.roles, portal?.signIn?.blocked];
 
-function summarizeSignIns(plan: Plan, { view, removed, applied }: KnownToDir, { change, facts }: AccessOutcome) {
+function summarizeSignIns(plan: Plan, { view, removed, applied }: KnownToDir, { update, facts }: AccessOutcome) {
   const planned = new Set(namesOf(usersOf(plan)));
-  const signedIn = change.users.filter(({ claim, record }) => claim?.owner === 'sign-in' && record !== undefined);
+  const signedIn = update.users.filter(({ claim, record }) => claim?.owner === 'sign-in' && record !== undefined);
   const signedOut = view.renewable.filter(
     ({ name, account }) => account !== undefined && !planned.has(name) && !facts.records?.has(name),
   );
@@ -188,13 +187,13 @@ function summarizeSignIns(plan: Plan, { view, removed, applied }: KnownToDir, { 
   };
 }
 
-function summarizeChanges({ change, facts, expired }: AccessOutcome) {
-  const steps = flattenPhases(change.phases);
+function summarizeChanges({ update, facts, expired }: AccessOutcome) {
+  const steps = flattenPhases(update.phases);
   const changed = new Set(steps.flatMap((step) => ('user' in step ? step.user : [])));
-  const regrouped = new Set(change.decisions.map(({ user }) => user));
+  const regrouped = new Set(update.decisions.map(({ user }) => user));
   const overdue = new Set(expired.map(({ user }) => user));
-  const others = change.users.filter(({ name }) => changed.has(name) && !overdue.has(name));
-  const signedIn = change.users.flatMap(
+  const others = update.users.filter(({ name }) => changed.has(name) && !overdue.has(name));
+  const signedIn = update.users.flatMap(
     ({ name, claim }) => (claim?.owner === 'sign-in' && facts.records?.get(name)) || [],
   );
   return {

@@ -11,7 +11,7 @@ const timeoutMs = 120_000;
 /** Revokes expired grants, and records in the history what was changed directly in the store. */
 export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) => {
   const { plan, dir, now, signal } = workspace;
-  const job = { plan, dir, now: now(), isUnattended: true, override: { redated: new Map() } };
+  const job = { plan, dir, now: now(), isUnattended: true };
   try {
     const { expired } = await withRootClient(plan, dir, (client) =>
       withTimeout(timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late }, { level: 'decisions' })),

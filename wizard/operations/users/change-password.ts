@@ -119,7 +119,7 @@ async function requirePasswordUser(workspace: Workspace, name: string): Promise<
  */
 async function restoreRoles({ plan, dir, signal, now }: Workspace, name: string): Promise<void> {
   const roles = (await readRoster(plan, dir, now())).users.find((user) => user.name === name)?.roles ?? [];
-  const job = { plan, dir, signal, now: now(), override: { redated: new Map() } };
+  const job = { plan, dir, signal, now: now() };
   await withRootClient(plan, dir, (client) => updateGrants(client, job, { level: 'add', users: [name], roles }));
 }
 

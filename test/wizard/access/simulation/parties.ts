@@ -25,6 +25,7 @@ import {
 } from '../../../../wizard/access/records/revocations.js';
 import type { RemovedUser } from '../../../../wizard/access/records/roster.js';
 import { type AccessStep, flattenPhases, orderSteps } from '../../../../wizard/access/steps.js';
+import { recordedUsers } from '../../../../wizard/access/sync.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
 import type { FakeStore } from './store.js';
 
@@ -97,11 +98,7 @@ export abstract class Party {
       store.take(step);
     }
     for (const [name, record] of records) write(name, record);
-    const events = observedEvents(
-      this.facts(override),
-      users.map(({ name }) => name),
-      () => 'ada',
-    );
+    const events = observedEvents(this.facts(override), recordedUsers(facts, filter, users), () => 'ada');
     this.record(observes ? events : events.filter(({ kind }) => kind === 'expired'));
   }
 
@@ -233,7 +230,8 @@ export class FakeDir extends Party {
   /** `reconcileUsers` */
   reconcile(): void {
     this.sendRemovals();
-    this.update({ level: 'decisions', removals: true }, { groupRoles: { roles: this.world.groupRoles } });
+    const override = { groupRoles: { roles: this.world.groupRoles }, redated: new Map() };
+    this.update({ level: 'decisions', removals: true }, override);
   }
 }
 

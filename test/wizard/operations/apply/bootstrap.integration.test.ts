@@ -83,11 +83,11 @@ requires('etcd').test('bootstrap resumes after an interruption at any step, and 
   await client.auth.disable();
   for (const user of await client.auth.userList()) await client.auth.userDelete(user);
   for (const role of await client.auth.roleList()) await client.auth.roleDelete(role);
-  const { signal } = new AbortController();
+  const target = { plan, dir: cluster.dir, signal: new AbortController().signal, now: () => new Date() };
   let kills = 0;
   for (;;) {
     // One step further each time: what was done before is not done again, apart from the three steps that enable auth.
-    const run = bootstrapUsersAndRoles(killedAfter(client, Math.max(1, kills - 7)), plan, cluster.dir, signal);
+    const run = bootstrapUsersAndRoles(killedAfter(client, Math.max(1, kills - 7)), target);
     const ended = await run.then(
       () => true,
       (error: unknown) => {

@@ -5,6 +5,7 @@ import { applyDeclaredAccess, planDeclaredAccess } from '../../../access/declare
 import { type AccessFacts, declarationOnly, planFacts } from '../../../access/desired/facts.js';
 import { compareUserAccess, newPasswordOf, reportDifference } from '../../../access/difference.js';
 import { openDirSite } from '../../../access/dir-site.js';
+import { openWritingSite } from '../../../access/dir-writer.js';
 import { recordDeclaredAccess } from '../../../access/ever-declared.js';
 import { parseAccessDeclaration } from '../../../access/export.js';
 import type { AccessSite } from '../../../access/sync.js';
@@ -49,7 +50,7 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
   return withStore(context, given, async (store) => {
     const { say, progress } = terminal;
     const options = {
-      ...(await comparisonOf(context, given, { declared, own }, store)),
+      ...(await comparisonOf(context, given, { declared, own }, store, isOfDir(given))),
       hasKits: given.endpoints === undefined,
       passwordsFile: resolveOptionalPath(given.passwords),
       say,
@@ -67,7 +68,10 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
     const passwords = compared.passwords.flatMap(({ user, password }) =>
       password === undefined ? [] : newPasswordOf(user),
     );
-    const difference = [...compareUserAccess(compared.facts, await withCurrentLog(options.site, after)), ...passwords];
+    const difference = [
+      ...compareUserAccess(compared.update.facts, await withCurrentLog(options.site, after)),
+      ...passwords,
+    ];
     reportDifference(terminal, difference);
     const verifications =
       workspace === undefined
@@ -83,7 +87,7 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
   });
 }
 
-/** Rereads the access history into `facts`, because new end dates are written to the history last. */
+/** Rereads the access history into `facts`, because the grants of a file are recorded only after they were applied. */
 const withCurrentLog = async (site: AccessSite, facts: AccessFacts): Promise<AccessFacts> => ({
   ...facts,
   ...(await site.read()),
@@ -95,22 +99,21 @@ interface Declaration {
   readonly own: Plan | undefined;
 }
 
+/** @param recordsPlan - Whether the declaration is DIR's plan, and is applied. The history then gets its grants. */
 async function siteOf(
   { dir, signal, now }: Context,
   { declared, own }: Declaration,
-  client: EtcdClient,
+  { client, operator }: Connection,
+  recordsPlan: boolean,
 ): Promise<AccessSite> {
-  if (own !== undefined)
-    return openDirSite(client, {
-      plan: own,
-      dir,
-      signal,
-      now: now(),
-      copies: 'store',
-      override: { plan: planFacts(declared) },
-    });
+  if (own !== undefined) {
+    const job = { plan: own, dir, signal, now: now(), override: { plan: planFacts(declared) } };
+    if (recordsPlan) return openWritingSite(client, { ...job, recordsEndDates: true });
+    return { ...(await openDirSite(client, { ...job, copies: 'store' })), operator };
+  }
   return {
     client,
+    operator,
     store: undefined,
     signal,
     now: now(),
@@ -119,19 +122,22 @@ async function siteOf(
   };
 }
 
+const isOfDir = ({ file, endpoints }: Options<'access plan' | 'access apply'>): boolean =>
+  file === undefined && endpoints === undefined;
+
 const comparisonOf = async (
   context: Context,
   given: Options<'access plan' | 'access apply'>,
   declaration: Declaration,
-  { client, operator }: Connection,
+  connection: Connection,
+  recordsPlan = false,
 ) => ({
-  site: await siteOf(context, declaration, client),
-  operator,
+  site: await siteOf(context, declaration, connection, recordsPlan),
   declared: declaration.declared,
   dir: context.dir,
   signal: context.signal,
   prune: given.prune === true,
-  isOfDir: given.file === undefined && given.endpoints === undefined,
+  isOfDir: isOfDir(given),
 });
 
 /** Reads users and roles from --file, or else from the plan in DIR. */

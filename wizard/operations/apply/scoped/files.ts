@@ -63,22 +63,34 @@ async function refuseOldPlan(workspace: Workspace): Promise<void> {
   if (live.list !== undefined) throwRefusals(await findMissingMembers(workspace, live));
 }
 
-export async function applyFilesOnly(workspace: Workspace, options: WholePlanOptions): Promise<ApplyProgress> {
+/** @param recordsEndDates - Whether the user has agreed to the plan's end dates, which may extend someone's access. */
+export async function applyFilesOnly(
+  workspace: Workspace,
+  options: WholePlanOptions,
+  recordsEndDates: boolean,
+): Promise<ApplyProgress> {
   await requireCa(workspace.plan, workspace.dir);
-  return runPhases(workspace, { ...wholePlanPhases(options), access: applyAccessOfFiles });
+  return runPhases(workspace, {
+    ...wholePlanPhases(options),
+    access: (written, progress) => applyAccessOfFiles(written, progress, recordsEndDates),
+  });
 }
 
 /**
  * Applies the user removals and passwords that the new files imply. Roles are left to `access apply`, which shows the
  * changes first.
  */
-async function applyAccessOfFiles(workspace: Workspace, { steps }: ApplyProgress): Promise<Partial<ApplyProgress>> {
+async function applyAccessOfFiles(
+  workspace: Workspace,
+  { steps }: ApplyProgress,
+  recordsEndDates: boolean,
+): Promise<Partial<ApplyProgress>> {
   const { plan, dir, signal, runtime, report } = workspace;
   // With `filesOnly`, the result lists the members that need their new files.
   const install = isFilesOnly(plan) ? undefined : runtime.texts.deliver(dir);
   if (steps.length > 0 && install !== undefined && (await runtime.driver.manager(dir)) === 'user')
     report.sayOnce(`to install the changed files: ${install}`);
-  const users = await reconcileUsersAndReport(workspace, { updatesPortal: true });
+  const users = await reconcileUsersAndReport(workspace, { updatesPortal: true, recordsEndDates });
   if (users.unknownBlocked.length > 0)
     report.warn(
       `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with ${command('user list')}`,

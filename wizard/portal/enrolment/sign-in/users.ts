@@ -85,7 +85,7 @@ export function applyRoles(context: PortalContext, person: PortalUser, reason?: 
       await publishEndDatesFromPortal((await context.connection()).store, accessLog(await site.record(events)));
       // An unreadable record, from before a new key, would keep the user from being changed.
       await accounts.publish(name);
-      await syncAccess(await access.site(false), filter, { authorOf: () => signInAuthor });
+      await syncAccess({ ...(await access.site(false)), authorOf: () => signInAuthor }, filter);
     }
     await accounts.publish(name);
     if (missing !== undefined) throw noAccessError(`the store lacks the role ${missing}: quorate access apply adds it`);

@@ -10,7 +10,7 @@ function mayLoseRequested(user: ModelUser | undefined, among?: readonly string[]
 /** `quorate access apply` */
 function applyAll(world: World): void {
   world.command(() => {
-    world.dir.sync({ level: 'exact' }, { observes: false, override: { isLogCurrent: false } });
+    world.dir.update({ level: 'exact' });
     world.dir.reconcile();
   });
 }
@@ -43,7 +43,7 @@ export const clusterOperations: Readonly<Record<string, Operation>> = {
       portal.maintain();
       world.checkPortalUsers(snapshot);
     }
-    world.command(() => dir.sync({ level: 'restored' }, { observes: false }));
+    world.command(() => dir.update({ level: 'restored' }));
     world.command(() => dir.reconcile());
     for (const [name, user] of world.model.users) if (!world.unsettled.has(name)) user.direct.clear();
     return true;
@@ -100,7 +100,7 @@ export const clusterOperations: Readonly<Record<string, Operation>> = {
 
   up(world) {
     world.command(() => {
-      world.dir.sync({ level: 'update' }, { observes: false, override: { isLogCurrent: false } });
+      world.dir.update({ level: 'update' });
       world.dir.reconcile();
     });
     world.checkStore(true);

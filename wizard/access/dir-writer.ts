@@ -1,0 +1,104 @@
+// Provides the `AccessSite` through which commands and upkeep write access from DIR. Every update records the store's
+// resulting state, which keeps the history complete after an interrupted command, a restore, or a change with etcdctl.
+
+import { join } from 'node:path';
+import type { EtcdClient } from '#cluster';
+import { currentUsername } from '#pki';
+import { usesAdoptedFiles } from '../dir/admin-files.js';
+import { adoptedLogin } from '../dir/admin-login.js';
+import { kitFiles } from '../dir/layout.js';
+import { readPassword } from '../dir/passwords.js';
+import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
+import { type Plan, type User, usersOf } from '../plan/plan.js';
+import { type DirSiteOptions, openDirSite } from './dir-site.js';
+import { publishEndDatesFromDir } from './end-dates.js';
+import { unknownAuthor } from './history/events.js';
+import { openHistoryFile } from './history/file.js';
+import type { AccessLog } from './history/log.js';
+import { unloggedPermissions } from './history/permissions.js';
+import { readAccess } from './live.js';
+import { type AccessSite, type AccessUpdate, logEvents, syncAccess } from './sync.js';
+
+export interface AccessJob extends Omit<DirSiteOptions, 'copies'> {
+  /**
+   * Whether the job runs without an administrator. The changes that it observes are then recorded without an author.
+   */
+  readonly isUnattended?: boolean;
+  /**
+   * Whether the plan's end dates replace those in the history. Otherwise the earlier of the two counts,
+   * so that an edit that is still pending extends nobody's access. `override.redated` makes exceptions from that.
+   */
+  readonly recordsEndDates?: boolean;
+}
+
+/** Opens the site for one update, because the first one of a history is treated differently. */
+export async function openWritingSite(client: EtcdClient, job: AccessJob): Promise<AccessSite> {
+  const { plan, dir, isUnattended = false, recordsEndDates = false } = job;
+  const hasBegun = await openHistoryFile(dir).exists();
+  const override = { redated: recordsEndDates ? undefined : new Map(), ...job.override };
+  const administrator = isUnattended ? unknownAuthor : currentUsername();
+  const site: AccessSite = {
+    ...(await openDirSite(client, { ...job, override, copies: 'all' })),
+    operator: (await usesAdoptedFiles(dir)) ? (await adoptedLogin.read(dir))?.user : undefined,
+    authorOf: (user, { named }) => (hasBegun || named?.includes(user) ? administrator : unknownAuthor),
+    passwordsOf: (update) => passwordsOfNewUsers(plan, dir, update),
+  };
+  return {
+    ...site,
+    async afterUpdate({ update, facts }) {
+      // The first update records all users, without knowing who granted their existing roles.
+      const { log } = hasBegun ? facts : (await syncAccess(site, { level: 'decisions' })).facts;
+      await publishEndDatesFromDir(site, plan, dir, log);
+      const isNewCluster = hasBegun && update.facts.log.users.size === 0;
+      const held = update.named?.flatMap((name) => facts.store.users.get(name) ?? []);
+      const among = hasBegun && !isNewCluster ? held : undefined;
+      await logPermissions(site, log, among, isNewCluster ? administrator : unknownAuthor);
+    },
+  };
+}
+
+/**
+ * Records the roles' permissions that the history lacks.
+ * @param among - The roles to check. Defaults to all roles.
+ */
+async function logPermissions(
+  site: AccessSite,
+  log: AccessLog,
+  among: readonly string[] | undefined,
+  by: string,
+): Promise<void> {
+  if (among?.length === 0) return;
+  const { roles } = await readAccess(site.client, site.signal, { users: [], roles: among });
+  const names = new Set(among ?? [...roles.keys(), ...log.roles.keys()]);
+  await logEvents(
+    site,
+    log,
+    [...names].flatMap((role) => unloggedPermissions(log, role, roles.get(role), by)),
+  );
+}
+
+/**
+ * Reads the passwords of the users who will be added from their client kits.
+ * @throws {@link WizardError} `files-refused` if a password file is missing.
+ */
+async function passwordsOfNewUsers(
+  plan: Plan,
+  dir: string,
+  { facts, target }: AccessUpdate,
+): Promise<ReadonlyMap<string, string | undefined>> {
+  const passwords = new Map<string, string | undefined>();
+  for (const user of usersOf(plan))
+    if (target.users.has(user.name) && !facts.store.users.has(user.name))
+      passwords.set(user.name, await passwordOf(user, dir));
+  return passwords;
+}
+
+async function passwordOf({ name, password }: User, dir: string): Promise<string | undefined> {
+  if (!password) return undefined;
+  const path = join(dir, kitFiles(name).password);
+  const text = await readPassword(path);
+  if (text !== undefined) return text;
+  const hint = `${command('apply')} creates one`;
+  throw new WizardError('files-refused', `the password file of ${name} is missing: ${path}`, { path, hint });
+}
