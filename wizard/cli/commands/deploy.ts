@@ -1,8 +1,9 @@
 import { resolve } from 'node:path';
-import { usersMissingFromPlan } from '../../access/records/roster.js';
+import { type ApplyStep, formatChangeCount } from '../../artifacts/apply.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
+import { findOutdatedMembers } from '../../operations/apply/member-phase/check-first.js';
 import type { DeployPlanOptions } from '../../operations/apply/scoped/deploy.js';
 import { deployPlan, writeFilesToDeploy } from '../../operations/apply/scoped/deploy.js';
 import { removeFromHosts, selectMembersByName, writeInstallers } from '../../operations/deploy/deploy.js';
@@ -23,6 +24,7 @@ import { parseInstallerOptions } from '../installer-options.js';
 import { confirmChange } from '../prompts/ask.js';
 import { printResult } from '../result.js';
 import { adviseInstead } from '../suggestions/explain.js';
+import { formatApplySteps } from './apply.js';
 import { authOptions } from './bootstrap.js';
 import { requireConfirmation, revocationPrompt } from './confirm.js';
 import { checkPreview, reviewRollout } from './deploy-review.js';
@@ -78,6 +80,8 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   refuseMixtures(given, members.length === plan.members.length);
   if (given.recover === true) return deployRecoverCommand(context, given, plan);
   if (given.remove === true) return remove(context, given, workspace, members);
+  // Only a dry run reviews the hosts while DIR's files are still outdated.
+  let outdated: readonly Member[] = [];
   const options: DeployPlanOptions = {
     members,
     release: parseReleaseOptions(given),
@@ -90,7 +94,11 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
     auth: authOptions(context, plan, { yes: given.yes }),
     reviewRevocations: revocationPrompt(context, given),
     checkPreview: (preview) => checkPreview(context, given, preview),
-    review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated: [], revoke: [] }),
+    review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated, revoke: [] }),
+    onPendingFiles(steps, revoke) {
+      outdated = findOutdatedMembers(workspace, members, steps, revoke);
+      printPendingFiles(context, given, steps, revoke);
+    },
     onDeployed(deployment) {
       if (given.json === true) terminal.json(rolloutJson(deployment));
     },
@@ -98,7 +106,6 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   if (given.dryRun !== true) terminal.holdMessages();
   if (given.script === undefined) return deployOverSsh(context, workspace, options);
   const release = parseInstallerOptions(given);
-  if (given.dryRun === true) await previewRemovals(context, workspace, options);
   return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, release);
 }
 
@@ -165,18 +172,23 @@ async function remove(
   printResult(terminal, { headline: `removed ${names} from ${pluralize(members.length, 'host')}`, notes });
 }
 
-/** Lists the only change that `deploy --script` makes to a running cluster. */
-async function previewRemovals(
-  { terminal }: Context,
-  { plan, dir, now }: Workspace,
-  options: DeployPlanOptions,
-): Promise<void> {
-  const names = await usersMissingFromPlan(plan, dir, now());
-  if (names.length === 0 || options.onlyCertificates === true || options.restore === true) return;
+const maxFilesShown = 20;
+
+/** Says what a deployment would change before it reaches the hosts: DIR's files, and the users that it removes. */
+function printPendingFiles(
+  { terminal, dir }: Context,
+  { keepAccess }: Options<'deploy'>,
+  steps: readonly ApplyStep[],
+  revoke: readonly string[],
+): void {
+  if (steps.length > 0) terminal.say(`would make ${formatChangeCount(steps)} in ${terminal.path(dir)}:`);
+  for (const line of formatApplySteps(steps.slice(0, maxFilesShown))) terminal.say(`  ${line}`);
+  if (steps.length > maxFilesShown) terminal.say(`  and ${steps.length - maxFilesShown} more: ${command('plan')}`);
+  if (revoke.length === 0) return;
   terminal.say(
-    options.keepAccess
-      ? `would revoke the certificates of ${formatNames(names)}`
-      : `would remove ${formatNames(names)} from the cluster at once, and revoke their certificates`,
+    keepAccess === true
+      ? `would revoke the certificates of ${formatNames(revoke)}`
+      : `would remove ${formatNames(revoke)} from the cluster at once, and revoke their certificates`,
   );
 }
 

@@ -88,7 +88,7 @@ test.serial('the installers of different members and clusters begin with the sam
   t.is(await codeOf('--name', 'other', '--data-dir', '/srv/other', '--set', 'cluster.instance=other'), code);
 });
 
-test.serial('the dry run of deploy --script names the users that it would remove', async (t) => {
+test.serial('the dry run of deploy --script names the files and the users that it would change', async (t) => {
   const { dir, run } = await init(t);
   const planFile = join(dir, 'quorate.yaml');
   const plan = readFileSync(planFile, 'utf8');
@@ -96,7 +96,10 @@ test.serial('the dry run of deploy --script names the users that it would remove
   const dryRun = () => run('deploy', '--script', join(dir, 'members'), '--dry-run');
   t.notRegex((await dryRun()).stderr, /would remove/);
   writeFileSync(planFile, plan);
-  t.regex((await dryRun()).stderr, /would remove leaver from the cluster/);
+  const { code, stderr } = await dryRun();
+  t.is(code, 0, stderr);
+  t.regex(stderr, /^would make \d+ changes in .*users\/leaver.*would remove leaver from the cluster.*would write/s);
+  t.notRegex(stderr, /warning/);
 });
 
 test.serial("with filesOnly, cert renew says how to install a member's certificates", async (t) => {

@@ -30,6 +30,15 @@ export function unrenderedFiles({ dir, runtime }: Workspace, steps: readonly App
     .filter((path) => !rendered.includes(path));
 }
 
+/** Returns the members that will get files that a dry run misses. A revocation gives all of them a new CRL. */
+export const findOutdatedMembers = (
+  workspace: Workspace,
+  members: readonly Member[],
+  steps: readonly ApplyStep[],
+  revoke: readonly string[],
+): readonly Member[] =>
+  members.filter((member) => revoke.length > 0 || unrenderedFiles(workspace, steps, member).length > 0);
+
 /**
  * Runs the rollout as a dry run before DIR's files are written, so that a refusal leaves DIR unchanged. It is skipped
  * if there is nothing to write, because the rollout's own checks are then early enough.
@@ -42,9 +51,7 @@ export async function checkHostsFirst(
   const { plan, dir, now, runtime } = workspace;
   const steps = await computePendingSteps(plan, dir, now());
   if (steps.length + revoke.length === 0 && options.replaceCa !== true) return;
-  const outdated = options.members.filter(
-    (member) => revoke.length > 0 || unrenderedFiles(workspace, steps, member).length > 0,
-  );
+  const outdated = findOutdatedMembers(workspace, options.members, steps, revoke);
   try {
     await deployWithTakeover(workspace, {
       ...options,

@@ -37,15 +37,22 @@ export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'delet
 }
 
 /**
- * Returns the phases that write DIR's files and remove the users who are missing from the plan. The check phase throws
- * `plan-refused` for an edit that can't be applied.
+ * Checks the plan's edits, and changes nothing.
+ * @returns The users who are missing from the plan, and would be revoked.
+ * @throws {@link WizardError} `plan-refused` for an edit that can't be applied.
  */
+export async function checkWholePlan(workspace: Workspace): Promise<readonly string[]> {
+  const { plan, dir, now } = workspace;
+  await reviewEdits(workspace);
+  const revoke = await usersMissingFromPlan(plan, dir, now());
+  if (revoke.length > 0) await refuseOldPlan(workspace);
+  return revoke;
+}
+
+/** Returns the phases that check the plan, write DIR's files, and remove the users who are missing from the plan. */
 export const wholePlanPhases = ({ reviewRevocations, check, ...options }: WholePlanOptions): Phases => ({
   async check(workspace) {
-    const { plan, dir, now } = workspace;
-    await reviewEdits(workspace);
-    const revoke = await usersMissingFromPlan(plan, dir, now());
-    if (revoke.length > 0) await refuseOldPlan(workspace);
+    const revoke = await checkWholePlan(workspace);
     await check?.(revoke);
     if (revoke.length > 0) await reviewRevocations(revoke);
     return { revoke };
