@@ -42,6 +42,8 @@ export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'k
   readonly revoke?: readonly string[];
   /** Whether the users in `revoke` are also deleted from the store. */
   readonly deletesUsers?: boolean;
+  /** Returns the plan from which to write the files, if members have yet to move. */
+  readonly beforeMoves?: ((plan: Plan, dir: string) => Promise<Plan>) | undefined;
 }
 
 /**
@@ -69,13 +71,14 @@ async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {
  */
 export async function applyPlanFiles(
   before: Workspace,
-  { revoke, deletesUsers, ...options }: FileOptions = {},
+  { revoke, deletesUsers, beforeMoves, ...options }: FileOptions = {},
 ): Promise<readonly ApplyStep[]> {
   const { plan: given, report, dir, signal, now, passphrases } = before;
   try {
     const steps = await withLock(dir, { signal }, async () => {
       const { scope } = options;
-      const plan = scope === undefined ? await markAddedMembers(before) : given;
+      const marked = scope === undefined ? await markAddedMembers(before) : given;
+      const plan = (await beforeMoves?.(marked, dir)) ?? marked;
       const workspace = openWorkspace(before, plan);
       const contact = await readPortalTarget(plan, dir);
       const isWhole = scope === undefined || !(await hasMemberFiles(plan, dir));

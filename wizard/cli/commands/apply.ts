@@ -150,11 +150,15 @@ async function review(
   return chooseOne('Apply these changes?', locksOut ? offered.toReversed() : offered);
 }
 
-async function writeFiles(context: Context, given: Options<'apply'>, workspace: Workspace): Promise<ExitCode> {
+async function writeFiles(context: Context, given: Options<'apply'>, edited: Workspace): Promise<ExitCode> {
   const { terminal } = context;
   terminal.holdMessages();
   const reviewRevocations = revocationPrompt(context, given);
-  const { steps, isPortalOutdated } = await applyFilesOnly(workspace, { reviewRevocations }, given.yes === true);
+  const { workspace, steps, isPortalOutdated } = await applyFilesOnly(
+    edited,
+    { reviewRevocations },
+    given.yes === true,
+  );
   if (given.json === true) context.terminal.json({ dir: context.dir, steps: steps.map(stepJson) });
   if (!isPortalOutdated) {
     await uploadCertificates(workspace);

@@ -59,7 +59,7 @@ export async function runPhases(workspace: Workspace, selected: Phases): Promise
  * @param edit - Writes the workspace's plan to the plan file.
  */
 export const filePhase =
-  (options: Pick<FileOptions, 'passwords' | 'deletesUsers'>, edit?: PlanEdit): Phase =>
+  (options: Pick<FileOptions, 'passwords' | 'deletesUsers' | 'beforeMoves'>, edit?: PlanEdit): Phase =>
   async (workspace, { revoke }) => {
     const files = { deletesUsers: true, ...options, revoke };
     if (edit !== undefined) await changePlan(workspace, { ...files, edit });

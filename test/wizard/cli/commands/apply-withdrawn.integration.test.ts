@@ -1,3 +1,4 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { plannedCluster } from '../../../support/local-cluster.js';
 
@@ -16,7 +17,11 @@ test('apply --yes names who keeps withdrawn access, or says that it could not co
   t.deepEqual(advice.match(/quorate [a-z ]*apply( --live)?/g), ['quorate apply --live']);
   t.regex(await applyFiles(), /warning: .*withdrawn: app \(write prefix \/app\/\)/);
 
-  // The member still serves at its previous address.
-  cluster.writePlan((text) => text.replace('127.0.0.1', '127.0.0.2'));
+  // The member still serves at its previous address, which only its settings file has.
+  const move = (text: string): string => text.replaceAll('127.0.0.1', '127.0.0.2');
+  cluster.writePlan(move);
+  t.regex(await applyFiles(), /warning: .*withdrawn: app/);
+  const settings = cluster.at('members/m1/etc/quorate/member.env');
+  writeFileSync(settings, move(readFileSync(settings, 'utf8')));
   t.regex(await applyFiles(), /warning: users and roles were not compared/);
 });

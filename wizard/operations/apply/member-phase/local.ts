@@ -5,7 +5,7 @@ import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { peerHostOf } from '../../../plan/plan.js';
 import type { HostState, MemberFacts } from '../../../runtime/driver.js';
-import { checkNewPorts } from '../../../runtime/local/addresses.js';
+import { checkNewPorts, planWithCurrentAddresses } from '../../../runtime/local/addresses.js';
 import { knownAddress } from '../../../runtime/local/known-members.js';
 import { localDataFolder } from '../../../runtime/local/launch.js';
 import { borrowAddressSteps, hasLostAddress, hasLostPeers } from '../../../runtime/local/lost-address.js';
@@ -21,6 +21,7 @@ import { describeChangedSettings } from '../../member-state/changed-settings.js'
 import type { LiveMembers } from '../../member-state/live.js';
 import { prepareAddedMembers } from '../../start/join.js';
 import { startCluster } from '../../start/local.js';
+import { withMovesAhead } from '../moves.js';
 import type { MemberPhase } from './phase.js';
 import { changeOfMembers, describeRestarts, joinChange } from './phase.js';
 
@@ -85,6 +86,8 @@ export const localMembers: MemberPhase = {
     ];
     return { changes, unknown: [] };
   },
+
+  beforeMoves: async (plan, dir) => withMovesAhead(plan, await planWithCurrentAddresses(plan, dir)),
 
   async apply(workspace) {
     const { started, restarted, faults } = await startCluster(workspace);

@@ -5,7 +5,7 @@ import type { ApplyStep } from '../../../artifacts/apply.js';
 import { memberTree } from '../../../dir/layout.js';
 import type { WizardError } from '../../../errors/errors.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
-import type { Member } from '../../../plan/plan.js';
+import type { Member, Plan } from '../../../plan/plan.js';
 import { quorumSize } from '../../../plan/plan.js';
 import type { Verification } from '../../../probes/verification.js';
 import type { Workspace } from '../../../workspace.js';
@@ -42,6 +42,8 @@ export interface MemberPhase {
   list(workspace: Workspace, observed: MemberObservation): Promise<ChangeList>;
   /** Runs the checks that `list` has left out, before any file is written. */
   check?(workspace: Workspace, release: ReleaseOptions): Promise<void>;
+  /** Returns the plan from which to write the files until the members have moved to their planned addresses. */
+  readonly beforeMoves?: (plan: Plan, dir: string) => Promise<Plan>;
   /**
    * Updates the members. It runs once DIR matches the plan.
    * @returns An error if some members could not be updated. The caller reports it after the other phases.

@@ -14,11 +14,11 @@ import { recordSighting } from '../../../dir/has-run.js';
 import type { Session } from '../../../dir/session.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
-import { isFilesOnly, type Plan } from '../../../plan/plan.js';
+import { clientUrl, isFilesOnly, type Plan } from '../../../plan/plan.js';
 import { isStopped } from '../../../runtime/runtimes.js';
 import { formatNames, quoteIfNeeded } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
-import { reopenWorkspace } from '../../../workspace.js';
+import { openWorkspace, reopenWorkspace } from '../../../workspace.js';
 import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 import { isAutomatic } from '../../edits/change.js';
 import { reviewEdits } from '../../edits/lockouts.js';
@@ -27,9 +27,10 @@ import { hasRun } from '../../member-state/has-run.js';
 import { type LiveMembers, observeLiveMembers, reachablePlan } from '../../member-state/live.js';
 import type { FileOptions } from '../../plan-files.js';
 import { describeNotInEffect, listChanges, type PendingChanges } from '../changes.js';
+import { exceptedMembers, withMovesPending } from '../moves.js';
 import { type ApplyProgress, filePhase, type Phases, runPhases } from '../phases.js';
 
-export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'deletesUsers'> {
+export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'deletesUsers' | 'beforeMoves'> {
   /** Called before the users who were deleted from the plan are revoked. Throw to abort. */
   readonly reviewRevocations: (names: readonly string[]) => Promise<void>;
   /** Called once the plan's edits have passed their checks, and before any prompt or write. Throw to abort. */
@@ -70,17 +71,32 @@ async function refuseOldPlan(workspace: Workspace): Promise<void> {
   if (live.list !== undefined) throwRefusals(await findMissingMembers(workspace, live));
 }
 
-/** @param recordsEndDates - Whether the user has agreed to the plan's end dates, which may extend someone's access. */
+/**
+ * Writes the files, and moves no member. Kits with an edited address would therefore stop working, so the files keep
+ * the present one. The exception is members that the user installs, for which the new files are the only way to move.
+ * @param recordsEndDates - Whether the user has agreed to the plan's end dates, which may extend someone's access.
+ * @returns The progress, whose workspace has the addresses of the files.
+ */
 export async function applyFilesOnly(
   workspace: Workspace,
   options: WholePlanOptions,
   recordsEndDates: boolean,
 ): Promise<ApplyProgress> {
   await requireCa(workspace.plan, workspace.dir);
+  const keepsAddresses = (await workspace.runtime.driver.manager(workspace.dir)) !== 'user';
   return runPhases(workspace, {
-    ...wholePlanPhases(options),
+    ...wholePlanPhases({ ...options, beforeMoves: keepsAddresses ? withMovesPending : undefined }),
+    ...(keepsAddresses && { members: leaveMovesPending }),
     access: (written, progress) => applyAccessOfFiles(written, progress, recordsEndDates),
   });
+}
+
+async function leaveMovesPending(workspace: Workspace): Promise<Partial<ApplyProgress>> {
+  const { plan, dir, report } = workspace;
+  const present = await withMovesPending(plan, dir);
+  for (const member of exceptedMembers(plan, present))
+    report.say(`the kits keep ${clientUrl(member)} until ${command('apply --live')} moves ${member.name}`);
+  return { workspace: openWorkspace(workspace, present) };
 }
 
 /**

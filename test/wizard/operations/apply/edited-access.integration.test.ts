@@ -1,0 +1,77 @@
+import { readFileSync } from 'node:fs';
+import { parseEnv } from 'node:util';
+import { bothEngines } from '../../../support/engines.js';
+import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
+import { rootClient } from '../../../support/local-cluster.js';
+import { freePort } from '../../../support/ports.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+import { requires } from '../../../support/required-tools.js';
+
+const { serial: test } = requires('etcd', 'etcdctl');
+
+test('a deleted end date is listed, and takes effect only once it is confirmed', async (t) => {
+  const { cluster, run, done } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
+  await done('up -d');
+  const endDate = (): string | undefined => {
+    const events = readFileSync(cluster.at('history.jsonl'), 'utf8').trim().split('\n');
+    return events.map((line) => JSON.parse(line)).findLast(({ user }) => user === 'ann').until;
+  };
+  for (const confirmed of ['apply --live --yes', 'access apply', 'apply --yes']) {
+    await done('user add ann --role writer --until 2098-01-31');
+    cluster.writePlan((text) => text.replace(/,?\s+until:\s+(\{[^}]*\}|writer: .*)/, ''));
+    const preview = await run('plan --live');
+    t.is(preview.code, 2, preview.stderr);
+    t.regex(preview.stdout, /user ann +keeps role writer without an end date, instead of until 2098-01-31\n/);
+    t.like(await run('access plan'), { code: 2 });
+    t.like(await run('apply --live'), { code: 2 });
+    t.regex(await done('apply'), /not in effect yet: user ann/);
+    t.is(endDate(), '2098-02-01T00:00:00.000Z');
+    await done(confirmed);
+    t.is(endDate(), undefined, confirmed);
+    await done('plan --live');
+  }
+});
+
+test('apply leaves auth disabled if it would lock out a Kubernetes API server', async (t) => {
+  const { cluster, run, done } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
+  await done('up -d');
+  const root = rootClient(t, cluster);
+  await root.put('/registry/pods/a', '');
+  await root.auth.disable();
+  cluster.writePlan((text) => text.replace('readwrite', 'read'));
+  for (const [line, code] of [
+    ['apply --live --yes', 2],
+    ['up -d', 0],
+    ['bootstrap', 1],
+  ] as const) {
+    t.like(await run(line), { code }, line);
+    t.like(await root.auth.status(), { enabled: false }, line);
+  }
+  await done('bootstrap --yes');
+  t.like(await root.auth.status(), { enabled: true });
+});
+
+for (const engine of bothEngines)
+  test(`${engine}: the kits keep a member's address until it moves`, async (t) => {
+    const { cluster, done } = await prepared(t, { engine, keyType: 'ecdsa-p256' });
+    await done('up -d');
+    const putWithKit = async (): Promise<string> => {
+      const { ETCDCTL_ENDPOINTS: endpoint = '' } = parseEnv(readFileSync(cluster.at('users/app/app.env'), 'utf8'));
+      await etcdctlFor({ ...asUser(cluster, 'app'), endpoints: [endpoint] })('put', '/app/a', 'b');
+      return endpoint;
+    };
+    for (const [host, move] of [
+      ['127.0.0.12', 'up -d'],
+      ['127.0.0.13', 'apply --live --yes'],
+    ] as const) {
+      const [before, port] = [await putWithKit(), await freePort()];
+      cluster.writePlan((text) => text.replace(/host: .*clientPort: \d+/, `host: ${host}, clientPort: ${port}`));
+      t.regex(await done('apply --yes'), /the kits keep .* moves m1/);
+      t.is(await putWithKit(), before);
+      await done('user grant app --read /other/');
+      await done(move);
+      t.is(await putWithKit(), `https://${host}:${port}`);
+      await done('status');
+    }
+    await done('plan --live');
+  });

@@ -1,0 +1,35 @@
+// What DIR's files say about a member whose address was edited, until it has moved there. Each function returns the
+// plan from which to write the files, with the same objects for the members that need no exception.
+
+import { type Member, type Plan, uncertifiedAddresses } from '../../plan/plan.js';
+import { withAddressesInEffect } from '../../runtime/in-effect.js';
+
+const certifying = (member: Member, addresses: readonly string[]): Member =>
+  addresses.length === 0 ? member : { ...member, addresses: [...member.addresses, ...addresses] };
+
+/**
+ * For a command that moves no member: each keeps the address at which it serves clients, so that the kits work. Its
+ * certificates also get the planned address, because `quorate up` may move it there, and issues none.
+ */
+export async function withMovesPending(plan: Plan, dir: string): Promise<Plan> {
+  const { members } = await withAddressesInEffect(plan, dir);
+  const pending = members.map((member, at) =>
+    certifying(member, uncertifiedAddresses(member, plan.members[at] ?? member)),
+  );
+  return { ...plan, members: pending };
+}
+
+/**
+ * For a command that is about to move members: their certificates keep the addresses that they have in `present`. A
+ * member serves new certificates at once, so it could otherwise not be reached for the move.
+ */
+export function withMovesAhead(plan: Plan, present: Plan): Plan {
+  const members = plan.members.map((member, at) =>
+    certifying(member, uncertifiedAddresses(member, present.members[at] ?? member)),
+  );
+  return { ...plan, members };
+}
+
+/** Returns the members of `rendered`, a result of the functions above, that differ from the plan. */
+export const exceptedMembers = (plan: Plan, rendered: Plan): readonly Member[] =>
+  rendered.members.filter((member) => !plan.members.includes(member));
