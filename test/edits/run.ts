@@ -3,35 +3,22 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
+import { parse, stringify } from 'yaml';
 import { openCluster } from '../../wizard/library/open.js';
+import { applyFieldEdits, parseAssignment } from '../../wizard/plan/field-edits.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { digests, readTree } from '../lifecycle/processes.js';
 import type { Requirement } from '../support/required-tools.js';
+import { assignmentsBetween } from './assignments.js';
 import { Cluster } from './cluster.js';
 import { checkOneCluster, oldKit, processIds, request } from './observe.js';
+import { planLive, previewEdits, setOptions } from './preview.js';
 import type { AcceptedRow, Refused, Round, Row, Topic } from './row.js';
 import type { SiteKind } from './site.js';
+import { portalRecords, watchForChanges } from './unchanged.js';
 
 export const applyLive = ['apply', '--live', '--yes'];
-const planLive = ['plan', '--live'];
-
-/** Members and the portal write these while no command runs. */
-const volatilePaths = /\/(data|run|portal-state)$|-lock$/;
 
 const titleOf = ({ edits }: Row): string => edits.map(({ change, path }) => `${change} ${path}`).join(', ');
-
-/** @returns a check that no file in DIR has changed, and no member has restarted */
-async function watchForChanges(cluster: Cluster, ignored?: RegExp): Promise<() => Promise<void>> {
-  const read = async () =>
-    new Map([...digests(await readTree(cluster.dir, volatilePaths)), ...(await processIds(cluster))]);
-  const before = await read();
-  return async () => {
-    const after = await read();
-    const names = new Set([...before.keys(), ...after.keys()]);
-    const changed = [...names].filter((name) => before.get(name) !== after.get(name) && !ignored?.test(name));
-    assert(changed.length === 0, `nothing should change, but these did: ${changed.join(', ')}`);
-  };
-}
 
 export async function startCluster(cluster: Cluster): Promise<void> {
   await cluster.quorate(applyLive);
@@ -42,8 +29,7 @@ export async function startCluster(cluster: Cluster): Promise<void> {
 
 /** `plan` finds no difference, and another `apply` changes nothing. */
 export async function checkConverged(cluster: Cluster): Promise<void> {
-  // It still records what the portal has issued meanwhile.
-  const checkUnchanged = await watchForChanges(cluster, /(ledger\.mdb|history\.jsonl)$/);
+  const checkUnchanged = await watchForChanges(cluster, portalRecords);
   await cluster.quorate(planLive);
   assert.deepEqual(JSON.parse((await cluster.quorate([...applyLive, '--json'])).stdout).changes, []);
   await checkUnchanged();
@@ -85,22 +71,23 @@ async function applyRows(cluster: Cluster, rows: readonly AcceptedRow[], { follo
   const isLeftToUser = rows.some(({ outcome }) => outcome === 'left to the user');
   const locksOutKits = rows.some((row) => row.locksOutKits);
   const before = await processIds(cluster);
+  const earlierPlan = await readFile(cluster.planFile, 'utf8');
   await cluster.edit(rows.flatMap(({ edits }) => edits));
 
-  const checkUnchanged = await watchForChanges(cluster);
-  const preview = await cluster.attempt(...planLive);
-  await verify(`plan --live after ${title}`, async () => {
-    const printed = preview.stdout + preview.stderr;
+  const preview = await previewEdits(cluster);
+  await verify(`plan --live after ${title}`, () => {
+    const printed = preview.output.stdout + preview.output.stderr;
     const isReadOnUse = rows.every((row) => row.outcome === 'in effect' && row.isReadOnUse);
-    assert.equal(preview.code, isReadOnUse ? 0 : 2, printed);
+    assert.equal(preview.output.code, isReadOnUse ? 0 : 2, printed);
     for (const { warns } of rows) if (warns !== undefined) assert.match(printed, warns);
-    await checkUnchanged();
   });
+  await verify(`before confirming ${title}`, () => preview.checkUnconfirmed(earlierPlan));
 
   const { stdout, stderr } = await cluster.quorate(applyLive, isLeftToUser ? 2 : 0);
   if (isLeftToUser) await cluster.quorate(planLive, 2);
   else await cluster.expectPlannedMembers();
   await verify(title, () => checkRestarts(cluster, rows, before));
+  await verify(`the preview of ${title}`, preview.checkApplied);
   await followUp?.(cluster, stdout + stderr);
   if (locksOutKits) await cluster.handOutKits();
 
@@ -127,6 +114,36 @@ async function runRound(cluster: Cluster, round: Round, verify: Verify): Promise
   await checkOneCluster(cluster);
 }
 
+/** The texts of the plan before and after a round. */
+interface Revision {
+  readonly before: string;
+  readonly after: string;
+}
+
+/** Undoes a round with `apply --set`. Its outcome is not in the table, so it only has to match its preview. */
+async function undoRound(cluster: Cluster, { before, after }: Revision): Promise<void> {
+  const present = await readFile(cluster.planFile, 'utf8');
+  const edits = assignmentsBetween(parse(after), parse(before)).map(parseAssignment);
+  if (edits.length === 0) return;
+  const undone = stringify(applyFieldEdits(parse(present), edits));
+  await writeFile(cluster.planFile, undone);
+  const preview = await previewEdits(cluster);
+  const isRefused = await isRefusedBy(cluster);
+  if (!isRefused) await preview.checkUnconfirmed(present);
+  await writeFile(cluster.planFile, present);
+  const checkUnchanged = await watchForChanges(cluster);
+  const { code, stdout, stderr } = await cluster.attempt('apply', '--yes', ...setOptions(present, undone));
+  assert.equal(code === 1, isRefused, `${preview.output.stdout}${preview.output.stderr}${stdout}${stderr}`);
+  if (isRefused) return checkUnchanged();
+  await cluster.expectPlannedMembers();
+  await preview.checkApplied();
+}
+
+async function isRefusedBy(cluster: Cluster): Promise<boolean> {
+  const { code, stdout } = await cluster.attempt(...planLive, '--json');
+  return code === 1 || stdout.includes('"refused"');
+}
+
 async function runTopic(t: ExecutionContext, cluster: Cluster, topic: Topic): Promise<void> {
   let failures = 0;
   const verify: Verify = async (title, check) => {
@@ -141,7 +158,15 @@ async function runTopic(t: ExecutionContext, cluster: Cluster, topic: Topic): Pr
   await cluster.edit(topic.initial);
   await startCluster(cluster);
   await topic.afterStart?.(cluster);
-  for (const round of topic.rounds) await runRound(cluster, round, verify);
+  const revisions: Revision[] = [];
+  for (const round of topic.rounds) {
+    const before = await readFile(cluster.planFile, 'utf8');
+    await runRound(cluster, round, verify);
+    revisions.unshift({ before, after: await readFile(cluster.planFile, 'utf8') });
+  }
+  if (cluster.site.kind === 'local')
+    for (const [at, revision] of revisions.entries())
+      await verify(`undoing round ${revisions.length - at}`, () => undoRound(cluster, revision));
   t.is(failures, 0);
 }
 

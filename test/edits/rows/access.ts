@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { openHistoryFile } from '../../../wizard/access/history/file.js';
+import { activeGrants } from '../../../wizard/access/history/grants.js';
 import type { Cluster } from '../cluster.js';
 import { add, remove, rename, reorder, set } from '../edit.js';
 import { type Kit, namesInStore, newKit, oldKit, request, responds } from '../observe.js';
@@ -160,6 +162,27 @@ const users: Round = {
   ],
 };
 
+/** Checks the history, whose end dates the portal and the hosts enforce. */
+const isPermanent = (user: string) => async (cluster: Cluster) => {
+  const grants = activeGrants(await openHistoryFile(cluster.dir).read());
+  assert.deepEqual(
+    grants.filter((grant) => grant.user === user && grant.until !== undefined),
+    [],
+  );
+};
+
+/** This edit has a round of its own, so that it is all that `plan --live` has to list. */
+const endDates: Round = {
+  rows: [
+    {
+      edits: [set('access.users[bob].until', undefined)],
+      outcome: 'in effect',
+      warns: /user bob +keeps role d without an end date, instead of until 2099-01-01/,
+      check: isPermanent('bob'),
+    },
+  ],
+};
+
 export const accessTopic: Topic = {
   title: 'users and roles',
   initial: [
@@ -180,5 +203,5 @@ export const accessTopic: Topic = {
     add('access.users', { name: 'dns', roles: ['a', 'd'], application: 'coredns', prefix: '/a/' }),
     ...['fay', 'hal'].map((name) => add('access.users', { name, roles: ['a'], password: true })),
   ],
-  rounds: [roles, users],
+  rounds: [roles, users, endDates],
 };

@@ -98,8 +98,8 @@ test.serial('the dry run of deploy --script names the files and the users that i
   writeFileSync(planFile, plan);
   const { code, stderr } = await dryRun();
   t.is(code, 0, stderr);
-  t.regex(stderr, /^would make \d+ changes in .*users\/leaver.*would remove leaver from the cluster.*would write/s);
-  t.notRegex(stderr, /warning/);
+  t.regex(stderr, /^would make 1 change in .*users\/leaver.*would remove leaver from the cluster.*would write/s);
+  t.notRegex(stderr, /missing from the plan/);
 });
 
 test.serial("with filesOnly, cert renew says how to install a member's certificates", async (t) => {

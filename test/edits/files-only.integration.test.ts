@@ -1,0 +1,48 @@
+// Needs its own process: the table has a top-level await.
+
+import { readFile, writeFile } from 'node:fs/promises';
+import test from 'ava';
+import { engineOfRow } from '../support/engines.js';
+import { Cluster } from './cluster.js';
+import { type Edit, remove, set } from './edit.js';
+import { dryRun, dryRunsOnHosts } from './preview.js';
+import { accessTopic } from './rows/access.js';
+import { certificatesTopic } from './rows/certificates.js';
+import { clusterTopic } from './rows/cluster.js';
+import { membersTopic } from './rows/members.js';
+
+/** Only a single member may have its host on this machine. */
+const oneHost = [
+  remove('members', 'm2'),
+  remove('members', 'm3'),
+  set('cluster.run', 'systemd'),
+  set('cluster.filesOnly', true),
+];
+
+const fitsOneHost = ({ path }: Edit): boolean => !/^members(?!\[m1\])/.test(path);
+
+for (const [at, topic] of [clusterTopic, membersTopic, accessTopic, certificatesTopic].entries())
+  test.serial(`with files only, the dry runs preview edits of ${topic.title}, and their reverse`, async (t) => {
+    const cluster = await Cluster.create(t, 'local', engineOfRow(at));
+    const checkDryRuns = async (): Promise<void> => {
+      for (const words of dryRunsOnHosts(cluster)) {
+        const { code, stderr } = await dryRun(cluster, words);
+        t.is(code, 0, `${words.join(' ')}: ${stderr}`);
+      }
+    };
+    await cluster.edit([...topic.initial, ...oneHost]);
+    await cluster.quorate(['apply', '--yes']);
+    for (const round of topic.rounds) {
+      const rows = round.rows.filter(({ only, outcome }) => only === undefined && outcome !== 'refused');
+      const edits = rows.flatMap((row) => row.edits).filter(fitsOneHost);
+      if (edits.length === 0) continue;
+      const before = await readFile(cluster.planFile);
+      await cluster.edit(edits);
+      const after = await readFile(cluster.planFile);
+      await checkDryRuns();
+      await cluster.quorate(['apply', '--yes']);
+      await writeFile(cluster.planFile, before);
+      await checkDryRuns();
+      await writeFile(cluster.planFile, after);
+    }
+  });
