@@ -66,7 +66,12 @@ export const jobRows: readonly Row[] = [
     check: runsAs('release', { project: 'p4' }),
   },
   { edits: [remove('portal.jobs', '5')], outcome: 'in effect', check: isRejected({ project: 'p5' }) },
-  { edits: [add('portal.jobs', job('added'))], outcome: 'in effect', check: runsAs('build', { project: 'added' }) },
+  {
+    edits: [add('portal.jobs', job('added'))],
+    outcome: 'in effect',
+    warns: /portal\.jobs .* certificates of .*build/,
+    check: runsAs('build', { project: 'added' }),
+  },
   // The first job that matches applies.
   { edits: [reorder('portal.jobs')], outcome: 'in effect', check: runsAs('release', { project: 'shared' }) },
 ];

@@ -3,7 +3,8 @@ import { planFacts } from '../../../wizard/access/desired/facts.js';
 import { previewAccess } from '../../../wizard/access/preview.js';
 import { accountKey, newPortalUser } from '../../../wizard/access/records/people.js';
 import type { ApplyStep } from '../../../wizard/artifacts/apply.js';
-import { listPlannedAccess } from '../../../wizard/operations/apply/access-changes.js';
+import { listAdmissionChanges, listPlannedAccess } from '../../../wizard/operations/apply/access-changes.js';
+import type { PortalSettings } from '../../../wizard/plan/plan.js';
 import { type Given, stateOf } from './access-state.js';
 
 const annHas = (grants: string): Given => ({ users: { ann: grants } });
@@ -136,6 +137,36 @@ for (const [ofGroups, ...lines] of [
       { facts: { ...facts, records: new Map([['sam', record]]) }, passwords: [] },
       [],
     );
+    t.deepEqual(
+      changes.map(({ subject, effect }) => `${subject}: ${effect}`),
+      lines,
+    );
+  });
+
+const job = (user: string, project: string) => ({ user, claims: { project } });
+const signIn = { issuer: 'https://sso.example', roles: { dev: ['ops'] }, blocked: ['eve'] };
+
+const admissions: readonly (readonly [title: string, applied: object, planned: object, ...lines: string[]])[] = [
+  ['the same settings', { jobs: [job('ci', 'a')], signIn }, { jobs: [job('ci', 'a')], signIn }],
+  ['deleted settings', { jobs: [job('ci', 'a')], signIn }, {}],
+  [
+    'a job with other claims',
+    { jobs: [job('ci', 'a'), job('cd', 'b')] },
+    { jobs: [job('ci', 'a'), job('cd', '*')] },
+    'portal.jobs: new or edited entries get certificates of cd',
+  ],
+  ['a first provider', {}, { signIn }, 'portal.signIn: accounts at https://sso.example can sign in'],
+  [
+    'a further group, and nobody blocked',
+    { signIn },
+    { signIn: { issuer: signIn.issuer, roles: { dev: ['ops'], all: ['team'] } } },
+    'portal.signIn: changes roles, blocked',
+  ],
+];
+
+for (const [title, applied, planned, ...lines] of admissions)
+  test(`the preview of a portal with ${title}`, (t) => {
+    const changes = listAdmissionChanges(applied as PortalSettings, planned as PortalSettings);
     t.deepEqual(
       changes.map(({ subject, effect }) => `${subject}: ${effect}`),
       lines,

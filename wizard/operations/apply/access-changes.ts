@@ -1,5 +1,6 @@
 // Words what an apply grants and revokes, for its list of changes. The functions are pure.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { RoleComparison, UserComparison } from '../../access/comparison.js';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { describeEnd } from '../../access/difference.js';
@@ -8,8 +9,8 @@ import { type PasswordDifference, toPasswordChanges } from '../../access/passwor
 import { formatRole, previewAccess } from '../../access/preview.js';
 import type { ApplyStep } from '../../artifacts/apply.js';
 import { noPermissions } from '../../client/permissions.js';
-import type { Plan } from '../../plan/plan.js';
-import { quoteIfNeeded } from '../../util/format.js';
+import type { Plan, PortalSettings } from '../../plan/plan.js';
+import { formatNames, quoteIfNeeded } from '../../util/format.js';
 import { automaticChange, type Change } from '../edits/change.js';
 
 /**
@@ -75,5 +76,30 @@ export function listPlannedAccess(
   return [
     ...roles.flatMap((role) => toChanges('role', role, effectsOnRole(role))),
     ...users.flatMap((user) => toChanges('user', user, effectsOnUser(user))),
+  ];
+}
+
+type Admission = Pick<PortalSettings, 'jobs' | 'signIn'>;
+
+/**
+ * Lists the edits after which the portal may issue certificates to other CI jobs or accounts. The store shows nothing
+ * of these until they are used.
+ * @param applied - The settings in the portal's files.
+ */
+export function listAdmissionChanges(applied: Admission, { jobs = [], signIn }: Admission): readonly Change[] {
+  const change = (field: keyof Admission, effect: string): Change[] => [
+    automaticChange('portal', 'change', `portal.${field}`, effect),
+  ];
+  const newJobs = jobs.filter((job) => !applied.jobs?.some((each) => isDeepStrictEqual(each, job)));
+  const users = formatNames([...new Set(newJobs.map(({ user }) => user))]);
+  const before = new Map(Object.entries(applied.signIn ?? {}));
+  const after = new Map(Object.entries(signIn ?? {}));
+  const fields = [...new Set([...after.keys(), ...before.keys()])];
+  const edited = fields.filter((field) => !isDeepStrictEqual(before.get(field), after.get(field)));
+  const ofSignIn =
+    applied.signIn === undefined ? `accounts at ${signIn?.issuer} can sign in` : `changes ${edited.join(', ')}`;
+  return [
+    ...(newJobs.length === 0 ? [] : change('jobs', `new or edited entries get certificates of ${users}`)),
+    ...(signIn === undefined || edited.length === 0 ? [] : change('signIn', ofSignIn)),
   ];
 }

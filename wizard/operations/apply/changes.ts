@@ -141,9 +141,13 @@ async function listServiceChanges(
   { depth }: ListOptions,
   hasCopiedFiles: boolean,
 ): Promise<readonly Change[]> {
-  const { listPortalChanges } = await import('./portal.js');
+  const { listPortalAdmissions, listPortalChanges } = await import('./portal.js');
   const { listSurroundingChanges } = await import('./integrations.js');
-  return [...(await listPortalChanges(workspace, hasCopiedFiles)), ...(await listSurroundingChanges(workspace, depth))];
+  return [
+    ...(await listPortalAdmissions(workspace)),
+    ...(await listPortalChanges(workspace, hasCopiedFiles)),
+    ...(await listSurroundingChanges(workspace, depth)),
+  ];
 }
 
 async function listPkiChanges(workspace: Workspace): Promise<readonly Change[]> {

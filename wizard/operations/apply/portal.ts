@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
 import { isPortalRunning } from '../../access/records/synchronize.js';
+import { readPortalFile } from '../../artifacts/portal.js';
 import { portalFolder } from '../../dir/layout.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { portalUrl } from '../../plan/plan.js';
@@ -21,6 +22,7 @@ import {
 import { portalPlacementAdvice } from '../portal/placement.js';
 import { startPortalOnHost } from '../portal/start.js';
 import { readPortalTarget, stillReaches } from '../portal/stranded-kits.js';
+import { listAdmissionChanges } from './access-changes.js';
 
 /** Whether Quorate can start the portal: either on the host of a member that it has installed, or on this machine. */
 async function controlsPortal({ dir, runtime }: Workspace, { member, host }: PortalSettings): Promise<boolean> {
@@ -59,6 +61,16 @@ export async function listPortalChanges(workspace: Workspace, hasCopiedFiles: bo
   const hint =
     (await portalPlacementAdvice(plan)) ?? `copy ${join(dir, portalFolder())} to its machine, and start it there`;
   return [manualChange('portal', 'portal', `does not respond at ${url}`, hint)];
+}
+
+/** Lists the edits of who gets certificates from the portal. */
+export async function listPortalAdmissions({ plan, dir }: Workspace): Promise<readonly Change[]> {
+  if (plan.portal === undefined) return [];
+  const folder = await findExistingPortalFolder(plan, dir);
+  // An apply replaces a file that is missing or damaged.
+  const applied = folder === undefined ? {} : await readPortalFile(folder).catch(() => ({}));
+  // Compare the plan as it would be written, without undefined fields.
+  return listAdmissionChanges(applied, JSON.parse(JSON.stringify(plan.portal)));
 }
 
 /** Starts or stops the portal to match the plan. The portal's files must already be in place. */
