@@ -4,8 +4,6 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { currentUsername } from '#pki';
-import { usesAdoptedFiles } from '../dir/admin-files.js';
-import { adoptedLogin } from '../dir/admin-login.js';
 import { kitFiles } from '../dir/layout.js';
 import { readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
@@ -18,6 +16,7 @@ import { openHistoryFile } from './history/file.js';
 import type { AccessLog } from './history/log.js';
 import { unloggedPermissions } from './history/permissions.js';
 import { readAccess } from './live.js';
+import { operatorOfDir } from './operator.js';
 import { type AccessSite, type AccessUpdate, logEvents, syncAccess } from './sync.js';
 
 export interface AccessJob extends Omit<DirSiteOptions, 'copies'> {
@@ -40,7 +39,7 @@ export async function openWritingSite(client: EtcdClient, job: AccessJob): Promi
   const administrator = isUnattended ? unknownAuthor : currentUsername();
   const site: AccessSite = {
     ...(await openDirSite(client, { ...job, override, copies: 'all' })),
-    operator: (await usesAdoptedFiles(dir)) ? (await adoptedLogin.read(dir))?.user : undefined,
+    operator: await operatorOfDir(dir),
     authorOf: (user, { named }) => (hasBegun || named?.includes(user) ? administrator : unknownAuthor),
     passwordsOf: (update) => passwordsOfNewUsers(plan, dir, update),
   };

@@ -3,7 +3,6 @@
 
 import type { EtcdClient } from '#cluster';
 import type { Permission } from '../client/permissions.js';
-import { WizardError } from '../errors/errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { type DesiredAccess, desiredAccess, usersWithPendingDecisions } from './desired/desired.js';
@@ -15,6 +14,7 @@ import { isOfPortal, type ResolvedUser } from './desired/user.js';
 import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './history/events.js';
 import { type AccessLog, accessLog } from './history/log.js';
 import { type AccessScope, readAccess, type UsersAtRevision } from './live.js';
+import { ownLockoutError } from './operator.js';
 import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
 import { takeSteps } from './reconcile.js';
 import { type PortalUser, readPortalRecords, replacePortalRecord } from './records/people.js';
@@ -111,15 +111,11 @@ export const recordedUsers = (facts: AccessFacts, filter: AccessFilter, users: r
     .filter((user) => !appliesWholePlan(filter) || isOfPortal(user) || facts.plan?.users.has(user.name))
     .map(({ name }) => name);
 
-/** Refuses steps that take the role root from the operator, who could then neither finish nor undo them. */
 function refuseOwnLockout({ operator }: AccessSite, phases: readonly AccessPhase[]): void {
   const locksOut = (step: AccessStep): boolean =>
     (step.does === 'delete-user' || (step.does === 'take-role' && step.role === rootUserAndRole)) &&
     step.user === operator;
-  if (!flattenPhases(phases).some(locksOut)) return;
-  const what = `you are signed in as ${operator}, who would lose the role root`;
-  const hint = `add { name: ${operator}, roles: [root] } to the users, or sign in as root`;
-  throw new WizardError('locked-out', what, { hint });
+  if (operator !== undefined && flattenPhases(phases).some(locksOut)) throw ownLockoutError(operator);
 }
 
 /**

@@ -1,5 +1,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { parse, stringify } from 'yaml';
+import type { Plan } from '../../../../wizard/plan/plan.js';
 import { quorate, runHere } from '../../../support/quorate.js';
 import { adopted, handMade, test } from './adopted.js';
 
@@ -38,6 +40,23 @@ test('without a CA key or any client certificate, such an etcd is still managed'
   t.regex(await run(1, 'user', 'add', 'ann', '--role', 'app'), /needs the key of the cluster's CA/);
   await run(0, 'user', 'grant', 'app', 'root');
   await run(0, 'user', 'remove', 'app', '--yes');
+});
+
+test('no command takes the role root from the only user whom DIR can sign in as', async (t) => {
+  const { cluster, dir, run } = await adopted(t, { certificates: 'ignored', auth: 'password', key: 'missing' });
+  await cluster.etcdctl(['user', 'add', 'boss:secret']);
+  await cluster.etcdctl(['user', 'grant-role', 'boss', 'root']);
+  await runHere(['adopt', '--user', 'boss', '--dir', dir], 0, { QUORATE_PASSWORD: 'secret' });
+  const refusal = /signed in as boss, who would lose the role root/;
+  t.regex(await run(1, 'user', 'revoke', 'boss', 'root', '--yes'), refusal);
+  t.regex(await run(1, 'user', 'remove', 'boss', '--yes'), refusal);
+
+  const planFile = join(dir, 'quorate.yaml');
+  const plan: Plan = parse(await readFile(planFile, 'utf8'));
+  const users = [...plan.access.users.filter(({ name }) => name !== 'boss'), { name: 'boss', key: 'existing' }];
+  await writeFile(planFile, stringify({ ...plan, access: { ...plan.access, users } }));
+  t.regex(await run(1, 'access', 'apply'), refusal);
+  t.regex(await cluster.etcdctl(['user', 'get', 'boss']), /Roles: root/);
 });
 
 test('an issuing CA is trusted without its root, and kits keep it', async (t) => {

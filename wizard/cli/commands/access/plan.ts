@@ -8,6 +8,7 @@ import { openDirSite } from '../../../access/dir-site.js';
 import { openWritingSite } from '../../../access/dir-writer.js';
 import { recordDeclaredAccess } from '../../../access/ever-declared.js';
 import { parseAccessDeclaration } from '../../../access/export.js';
+import { operatorOfDir } from '../../../access/operator.js';
 import type { AccessSite } from '../../../access/sync.js';
 import type { DeclaredAccess } from '../../../access/users-and-roles.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../client/client.js';
@@ -109,7 +110,10 @@ async function siteOf(
   if (own !== undefined) {
     const job = { plan: own, dir, signal, now: now(), override: { plan: planFacts(declared) } };
     if (recordsPlan) return openWritingSite(client, { ...job, recordsEndDates: true });
-    return { ...(await openDirSite(client, { ...job, copies: 'store' })), operator };
+    return {
+      ...(await openDirSite(client, { ...job, copies: 'store' })),
+      operator: (await operatorOfDir(dir)) ?? operator,
+    };
   }
   return {
     client,

@@ -1,0 +1,15 @@
+// The operator is the user whom a command signs in as. Without the role root, they could neither finish a change of
+// access nor undo it.
+
+import { usesAdoptedFiles } from '../dir/admin-files.js';
+import { adoptedLogin } from '../dir/admin-login.js';
+import { WizardError } from '../errors/errors.js';
+
+/** Returns the user whose password a cluster was adopted with, as long as DIR has no certificate for root. */
+export const operatorOfDir = async (dir: string): Promise<string | undefined> =>
+  (await usesAdoptedFiles(dir)) ? (await adoptedLogin.read(dir))?.user : undefined;
+
+export const ownLockoutError = (operator: string): WizardError =>
+  new WizardError('locked-out', `you are signed in as ${operator}, who would lose the role root`, {
+    hint: `add { name: ${operator}, roles: [root] } to the users, or sign in as root`,
+  });
