@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { supportsMlDsa } from '#pki';
 import { openCluster } from '../../../wizard/index.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { keyTypesIn } from '../../support/keys.js';
+import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
 import { exits } from '../../support/kit-copies.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
@@ -104,3 +104,20 @@ for (const [what, edit, reason] of [
     t.regex((await exits(t, cluster, 1, 'apply')).stderr, reason);
     t.deepEqual(keyTypesIn(cluster.dir), []);
   });
+
+test("a member's or a user's own keyType takes precedence over that of the plan", async (t) => {
+  const dir = temporaryFolder(t);
+  const own = ['members[m2].keyType=ecdsa-p256', 'access.users[app].keyType=ed25519'].flatMap((edit) => [
+    '--set',
+    edit,
+  ]);
+  const hosts = ['10.0.0.1', '10.0.0.2', '10.0.0.3'];
+  const { code, stderr } = await runHere(['init', ...hosts, '--files-only', ...own, '--yes', '--dir', dir]);
+  t.is(code, 0, stderr);
+  const typesOf = (path: string): string[] => keyTypesOfText(readFileSync(join(dir, path), 'utf8'));
+  for (const file of ['server.key', 'peer.key']) {
+    t.deepEqual(typesOf(`members/m1/etc/quorate/${file}`), ['secp384r1']);
+    t.deepEqual(typesOf(`members/m2/etc/quorate/${file}`), ['prime256v1']);
+  }
+  t.deepEqual(typesOf('users/app/app.key'), ['ed25519']);
+});
