@@ -96,7 +96,7 @@ async function checkWithSet(cluster: Cluster, earlierPlan: string, list: readonl
   }
 }
 
-/** An apply with nothing to change may still update these, for example when it stores the administrators' copy of DIR. */
+/** An apply with nothing to change may still update these, as when it stores the administrators' copy of DIR. */
 const isRecord = (path: string): boolean => portalRecords.test(path) || path.endsWith('/state.json');
 
 export interface Preview {
