@@ -132,11 +132,10 @@ export async function previewEdits(cluster: Cluster): Promise<Preview> {
       const gained = onlyIn(after, grants);
       const unlisted = gained.filter((grant) => !isListed(grant));
       assert.deepEqual(unlisted, [], `plan --live has not listed ${JSON.stringify(unlisted)}:\n${output.stdout}`);
-      const changed = [
-        ...(await listApplied()),
-        ...[...gained, ...onlyIn(grants, after)].map(({ subject }) => subject),
-      ];
       const hasWork = list.some((line) => !line.startsWith('!'));
+      // In DIR, an edit of `admins` changes only a record.
+      const files = await (list.some((line) => line.startsWith('~ admins ')) ? listChanged() : listApplied());
+      const changed = [...files, ...[...gained, ...onlyIn(grants, after)].map(({ subject }) => subject)];
       assert.equal(changed.length > 0, hasWork, `apply has changed [${changed}] after this preview:\n${output.stdout}`);
       assert.equal(output.code, list.length > 0 ? 2 : 0, output.stdout + output.stderr);
     },
