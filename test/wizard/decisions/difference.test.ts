@@ -1,5 +1,6 @@
 import test from 'ava';
 import type { AccessDifference } from '../../../wizard/access/access-difference.js';
+import { resolveUser } from '../../../wizard/access/desired/user.js';
 import { compareUserAccess, newPasswordOf, reportDifference } from '../../../wizard/access/difference.js';
 import type { Reporter } from '../../../wizard/dir/session.js';
 import { type Given, stateOf } from './access-state.js';
@@ -73,4 +74,13 @@ test('a difference is cut off after twenty lines', (t) => {
   const twenty = [...losses(19), newPasswordOf('ann')];
   t.deepEqual(linesOf(twenty).slice(19), ['ann gains a new password']);
   t.deepEqual(linesOf(losses(22)).slice(20), ['and 2 more changes']);
+});
+
+test('a requested role keeps its end date until a command applies the edit that adds it to the plan', (t) => {
+  const { facts } = stateOf({ ...annHas('ops'), events: [{ ...logged, source: 'request' }] });
+  const grantsWith = (redated: typeof facts.redated) => resolveUser({ ...facts, redated }, 'ann', () => true).grants;
+  const planned = [{ role: 'ops', source: 'plan', until: undefined }];
+  t.deepEqual(grantsWith(new Map()), [{ role: 'ops', source: 'request', until: logged.until }]);
+  t.deepEqual(grantsWith(new Map([['ann', ['ops']]])), planned);
+  t.deepEqual(grantsWith(undefined), planned);
 });
