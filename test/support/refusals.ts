@@ -26,9 +26,15 @@ const volatilePaths = /^(run|data|portal-state)$|\.mdb-lock$/;
 const gitignore = '.gitignore';
 
 /** What commands have observed at the members and hosts, and record for the next one. */
-const observations = ['localMembers', 'hasRun', 'lineage', 'lateRejections', 'unconfirmedRevocations', 'upkeep'].map(
-  (name) => `${stateFile} ${name}`,
-);
+const observations = [
+  'localMembers',
+  'hasRun',
+  'lineage',
+  'lateRejections',
+  'settingsInEffect',
+  'unconfirmedRevocations',
+  'upkeep',
+].map((name) => `${stateFile} ${name}`);
 
 const ledgers = ['pki/ledger.mdb', 'pki-old/ledger.mdb', 'pki-next/ledger.mdb'];
 
