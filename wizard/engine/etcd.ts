@@ -48,7 +48,7 @@ export const etcdEngine: Engine = {
     const file = await findEtcdTool('etcd');
     if (file !== undefined) return { file, args: [], searchPath: [dirname(file)] };
     throw new WizardError('engine-missing', 'the plan says engine: etcd, but there is no etcd in PATH', {
-      hint: `install it (${isMacos() ? 'brew install etcd' : 'Debian: apt install etcd-server'}), or set engine: included in the plan`,
+      hint: `install it (${isMacos() ? 'brew install etcd' : 'Debian: apt install etcd-server'}); a new cluster can have engine: included instead`,
     });
   },
   runsLocally: async () => (await askInstalledEtcd()).runs,

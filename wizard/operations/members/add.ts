@@ -18,6 +18,7 @@ import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { reopenWorkspace, type Workspace } from '../../workspace.js';
 import { changePlan } from '../change-plan.js';
 import { refusePendingMoves } from '../edits/moves.js';
+import { findIdentityChanges, throwRefusals } from '../edits/refusals.js';
 import { observeLiveMembers } from '../member-state/live.js';
 import { compareMemberLists, describeAbsentMembers } from '../member-state/unplanned.js';
 
@@ -43,7 +44,10 @@ export const withMembershipLock = <Result>(
   withLock(workspace.dir, workspace, async () => {
     workspace.runtime.driver.requireOwnMembers('add, replace or remove them');
     await requireCa(workspace.plan, workspace.dir);
-    return withSshPool(workspace, async () => work(await leaveSettingsPending(workspace)));
+    return withSshPool(workspace, async () => {
+      throwRefusals(await findIdentityChanges(workspace));
+      return work(await leaveSettingsPending(workspace));
+    });
   });
 
 /**

@@ -23,6 +23,7 @@ import {
 } from '../../rollout/settings-in-effect.js';
 import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
 import { refusePendingMoves } from '../edits/moves.js';
+import { findIdentityChanges, throwRefusals } from '../edits/refusals.js';
 import { requireAllMembersPlanned } from '../member-state/unplanned.js';
 import type { MembershipOptions } from '../members/add.js';
 import { ClusterObserver } from './observer.js';
@@ -153,6 +154,7 @@ export async function recoverCluster(
     repairs.push(recovery);
     const { steps, observed, problem } = recovery;
     const serving = servingMembers(observed, named);
+    await refuseOtherEngine(workspace, recovery, serving);
     const starting = await chooseSettings(workspace, recovery, serving);
     await request.review(recovery);
     if (request.dryRun === true) return repairs;
@@ -180,6 +182,13 @@ export async function recoverCluster(
     await recordRevisionSettled(dir);
   }
   return repairs;
+}
+
+export const replacesData = ({ steps }: Recovery): boolean => steps.some(({ kind }) => kind === 'replace-data');
+
+/** Only a restore can change the engine of a running cluster, because it replaces the data of all members. */
+async function refuseOtherEngine(workspace: Workspace, recovery: Recovery, serving: readonly string[]): Promise<void> {
+  if (serving.length > 0 && !replacesData(recovery)) throwRefusals(await findIdentityChanges(workspace));
 }
 
 const interruptedError = (cause: unknown): WizardError =>

@@ -1,8 +1,9 @@
 // Every command that stops, replaces or adds a local member first checks the etcd that it would start.
 
-import { mkdir, writeFile } from 'node:fs/promises';
-import { delimiter } from 'node:path';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
 import { Cluster } from '../../../edits/cluster.js';
+import { set } from '../../../edits/edit.js';
 import { checkOneCluster, processIds } from '../../../edits/observe.js';
 import { startCluster } from '../../../edits/run.js';
 import { requires } from '../../../support/required-tools.js';
@@ -30,6 +31,13 @@ test('no member is stopped or added while the etcd in PATH could not run it', as
       t.deepEqual(await processIds(cluster), before, line);
     }
   };
+  await cluster.edit([set('cluster.engine', 'included')]);
+  for (const line of ['member replace m3', `member add m4 ${host}:${clientPort}`, 'member remove m3']) {
+    t.regex((await cluster.quorate([...line.split(' '), '--yes'], 1)).stderr, /cluster.engine: can't be changed/, line);
+    t.deepEqual(await processIds(cluster), before, line);
+  }
+  await cluster.edit([set('cluster.engine', 'etcd')]);
+
   await mkdir(cluster.file('bin'));
   process.env.PATH = `${cluster.file('bin')}${delimiter}${process.env.PATH}`;
   const lines = ['restart', 'member replace m3', `member add m4 ${host}:${clientPort}`];
@@ -41,5 +49,6 @@ test('no member is stopped or added while the etcd in PATH could not run it', as
     'cert rotate-ca',
     'apply --live --set snapshot-count=40000',
   ]);
+  t.notRegex(await readFile(join(cluster.dir, 'quorate.yaml'), 'utf8'), /snapshot-count/);
   await checkOneCluster(cluster);
 });

@@ -10,6 +10,7 @@ import { knownAddress } from '../../../runtime/local/known-members.js';
 import { localDataFolder } from '../../../runtime/local/launch.js';
 import { borrowAddressSteps, hasLostAddress, hasLostPeers } from '../../../runtime/local/lost-address.js';
 import { dataFault } from '../../../runtime/local/member-faults.js';
+import { requireLocalStart } from '../../../runtime/local/preflight.js';
 import { readStartedSettings } from '../../../runtime/local/start-record.js';
 import { readWrittenMember } from '../../../runtime/written.js';
 import { mapConcurrent } from '../../../util/concurrent.js';
@@ -64,6 +65,9 @@ async function restartChanges(workspace: Workspace, live: LiveMembers, names: re
   );
 }
 
+const needsRestart = (host: HostState | undefined): boolean =>
+  host?.isRunning === true && (host.isMoved || host.pendingRestart.length > 0);
+
 export const localMembers: MemberPhase = {
   async list(workspace, { live, added, depth }) {
     if (depth === 'full') {
@@ -76,7 +80,7 @@ export const localMembers: MemberPhase = {
     const namesOf = (matches: (host: HostState) => boolean): string[] =>
       facts.flatMap(({ member, host }) => (host !== undefined && matches(host) ? member.name : []));
     const stopped = namesOf(({ isRunning }) => !isRunning);
-    const outdated = namesOf((host) => host.isRunning && (host.isMoved || host.pendingRestart.length > 0));
+    const outdated = namesOf(needsRestart);
     const obstacles = depth === 'full' ? await mapConcurrent(facts, (each) => findObstacles(workspace, each)) : [];
     const changes = [
       ...obstacles.flat(),
@@ -85,6 +89,13 @@ export const localMembers: MemberPhase = {
       ...added.map(joinChange),
     ];
     return { changes, unknown: [] };
+  },
+
+  async check(workspace) {
+    const { plan, runtime } = workspace;
+    const driver = await runtime.driver.openRollout(workspace, { members: plan.members, scopes: new Set() });
+    const restarting = (await driver.inspect()).flatMap(({ member, host }) => (needsRestart(host) ? member : []));
+    await requireLocalStart(workspace, plan, restarting);
   },
 
   beforeMoves: async (plan, dir) => withMovesAhead(plan, await planWithCurrentAddresses(plan, dir)),
