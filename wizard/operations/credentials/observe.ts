@@ -86,7 +86,8 @@ export async function reportUsers(
   const now = workspace.now();
   const known = await readAuthorities(plan, workspace.dir, history, now);
   const intended = { store: { roles: known.plan?.roles ?? new Map(), users: new Map() }, records: undefined };
-  const facts = { ...known, ...('unknown' in observed ? intended : observed), now };
+  // An end date that was only postponed in the plan is not in effect.
+  const facts = { ...known, ...('unknown' in observed ? intended : observed), now, redated: new Map() };
   const users = reportAccess(facts, !('unknown' in observed), names);
   return { users, roles: facts.store.roles, held: facts.store.users, ...('unknown' in observed && observed) };
 }

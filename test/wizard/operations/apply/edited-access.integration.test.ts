@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { bothEngines } from '../../../support/engines.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
@@ -26,10 +28,22 @@ test('a deleted end date is listed, and takes effect only once it is confirmed',
     t.like(await run('apply --live'), { code: 2 });
     t.regex(await done('apply'), /not in effect yet: user ann/);
     t.is(endDate(), '2098-02-01T00:00:00.000Z');
-    await done(confirmed);
+    t.regex((await run('user list')).stdout, /writer \(until 2098-01-31\)/);
+    t.regex(await done(confirmed), /ann keeps .* without an end date/, confirmed);
     t.is(endDate(), undefined, confirmed);
     await done('plan --live');
   }
+});
+
+test('a restore lists the edits of access that it applies, before it asks', async (t) => {
+  const { cluster, run, done } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
+  const snapshot = join(temporaryFolder(t), 'saved.db');
+  await done('up -d');
+  await done(`snapshot save ${snapshot}`);
+  t.notRegex((await run(`recover --backup ${snapshot} --dry-run`)).stderr, /also applies/);
+  cluster.writePlan((text) => text.replace('/app/', '/'));
+  for (const line of [`recover --backup ${snapshot} --dry-run`, `snapshot restore ${snapshot} --yes`])
+    t.regex((await run(line)).stderr, /the restore also applies these edits of the plan:\s+role writer: /, line);
 });
 
 test('apply leaves auth disabled if it would lock out a Kubernetes API server', async (t) => {

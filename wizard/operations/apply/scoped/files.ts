@@ -2,7 +2,7 @@
 
 import { ClusterError } from '#cluster';
 import type { AccessFacts } from '../../../access/desired/facts.js';
-import { differencesOf } from '../../../access/difference.js';
+import { differencesOf, reportDifference } from '../../../access/difference.js';
 import type { LiveAccess } from '../../../access/drift.js';
 import { readLiveAccess } from '../../../access/drift.js';
 import { updatePasswords } from '../../../access/passwords.js';
@@ -19,6 +19,7 @@ import { isStopped } from '../../../runtime/runtimes.js';
 import { formatNames, quoteIfNeeded } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import { openWorkspace, reopenWorkspace } from '../../../workspace.js';
+import { watchAccess } from '../../credentials/observe.js';
 import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 import { isAutomatic } from '../../edits/change.js';
 import { reviewEdits } from '../../edits/lockouts.js';
@@ -113,7 +114,10 @@ async function applyAccessOfFiles(
   const install = isFilesOnly(plan) ? undefined : runtime.texts.deliver(dir);
   if (steps.length > 0 && install !== undefined && (await runtime.driver.manager(dir)) === 'user')
     report.sayOnce(`to install the changed files: ${install}`);
+  const compare = recordsEndDates ? await watchAccess(workspace) : undefined;
   const users = await reconcileUsersAndReport(workspace, { updatesPortal: true, recordsEndDates });
+  const redated = (await compare?.())?.filter(({ change }) => change === 'keeps');
+  reportDifference(report, redated ?? []);
   if (users.unknownBlocked.length > 0)
     report.warn(
       `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with ${command('user list')}`,
