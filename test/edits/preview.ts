@@ -133,8 +133,9 @@ export async function previewEdits(cluster: Cluster): Promise<Preview> {
       const unlisted = gained.filter((grant) => !isListed(grant));
       assert.deepEqual(unlisted, [], `plan --live has not listed ${JSON.stringify(unlisted)}:\n${output.stdout}`);
       const hasWork = list.some((line) => !line.startsWith('!'));
-      // In DIR, an edit of `admins` changes only a record.
-      const files = await (list.some((line) => line.startsWith('~ admins ')) ? listChanged() : listApplied());
+      // In DIR, edits of these fields change only a record. Their rows check the effect.
+      const changesRecord = list.some((line) => /^~ (?:admins|controlPlane) /.test(line));
+      const files = await (changesRecord ? listChanged() : listApplied());
       const changed = [...files, ...[...gained, ...onlyIn(grants, after)].map(({ subject }) => subject)];
       assert.equal(changed.length > 0, hasWork, `apply has changed [${changed}] after this preview:\n${output.stdout}`);
       assert.equal(output.code, list.length > 0 ? 2 : 0, output.stdout + output.stderr);
