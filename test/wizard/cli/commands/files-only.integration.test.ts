@@ -101,7 +101,7 @@ requires('etcd').test(
     const outdated = /the installer of m1 is outdated/;
     const rewrite = ['deploy', '--script', join(dir, 'members'), '--etcd', etcdPath];
     const written = await run(...init, '--installers', '--etcd', etcdPath, '--set', 'upkeep.onHosts=false');
-    t.is(/etcd 3\.4\.\d+ gets no security fixes/.test(written), /^etcd 3\.4\./m.test(written), written);
+    t.is(/etcd 3\.4\.\d+ gets no security fixes/.test(written), /etcd 3\.4\.\d+, SHA-256/.test(written), written);
     t.notRegex(await run('apply', '--yes'), /outdated|deploy --script/);
     // etcd's hosts have no file that names the users.
     t.notRegex(await run('role', 'add', 'reader', '--read', '/a/'), outdated);
