@@ -115,6 +115,7 @@ export async function previewEdits(cluster: Cluster): Promise<Preview> {
   const output = await cluster.attempt(...planLive);
   assert.deepEqual(await listChanged(), [], 'plan --live has changed something');
   const list = listIn(output);
+  const hasWork = list.some((line) => !line.startsWith('!'));
   const isListed = ({ subject, role = '' }: Grant): boolean =>
     list.some((line) => line.startsWith(`${subject} `, 2) && line.includes(role && `role ${role}`));
   const listApplied = async () => (await listChanged()).filter((name) => !isRecord(name));
@@ -124,7 +125,8 @@ export async function previewEdits(cluster: Cluster): Promise<Preview> {
       for (const words of dryRunsOf(cluster)) await checkDryRun(cluster, words);
       await cluster.quorate(['apply', '--live'], output.code ?? 0);
       await checkWithSet(cluster, earlierPlan, list);
-      assert.deepEqual(await listApplied(), [], 'an apply without confirmation has changed something');
+      const changed = hasWork ? (await listChanged()).filter((name) => !portalRecords.test(name)) : await listApplied();
+      assert.deepEqual(changed, [], 'an apply without confirmation has changed something');
       assert.deepEqual(await readGrants(cluster), grants, 'an apply without confirmation has changed access');
     },
     async checkApplied() {
@@ -132,7 +134,6 @@ export async function previewEdits(cluster: Cluster): Promise<Preview> {
       const gained = onlyIn(after, grants);
       const unlisted = gained.filter((grant) => !isListed(grant));
       assert.deepEqual(unlisted, [], `plan --live has not listed ${JSON.stringify(unlisted)}:\n${output.stdout}`);
-      const hasWork = list.some((line) => !line.startsWith('!'));
       // In DIR, edits of these fields change only a record. Their rows check the effect.
       const changesRecord = list.some((line) => /^~ (?:admins|controlPlane) /.test(line));
       const files = await (changesRecord ? listChanged() : listApplied());

@@ -24,6 +24,7 @@ import { recordPlannedUsers } from './credentials/revoke.js';
 import { markAddedMembers } from './member-state/added.js';
 import { recordSettingsChanges } from './member-state/settings-record.js';
 import { readPortalTarget, warnOfStrandedKits } from './portal/stranded-kits.js';
+import { recordAdmins, withAppliedAdmins } from './sharing/admins.js';
 
 const keyNotEncrypted = (): string => `the CA key is not encrypted; ${command('cert passphrase')} encrypts it`;
 
@@ -74,6 +75,7 @@ export async function applyPlanFiles(
   { revoke, deletesUsers, beforeMoves, ...options }: FileOptions = {},
 ): Promise<readonly ApplyStep[]> {
   const { plan: given, report, dir, signal, now, passphrases } = before;
+  const appliesPlan = revoke !== undefined;
   try {
     const steps = await withLock(dir, { signal }, async () => {
       const { scope } = options;
@@ -86,15 +88,15 @@ export async function applyPlanFiles(
       const hasPortalFiles = isWhole || scope.portal === true;
       if (hasPortalFiles) await migratePortalKeys(plan, dir);
       // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
-      if (revoke !== undefined && plan.portal === undefined) await synchronizePortal(plan, dir, now());
+      if (appliesPlan && plan.portal === undefined) await synchronizePortal(plan, dir, now());
       await revokeMissingUsers(workspace, revoke ?? [], deletesUsers);
       await warnOfMissingUsers(workspace);
       const taken = await applyArtifacts({
-        plan,
+        plan: appliesPlan ? plan : await withAppliedAdmins(plan, dir),
         dir,
         now,
         ...options,
-        keepUserFiles: revoke === undefined,
+        keepUserFiles: !appliesPlan,
         passphrases,
         signal,
         say: report.say,
@@ -111,6 +113,7 @@ export async function applyPlanFiles(
       await warnOfUnusablePrefixes(workspace, written, taken);
       return taken;
     });
+    if (appliesPlan || createsAuthority(steps)) await recordAdmins(given, dir);
     if (createsAuthority(steps)) {
       // Creating the access history together with the CA makes it complete from the start.
       await openHistoryFile(dir).create();

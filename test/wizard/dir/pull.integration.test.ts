@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { generateIdentity, identityToRecipient } from 'age-encryption';
+import { Decrypter, generateIdentity, identityToRecipient } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
 import { authorityFiles } from '#pki';
 import { ciphertextOf, ensureSigningKey, readDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.js';
@@ -62,6 +62,47 @@ test('each change stores a copy, from which another folder continues', async (t)
   t.regex(readFileSync(join(other, 'retired', former, 'quorate.yaml'), 'utf8'), /not stored yet/);
   writeFileSync(join(folder, 'first.copy'), first);
   t.regex((await run(`pull --identity ${keyFile} --from ${folder}/first.copy`, other)).stderr, /newer than copy 1/);
+});
+
+test('a new key in admins waits for apply, and a deleted one does not', async (t) => {
+  const { folder, identity, run, copy } = await shared(t);
+  const planFile = join(folder, 'quorate.yaml');
+  const colleague = await generateIdentity();
+  const [first, second] = [await identityToRecipient(identity), await identityToRecipient(colleague)];
+  const edit = (from: string, to: string) => writeFileSync(planFile, readFileSync(planFile, 'utf8').replace(from, to));
+  const opens = async (key: string): Promise<boolean> => {
+    const header = await readDirCopyHeader(copy);
+    assert(header !== undefined);
+    const decrypter = new Decrypter();
+    decrypter.addIdentity(key);
+    return decrypter.decrypt(ciphertextOf(readFileSync(copy), header) ?? assert.fail()).then(Boolean, () => false);
+  };
+  const hostsEncryptTo = (key: string) =>
+    readFileSync(join(folder, 'members/m1/etc/quorate/upkeep.json')).includes(key);
+  edit('onHosts: true', "onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }");
+  await run('apply --yes');
+
+  edit('admins: [', `admins: [{ name: new, key: ${second} }, `);
+  for (const line of ['cert issue client job', 'cert renew --all --yes', 'cert rotate-ca --yes']) {
+    const before = readFileSync(copy);
+    const { stderr } = await run(line);
+    t.notDeepEqual(readFileSync(copy), before, stderr);
+    t.deepEqual([await opens(identity), await opens(colleague), hostsEncryptTo(second)], [true, false, false], line);
+  }
+  await run('apply --yes');
+  t.deepEqual([await opens(identity), await opens(colleague), hostsEncryptTo(second)], [true, true, true]);
+
+  edit(`, { name: ops, key: ${first} }`, '');
+  await run('cert issue client second');
+  t.deepEqual([await opens(identity), await opens(colleague)], [false, true]);
+
+  const before = readFileSync(copy);
+  edit(second, await identityToRecipient(await generateIdentity()));
+  t.regex(
+    (await run('cert issue client third')).stderr,
+    /not stored, because the keys in admins wait for quorate apply/,
+  );
+  t.deepEqual(readFileSync(copy), before);
 });
 
 test('a forged, altered or truncated copy and a wrong key are refused', async (t) => {

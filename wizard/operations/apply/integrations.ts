@@ -30,7 +30,7 @@ async function listTimerChanges({ plan, dir }: Workspace): Promise<Change[]> {
 
 /**
  * Lists a change to the administrators who can decrypt the shared copy of DIR. This phase need not apply it, because
- * every operation that changes DIR ends by storing a new copy.
+ * the file phase records the keys, and every operation that changes DIR ends by storing a new copy.
  */
 async function listAdminChanges({ plan, dir }: Workspace): Promise<Change[]> {
   if (plan.admins === undefined) return [];

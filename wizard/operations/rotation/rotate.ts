@@ -41,6 +41,7 @@ import { resumeRestart } from '../../rollout/deliver.js';
 import { leaveSettingsPending } from '../../rollout/settings-in-effect.js';
 import { isStopped } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
+import { withAppliedAdmins } from '../sharing/admins.js';
 import { requireKeyTypeSupport } from './key-type.js';
 import { closeOldConnections, requirePeerDomainRolledOut, requireUniformState, waitForReload } from './members.js';
 import { hasCa, type InstallNextCa, type NewAuthorityOptions, prepareNextCa } from './new-authority.js';
@@ -360,7 +361,9 @@ async function retire(dir: string, folder: string): Promise<string> {
   return retired;
 }
 
-async function updateFiles({ plan, dir, now, passphrases, signal, report }: Workspace): Promise<readonly ApplyStep[]> {
+async function updateFiles(workspace: Workspace): Promise<readonly ApplyStep[]> {
+  const { dir, now, passphrases, signal, report } = workspace;
+  const plan = await withAppliedAdmins(workspace.plan, dir);
   const progress = (done: number, all: number): void => report.progress(`[${done}/${all}] files`);
   return applyArtifacts({ plan, dir, now, passphrases, signal, say: report.say, progress, keepUserFiles: true });
 }

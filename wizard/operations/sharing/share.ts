@@ -17,7 +17,7 @@ import {
 } from '../../dir/dir-copy.js';
 import { withLock } from '../../dir/lock.js';
 import type { Session } from '../../dir/session.js';
-import { isRefusedEdit, WizardError } from '../../errors/errors.js';
+import { type ExitCode, exitCodes, isRefusedEdit, WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
 import { encryptStream } from '../../packaging/age.js';
@@ -27,6 +27,7 @@ import { newFingerprintHint, pullHint } from '../../runtime/hints.js';
 import type { SharedHosts } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { escapeInvisible } from '../../util/format.js';
+import { appliedAdmins } from './admins.js';
 import { digestOf, lastDirCopySection, readLastDirCopy, sharedEntries } from './contents.js';
 import { ancestorsAfter, compareCopies, copyId, isSupersededBy } from './copy-lineage.js';
 
@@ -102,8 +103,13 @@ export async function checkForNewerCopy(session: Session, plan: Plan): Promise<F
 }
 
 /** Stores a new copy if DIR has changed. Otherwise it stores the last copy on the hosts that lack it. */
-async function storeCopy(session: Session, plan: Plan, recipients: readonly string[]): Promise<void> {
+async function storeCopy(session: Session, plan: Plan): Promise<void> {
   const { dir, now, report } = session;
+  const recipients = (await appliedAdmins(plan, dir)).map(({ key }) => key);
+  if (recipients.length === 0)
+    return report.say(
+      `warning: the copy of DIR was not stored, because the keys in admins wait for ${command('apply')}`,
+    );
   const isFirst = (await signingKeyFingerprint(dir)) === undefined;
   const key = await ensureSigningKey(dir, plan.pki.keyType);
   const hosts = await hostsOf(session, plan);
@@ -125,7 +131,7 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
   if (lacking.length === 0 && (await readDirCopyHeader(path))?.id === id) return;
 
   // Write the record first, so that the copy contains it and no host is ever ahead of DIR.
-  await lastDirCopySection.write(dir, { sequence, digest, ancestors, recipients: [...recipients] });
+  await lastDirCopySection.write(dir, { sequence, digest, ancestors, recipients });
   const ciphertext = await buffer(encryptStream(streamCompressedTar(await sharedEntries(dir)), recipients));
   const copy = signDirCopy(
     { cluster: plan.cluster.name, sequence, id, ancestors, by: author(), at: now().toISOString() },
@@ -162,32 +168,32 @@ async function storesAfterFailure(error: unknown, dir: string, before: string | 
  * Runs a command under the hosts' lease, and then stores a copy of DIR for the other administrators.
  * @throws {@link WizardError} `busy` if another administrator holds the lease, or `stale-dir` if DIR is outdated.
  */
-export async function withSharedDir<Result>(
+export async function withSharedDir(
   session: Session,
   plan: Plan,
   { command: commandName, isDeployment, isReadOnly, supersedes, readPlan }: SharingOptions,
-  run: () => Promise<Result>,
-): Promise<Result> {
+  run: () => Promise<ExitCode>,
+): Promise<ExitCode> {
   const { dir, signal, report } = session;
   const hosts = await hostsOf(session, plan, isDeployment);
-  const change = async (): Promise<Result> => {
+  const change = async (): Promise<ExitCode> => {
     if (hosts !== undefined && !supersedes) await refuseStale(dir, hosts);
     const store = async (): Promise<void> => {
       if (isReadOnly || signal.aborted) return;
       if (supersedes) await supersedeHostDirCopies(dir);
       const next = await readPlan();
-      const keys = next?.admins?.map(({ key }) => key);
-      if (next !== undefined && keys !== undefined)
-        await withLock(dir, { signal }, () => storeCopy(session, next, keys));
+      if (next?.admins !== undefined) await withLock(dir, { signal }, () => storeCopy(session, next));
     };
     // The command itself reports damaged files.
     const before = await digestOfDir(dir).catch(() => undefined);
-    const result = await run().catch(async (error: unknown) => {
+    const exitCode = await run().catch(async (error: unknown) => {
       await storesAfterFailure(error, dir, before)
         .then((stores) => (stores ? store() : undefined))
         .catch(({ message }: Error) => report.say(`warning: the copy of DIR was not stored: ${message}`));
       throw error;
     });
+    // A command that only listed the pending changes must not share them.
+    if (exitCode === exitCodes.pending && before === (await digestOfDir(dir))) return exitCode;
     await store().catch((cause: Error) => {
       throw new WizardError(
         'files-refused',
@@ -198,7 +204,7 @@ export async function withSharedDir<Result>(
         },
       );
     });
-    return result;
+    return exitCode;
   };
   return hosts === undefined || isReadOnly ? change() : hosts.withLease(`${author()} (quorate ${commandName})`, change);
 }
