@@ -17,13 +17,15 @@ An argument may look like a subcommand, as \`key\` does in \`del key a\`, or \`l
 | --- | --- |
 | \`--dir DIR\` | folder of the cluster. Default: \`QUORATE_DIR\`, else \`./quorate\` |
 | \`--plain\` | asks line by line and redraws nothing, for screen readers; \`QUORATE_PLAIN=1\` does the same |
+| \`--verbose\` | prints messages as they happen, with internal steps, serial numbers and each verified claim |
 | \`--debug\` | prints every remote command and request, without secrets |
 | \`--no-color\` | no colours; \`NO_COLOR\` does the same |
 | \`--ca-passphrase-fd N\` | reads the [passphrase](#passphrases) of the CA key from this file descriptor |
 | \`--json\` | the result as JSON, where a command lists or reports something |
-| \`--yes\` | asks nothing; every command takes it |
+| \`-y, --yes\` | asks nothing; every command takes it |
 
-Results go to stdout, messages to stderr.
+Results go to stdout, messages to stderr. At a terminal, reports such as \`status\` summarize what is fine, and omit columns that do not fit. With \`--verbose\`, or in a pipe, they are complete.
+Scripts should read \`--json\`, stdout and the exit code. Of stderr, only the lines with a code, a passphrase or an invitation's command are stable.
 
 | exit code | meaning |
 | --- | --- |
@@ -66,46 +68,37 @@ export const sections: readonly Section[] = [
 ];
 
 const notes: Readonly<Record<string, string>> = {
-  init: 'Runs if no command is named. Shows the plan before anything is written, and starts members that run on this machine: [wizard](wizard.md).',
-  plan: 'Prints a diff of each file, and how users and roles of the running cluster differ from the plan.',
-  apply:
-    'Never replaces a key. If it is interrupted, run it again. Files that the plan no longer needs are moved to `DIR/retired/`: [plan file](plan-file.md).',
-  up: 'Waits until the members are healthy. Ctrl-C stops those that it started. Exits with 1 if a member that you have named is unavailable.',
+  init: 'Runs if no command is named. See [the wizard](wizard.md).',
+  plan: 'See [what is compared](apply.md#what-is-compared).',
+  apply: 'Never replaces a key. See [how the plan is applied](apply.md).',
+  up: 'Exits with 1 if a member that you have named is unavailable.',
   adopt: 'See [take over a running etcd](../how-to/adopting.md).',
-  doctor: 'Works for both engines, and for clusters that Quorate did not set up: [doctor](../how-to/doctor.md).',
+  doctor: 'See [find problems with doctor](../how-to/doctor.md).',
   bootstrap:
     'Applies users and roles first and enables auth last. Then it reads everything back, and checks that two requests without permission are rejected.',
   serve: 'Also reads a configuration file in the format of etcd (`--config-file`).',
   invite: 'See [invite a user](../guide/people.md#invite-a-user).',
-  kubeadm:
-    'Safe to repeat. Without `controlPlane` in the plan, run it again after each renewal. Prints what to do next: [Kubernetes](../how-to/kubernetes.md).',
+  kubeadm: 'Safe to repeat. See [Kubernetes](../how-to/kubernetes.md).',
   program:
     'See [what hosts need](../guide/servers.md#what-hosts-need). The archive installs each version in its own folder below `/opt/quorate`, and `quorate` is a symbolic link to one of them. To downgrade, run the printed `ln` command with the older version.',
-  'cert issue': 'The request (`--csr`) may come from any tool, in PEM or DER.',
-  'cert export': 'Formats and their files: [certificates](../how-to/certificates.md#export-a-certificate).',
+  'cert issue': 'See [issue a certificate](../how-to/certificates.md#issue-a-certificate).',
+  'cert export': 'See [the formats and their files](../how-to/certificates.md#export-a-certificate).',
   'cert revoke':
-    'Running members of the included store refuse the certificate within a second. If it was interrupted, run it again. What else it ends: [end access](../how-to/revoking.md).',
-  'cert renew':
-    'Without names it renews what is due, so it can run from cron: [renewal](../how-to/renewal.md#renew-certificates).',
-  'cert rotate-ca':
-    'Each stage is verified on the running members before the next one begins: [CA rotation](../how-to/ca-rotation.md).',
-  'cert verify': 'What it checks: [certificates](../how-to/certificates.md#check-certificates).',
-  'user add':
-    'Adds the user to the plan and the store, and writes a certificate and a client kit: [client kits](../how-to/kits.md).',
-  'user remove':
-    'Revokes the certificates, deletes the store user, lists leases on keys that the user could write, and moves the kit to `DIR/retired/`: [users](../guide/people.md).',
+    'Running members of the included store refuse the certificate within a second. See [end access](../how-to/revoking.md).',
+  'cert renew': 'See [renew certificates](../how-to/renewal.md#renew-certificates).',
+  'cert rotate-ca': 'See [rotate the CA](../how-to/ca-rotation.md).',
+  'cert verify': 'See [what it checks](../how-to/certificates.md#check-certificates).',
+  'user add': 'See [client kits](../how-to/kits.md).',
+  'user remove': 'See [revoke a user](../how-to/revoking.md#revoke-a-user).',
   'user kit': 'Checks TLS, the user name in the store, and a permitted and a forbidden request.',
-  'user request':
-    'Writes NAME.key, which stays on that machine, and NAME.csr, which goes to the administrator of the cluster.',
-  'user approve': 'The kit in `DIR/users/NAME/` has no key: the user has it.',
-  'member add': 'Works for both engines: [members](../how-to/members.md).',
-  'access plan': 'Works on any etcd from 3.4 on: [access as code](../how-to/access.md).',
+  'user request': 'See [add a user from a CSR](../how-to/kits.md#add-a-user-from-a-csr).',
+  'member add': 'See [members](../how-to/members.md).',
+  'access plan': 'See [access as code](../how-to/access.md).',
   'kv get':
     "Works on any etcd v3 endpoint. Without `--endpoints` it takes the settings of `etcdctl` from the environment (`ETCDCTL_*`, as a client kit's `NAME.env` sets them), and without those the cluster in DIR. With `--json`, a key or value that is not UTF-8 is in `keyBase64` or `valueBase64`.",
   'kv watch':
     'Reconnects to another member if its member stops. To continue later without a gap, pass the revision after the last change with `--rev`.',
-  'snapshot save':
-    "The file has the format of etcd's own tools, and each engine restores the other's. It is written atomically: [backup and restore](../guide/backup.md).",
+  'snapshot save': 'The file is written atomically. See [back up and restore](../guide/backup.md).',
 };
 
 export const noteOn = (command: string): string | undefined => notes[command];

@@ -1,5 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type CliCommand, connectionOptions, jsonOption, type ParsedCommand } from '../../../../wizard/cli/command.js';
+import {
+  type CliCommand,
+  connectionOptions,
+  expiryOptions,
+  jsonOption,
+  newRoleOptions,
+  type ParsedCommand,
+  releaseOptions,
+} from '../../../../wizard/cli/command.js';
 import { introduction, noteOn, sections } from './reference-notes.js';
 
 // docs/reference/commands.md from the catalogue: what --help says, and what is worth a note.
@@ -10,7 +18,7 @@ export function commandReference(commands: readonly CliCommand[]): string {
     const members = commands.filter(({ name }) => has(name));
     return [`## ${title}`, ...members.map(entry)].join('\n\n');
   });
-  return `${[introduction, connectionSection(), contents(commands), ...parts].join('\n\n')}\n`;
+  return `${[introduction, ...optionGroups.map(groupSection), contents(commands), ...parts].join('\n\n')}\n`;
 }
 
 /** A line for each section, with links to its commands. */
@@ -33,25 +41,48 @@ function entry(command: CliCommand): string {
 
 type Row = readonly [flags: string, description: string];
 
-/** Options that many commands have, and that the page describes once. */
+/** Options that several commands have in common, and that get a section of their own. */
+interface OptionGroup {
+  readonly title: string;
+  readonly text: string;
+  readonly rows: readonly Row[];
+}
+
+const optionGroups: readonly OptionGroup[] = [
+  {
+    title: 'connection options',
+    text: 'Commands with these options work on any etcd v3 cluster, without a plan.',
+    rows: Object.entries(connectionOptions),
+  },
+  {
+    title: 'release options',
+    text: 'These [choose what is installed on hosts](hosts.md#choose-the-release).',
+    rows: Object.entries(releaseOptions),
+  },
+  {
+    title: 'access options',
+    text: 'These give a new user [a role of their own](../how-to/users.md#a-users-own-roles), and an end date.',
+    rows: Object.entries({ ...newRoleOptions, ...expiryOptions }),
+  },
+];
+
+/** The options that the page describes once, and how a command's entry refers to them. */
 const sharedOptions = [
-  { rows: Object.entries(connectionOptions), name: 'the [connection options](#connection-options)' },
+  ...optionGroups.map(({ title, rows }) => ({ rows, name: `the [${title}](#${title.replaceAll(' ', '-')})` })),
   { rows: Object.entries(jsonOption), name: '`--json`' },
 ];
 
 const includesRow = (rows: readonly Row[], row: Row): boolean => rows.some((each) => isDeepStrictEqual(each, row));
 
-function connectionSection(): string {
-  const text = 'Commands with these options work on any etcd v3 cluster, without a plan.';
-  return ['### Connection options', text, table(Object.entries(connectionOptions))].join('\n\n');
-}
+const groupSection = ({ title, text, rows }: OptionGroup): string =>
+  [`### ${capitalised(title)}`, text, table(rows)].join('\n\n');
 
 function describeOptions({ arguments: operands, options }: ParsedCommand): readonly string[] {
   const all: readonly Row[] = Object.entries({ ...operands, ...options });
   const shared = sharedOptions.filter(({ rows }) => rows.every((row) => includesRow(all, row)));
   const own = all.filter((row) => !shared.some(({ rows }) => includesRow(rows, row)));
   const parts = own.length > 0 ? [table(own)] : [];
-  if (shared.length > 0) parts.push(`Accepts ${shared.map(({ name }) => name).join(' and ')}.`);
+  if (shared.length > 0) parts.push(`Accepts ${new Intl.ListFormat('en-GB').format(shared.map(({ name }) => name))}.`);
   return parts;
 }
 
