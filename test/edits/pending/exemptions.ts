@@ -1,4 +1,4 @@
-// The documented ways in which a pending edit may change a command's result. See docs/guide/changes.md.
+// The documented ways in which a pending edit may change a command's result. See docs/reference/apply.md.
 
 import { type Case, isValid, titleOf } from './cases.js';
 

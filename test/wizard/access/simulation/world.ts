@@ -1,4 +1,4 @@
-// One simulated cluster, and the checks of invariants 3, 4, 10 and 11 against the model.
+// One simulated cluster, and the checks of the invariants in docs/reference/guarantees.md against the model.
 
 import assert from 'node:assert';
 import type { AccessFilter } from '../../../../wizard/access/desired/filter.js';
@@ -88,7 +88,7 @@ export class World implements Surroundings {
         if (source !== 'plan') this.model.users.get(name)?.optional.add(role);
   }
 
-  /** Invariant 10, for each request to the store. */
+  /** Checks least access, for each request to the store. */
   checkStep(step: AccessStep, filter: AccessFilter, party: Party): void {
     if (!('user' in step)) return;
     const { model } = this;
@@ -111,7 +111,7 @@ export class World implements Surroundings {
   }
 
   /**
-   * Invariants 3 and 4: the store has the granted roles, and no others.
+   * Checks permanent revocation and continuous access: the store has the granted roles, and no others.
    * @param isEnforced - whether end dates were just enforced
    */
   checkStore(isEnforced: boolean): void {
@@ -150,7 +150,8 @@ export class World implements Surroundings {
   }
 
   /**
-   * Invariant 11. It reads through a copy of DIR, because a report that synchronizes would hide what the others miss.
+   * Checks that reports are true. It reads through a copy of DIR, because a report that synchronizes would hide what
+   * the others miss.
    */
   checkReport(): void {
     const { model, store, portal } = this;
