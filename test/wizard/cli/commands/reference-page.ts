@@ -16,24 +16,26 @@ import { introduction, noteOn, sections } from './reference-notes.js';
 export function commandReference(commands: readonly CliCommand[]): string {
   const parts = sections.map(({ title, has }) => {
     const members = commands.filter(({ name }) => has(name));
-    return [`## ${title}`, ...members.map(entry)].join('\n\n');
+    return [`## ${title}`, ...members.map((command) => entry(command, members))].join('\n\n');
   });
   return `${[introduction, ...optionGroups.map(groupSection), contents(commands), ...parts].join('\n\n')}\n`;
 }
+
+const linkTo = (name: string): string => `[${name}](#quorate-${name.replaceAll(' ', '-')})`;
 
 /** A line for each section, with links to its commands. */
 function contents(commands: readonly CliCommand[]): string {
   const lines = sections.map(({ title, has }) => {
     const names = commands.map(({ name }) => name).filter(has);
-    return `| ${title} | ${names.map((name) => `[${name}](#quorate-${name.replaceAll(' ', '-')})`).join(', ')} |`;
+    return `| ${title} | ${names.map(linkTo).join(', ')} |`;
   });
   return ['## All commands', '', '| for | commands |', '| --- | --- |', ...lines].join('\n');
 }
 
-function entry(command: CliCommand): string {
+function entry(command: CliCommand, section: readonly CliCommand[]): string {
   const note = noteOn(command.name);
   const parts = [`### quorate ${command.name}`, `${capitalised(command.summary)}.`];
-  if (command.kind !== 'passed') parts.push(...describeOptions(command));
+  if (command.kind !== 'passed') parts.push(...describeArguments(command, section));
   parts.push(examples(command));
   if (note !== undefined) parts.push(note);
   return parts.join('\n\n');
@@ -77,8 +79,21 @@ const includesRow = (rows: readonly Row[], row: Row): boolean => rows.some((each
 const groupSection = ({ title, text, rows }: OptionGroup): string =>
   [`### ${capitalised(title)}`, text, table(rows)].join('\n\n');
 
-function describeOptions({ arguments: operands, options }: ParsedCommand): readonly string[] {
-  const all: readonly Row[] = Object.entries({ ...operands, ...options });
+const rowsOf = ({ arguments: operands, options }: ParsedCommand): readonly Row[] =>
+  Object.entries({ ...operands, ...options });
+
+/** Up to this many rows, repeating a table is easier to read than a link to it. */
+const maxRepeatedRows = 3;
+
+/** Refers to an earlier command of the section if that has the same long table. */
+function describeArguments(command: ParsedCommand, section: readonly CliCommand[]): readonly string[] {
+  const rows = rowsOf(command);
+  const first = section.find((each) => each.kind !== 'passed' && isDeepStrictEqual(rowsOf(each), rows));
+  if (first === undefined || first === command || rows.length <= maxRepeatedRows) return describeRows(rows);
+  return [`Takes the same arguments and options as ${linkTo(first.name)}.`];
+}
+
+function describeRows(all: readonly Row[]): readonly string[] {
   const shared = sharedOptions.filter(({ rows }) => rows.every((row) => includesRow(all, row)));
   const own = all.filter((row) => !shared.some(({ rows }) => includesRow(rows, row)));
   const parts = own.length > 0 ? [table(own)] : [];
