@@ -6,7 +6,7 @@ import { type Member, type Plan, peerUrl } from '../plan/plan.js';
 import { memberSchema } from '../plan/schema.js';
 import { StateSection } from './state.js';
 
-/** After that, their addresses probably belong to other machines. */
+/** How long an abandoned host is watched. After that, its address probably belongs to another machine. */
 const watchedDays = 30;
 
 const section = new StateSection(
@@ -25,7 +25,10 @@ async function readRecords({ members }: Plan, dir: string, now: Date) {
 export const readAbandonedHosts = async (plan: Plan, dir: string, now: Date): Promise<readonly Member[]> =>
   (await readRecords(plan, dir, now)).map(({ member }) => member);
 
-/** The peer certificates that these hosts need to learn of their removal. */
+/**
+ * Returns the serials of the abandoned hosts' peer certificates. They stay valid, so that a host that returns can
+ * connect and learn of its removal.
+ */
 export const readSparedSerials = async (plan: Plan, dir: string, now: Date): Promise<readonly string[]> =>
   (await readRecords(plan, dir, now)).flatMap(({ sparedSerials = [] }) => sparedSerials);
 

@@ -3,7 +3,10 @@ import { pathExists } from '#pki';
 import { rootUserAndRole } from '../plan/plan.js';
 import { adoptedFolder, kitFiles, pkiFolder } from './layout.js';
 
-/** Relative to DIR. A cluster that asks for no client certificate may have been adopted without one. */
+/**
+ * The TLS files with which commands connect, relative to DIR. There is no certificate or key if an adopted cluster asks
+ * for none.
+ */
 export interface AdminFiles {
   readonly ca: string;
   readonly certificate?: string;
@@ -19,10 +22,7 @@ export const adoptedFiles = {
 
 const kit = kitFiles(rootUserAndRole);
 
-/**
- * The files that commands connect with: root's client kit, or until there is one, those that the cluster was adopted
- * with.
- */
+/** Returns root's client kit. Until that kit exists, returns the files that were passed to `quorate adopt`. */
 export async function adminFiles(dir: string): Promise<AdminFiles> {
   const has = (path: string): Promise<boolean> => pathExists(join(dir, path));
   if (await has(kit.certificate)) return kit;
@@ -32,7 +32,7 @@ export async function adminFiles(dir: string): Promise<AdminFiles> {
 
 export const usesAdoptedFiles = async (dir: string): Promise<boolean> => (await adminFiles(dir)) !== kit;
 
-/** False before the first `quorate apply`. */
+/** Whether DIR has files to connect with. A new cluster has none before its first `quorate apply`. */
 export async function hasAdminFiles(dir: string): Promise<boolean> {
   const { ca, certificate = ca } = await adminFiles(dir);
   return pathExists(join(dir, certificate));

@@ -1,4 +1,4 @@
-// The CA of an adopted cluster. With any other CA in DIR, commands and backups could no longer connect.
+// Keeps any other CA out of an adopted cluster's DIR. With the wrong CA, commands and backups could no longer connect.
 
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ async function readFirstPresent(dir: string, files: readonly string[]) {
 }
 
 /**
- * Call before a CA is imported.
+ * Refuses to import a CA that the adopted cluster does not trust. Does nothing if the cluster was not adopted.
  * @throws {@link WizardError} `authority-differs`
  */
 export async function requireAdoptedCa(dir: string, chain: readonly [Certificate, ...Certificate[]]): Promise<void> {
@@ -37,9 +37,9 @@ export async function requireAdoptedCa(dir: string, chain: readonly [Certificate
 }
 
 /**
- * Does nothing if DIR has no CA certificate.
- * @param pem - the CA certificates of a live cluster
- * @param where - names them in the message
+ * Refuses a live cluster that has another CA than DIR. Does nothing if DIR has no CA certificate.
+ * @param pem - The live cluster's CA certificates.
+ * @param where - Their source, for the error message.
  * @throws {@link WizardError} `authority-differs`
  */
 export async function requireSameCa(dir: string, pem: Buffer, where: string): Promise<void> {
@@ -52,7 +52,10 @@ export async function requireSameCa(dir: string, pem: Buffer, where: string): Pr
   });
 }
 
-/** Call it when the CA is replaced: its certificates, known or not, are no longer accepted. */
+/**
+ * Deletes what DIR knows about the adopted CA. Call it once a rotation has replaced that CA, because none of its
+ * certificates is accepted any more.
+ */
 export async function forgetAdoptedCa(dir: string): Promise<void> {
   await rm(join(dir, adoptedFolder), { recursive: true, force: true });
   await recordAdoptedUsers(dir, undefined);

@@ -14,7 +14,7 @@ export const adoptedHeader = '# Written by quorate adopt';
 const clientSchema = z.object({
   name: z.string(),
   file: z.string(),
-  /** The file of its key, if that was given. */
+  /** The file with the client's private key, if it was given. */
   key: z.string().exactOptional(),
   usedForAdoption: z.boolean().exactOptional(),
 });
@@ -28,7 +28,9 @@ const members = new StateSection('adoptedMembers', z.array(z.string()));
 const userSchema = z.object({
   name: z.string(),
   isRemoved: z.boolean(),
-  /** At the removal, etcd ignored the names in certificates, so the user need never have had one. */
+  /**
+   * Set if etcd ignored the names in certificates when the user was removed. The user may never have had a certificate.
+   */
   hadOnlyPassword: z.boolean().exactOptional(),
 });
 
@@ -38,8 +40,8 @@ export type AdoptedUser = z.infer<typeof userSchema>;
 const users = new StateSection('adoptedUsers', z.array(userSchema));
 
 /**
- * Their certificates may be anywhere.
- * @param names - undefined once the adopted CA is no longer trusted
+ * Records the users that the store had at the adoption. They may have certificates that Quorate has never seen.
+ * @param names - Undefined deletes the record, once the adopted CA is no longer trusted.
  */
 export const recordAdoptedUsers = (dir: string, names: readonly string[] | undefined): Promise<void> =>
   users.write(
@@ -55,7 +57,10 @@ export const currentAdoptedUsers = async (dir: string): Promise<readonly string[
 export const removedAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
   (await readAdoptedUsers(dir)).flatMap(({ name, isRemoved }) => (isRemoved ? name : []));
 
-/** Also takes later users who leave a certificate from before the adoption. */
+/**
+ * Marks adopted users as removed. Also pass a user who was added later, if a certificate from before the adoption has
+ * their name.
+ */
 export async function recordRemovalOfAdoptedUsers(
   dir: string,
   names: readonly string[],
@@ -71,11 +76,13 @@ export const recordClients = (dir: string, found: readonly KnownClient[]): Promi
 
 export const recordedClients = async (dir: string): Promise<readonly KnownClient[]> => (await clients.read(dir)) ?? [];
 
-/** @param names - undefined once the adopted cluster is gone */
+/**
+ * Records the members that Quorate has not taken over. Pass undefined once the adopted cluster is gone.
+ * @param names - undefined once the adopted cluster is gone
+ */
 export const recordAdoptedMembers = (dir: string, names: readonly string[] | undefined): Promise<void> =>
   members.write(dir, names && [...names]);
 
-/** Call when a member was removed from the plan. */
 export const forgetAdoptedMember = (dir: string, name: string): Promise<void> =>
   members.update(dir, (names) => names?.filter((each) => each !== name));
 

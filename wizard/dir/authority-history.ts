@@ -47,7 +47,7 @@ export async function readCrlSummary(path: string): Promise<CrlSummary> {
 }
 
 /**
- * The signing CA first. Needs no keys, which may be offline or deleted.
+ * Lists the CAs that DIR has or had, the signing CA first. It reads no keys, which may be offline or deleted.
  * @throws {@link PkiError} if a certificate can't be read
  */
 export async function knownAuthorities(dir: string): Promise<readonly KnownAuthority[]> {
@@ -79,7 +79,7 @@ export async function revokedSerials(dir: string, known: readonly KnownAuthority
   return serials;
 }
 
-/** The serials of a list that DIR has not revoked. */
+/** Returns the serials that are on another revocation list, such as a host's, but that DIR has not revoked. */
 export async function serialsNotRevokedInDir(
   dir: string,
   known: readonly KnownAuthority[],

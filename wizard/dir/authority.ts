@@ -8,7 +8,7 @@ import { listCaFolders } from './rotation-stage.js';
 
 /** Supplies the passphrase of the CA key. */
 export interface PassphraseSource {
-  /** Calls `use`, with the passphrase if it needs one. At a terminal there are three tries. */
+  /** Calls `use`, with the passphrase if the key needs one. At a terminal, the user has three tries. */
   open<T>(use: (passphrase?: string) => Promise<T>): Promise<T>;
   /** The passphrase for a new key; undefined stores it unencrypted. */
   forNew(): Promise<string | undefined>;
@@ -21,7 +21,7 @@ export const noPassphrases: PassphraseSource = { open: (use) => use(), forNew: a
 export interface AuthorityContext {
   /** DIR, absolute. */
   readonly dir: string;
-  /** Without it no passphrase is asked for. */
+  /** If it is absent, no passphrase is asked for. */
   readonly passphrases?: PassphraseSource | undefined;
 }
 

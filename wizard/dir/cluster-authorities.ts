@@ -1,5 +1,5 @@
-// The CAs under which this cluster's data has been served. They tell its backups from those of a cluster with the same
-// name.
+// The CAs that this cluster has had. A backup records its CA, so these distinguish this cluster's backups from those of
+// another cluster with the same name.
 
 import { hash, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
@@ -10,7 +10,10 @@ import { StateSection } from './state.js';
 export const authorityKeyId = (certificate: string | Buffer): string =>
   hash('sha256', new X509Certificate(certificate).publicKey.export({ type: 'spki', format: 'der' })).slice(0, 32);
 
-/** DIR/retired is not enough: users delete it, and other administrators' copies of DIR lack it. */
+/**
+ * The key IDs of former CAs. DIR/retired is not enough: users delete it, and other administrators' copies of DIR lack
+ * it.
+ */
 const section = new StateSection('formerAuthorities', z.array(z.string()));
 
 /** The key IDs of the signing CAs that DIR has or had. A root does not count, because clusters may share one. */
@@ -21,13 +24,16 @@ export async function readClusterAuthorities(dir: string): Promise<ReadonlySet<s
 }
 
 /**
- * Call it before a CA leaves DIR.
- * @param inherited - the CAs of a cluster whose data this one continues
+ * Saves the key IDs of DIR's CAs. Call it before a CA leaves DIR.
+ * @param inherited - The key IDs of another cluster's CAs, if this cluster continues with its data.
  */
 export async function recordClusterAuthorities(dir: string, inherited: readonly string[] = []): Promise<void> {
   await section.write(dir, [...new Set([...(await readClusterAuthorities(dir)), ...inherited])]);
 }
 
-/** Backups of earlier releases, and of clusters without upkeep on the hosts, name no CA. */
+/**
+ * Whether a backup names a CA that this cluster never had. Backups of earlier releases, and of clusters without upkeep
+ * on the hosts, name no CA, and don't count as foreign.
+ */
 export const isForeignAuthority = (own: ReadonlySet<string>, keyId: string | undefined): boolean =>
   keyId !== undefined && !own.has(keyId);

@@ -9,8 +9,9 @@ const hasLedger = (dir: string, folder: string): Promise<boolean> =>
   pathExists(join(dir, folder, authorityFiles.ledger));
 
 /**
- * The `keyIdOf` of each compromised key. It includes retired CAs, because a rotation keeps the keys.
- * @param skipDamaged - for ending access, which a damaged ledger of a retired CA must not prevent
+ * Returns the `keyIdOf` of each compromised key. It also reads the ledgers of retired CAs, because users keep their
+ * keys in a rotation.
+ * @param skipDamaged - Ignores damaged ledgers. Commands that end access set it, so that a retired CA can't stop them.
  * @throws {@link PkiError} `ledger-damaged`, or a file error
  */
 export async function readCompromisedKeys(dir: string, { skipDamaged = false } = {}): Promise<ReadonlySet<string>> {
@@ -36,7 +37,8 @@ async function readLedgerKeys(folder: string): Promise<ReadonlySet<string>> {
 }
 
 /**
- * `apply` learns from these lists which certificates it must not renew.
+ * Checks that the trusted CAs' revocation lists can be read. `apply` learns from them which certificates it must not
+ * renew.
  * @throws {@link PkiError} `list-unreadable`, or a file error
  */
 export async function requireReadableCrls(dir: string): Promise<void> {
@@ -51,7 +53,8 @@ export async function requireReadableCrls(dir: string): Promise<void> {
 }
 
 /**
- * The CA calls this before it signs. Commands also call it before their first change, which needs no CA key.
+ * Checks that all ledgers and revocation lists can be read. The CA calls this before it signs. It needs no CA key, so
+ * commands also call it before their first change.
  * @returns the compromised keys
  * @throws {@link PkiError} if a ledger or a revocation list can't be read
  */

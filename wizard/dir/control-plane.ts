@@ -17,7 +17,9 @@ import type { Plan } from '../plan/plan.js';
 import { kitFiles, kubeadmFolder } from './layout.js';
 import { StateSection } from './state.js';
 
-/** Where the files go on the hosts. kubeadm puts none of its own there when the store is external. */
+/**
+ * The folder for the API server's files on the hosts. With an external store, kubeadm puts no files of its own there.
+ */
 export const controlPlaneFolder = ({ controlPlane }: Plan): string =>
   controlPlane?.folder ?? '/etc/kubernetes/pki/etcd';
 
@@ -34,7 +36,7 @@ const copySchema = z.object({
   notAfter: z.iso.datetime(),
   /** The fingerprints of the trusted CAs. */
   trusts: z.array(z.string()),
-  /** Where it was uploaded to. Earlier releases did not record that. */
+  /** The folder on the host. Earlier releases did not record it. */
   folder: z.string().optional(),
 });
 
@@ -43,7 +45,7 @@ export type ControlPlaneCopy = z.infer<typeof copySchema>;
 /** A placeholder host name for copies that the administrator makes manually. */
 export const manualCopyHost = '*';
 
-/** By host. */
+/** The copy that each control plane host has, by host name. */
 export const controlPlaneCopies = new StateSection('controlPlane', z.record(z.string(), copySchema));
 
 /** What DIR/kubeadm contains; undefined if it has no readable certificate. */
@@ -90,8 +92,8 @@ export async function updateKubeadmFiles(dir: string): Promise<void> {
 }
 
 /**
- * The copies that are in use, as far as DIR knows. A host of the plan that has got none yet has the one that was copied
- * by hand.
+ * Returns the copy that each control plane host uses, as far as DIR knows. A host without an upload is assumed to have
+ * the copy that the administrator made manually.
  */
 export async function controlPlaneCopiesInUse(
   plan: Plan,

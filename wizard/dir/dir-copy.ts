@@ -48,7 +48,7 @@ async function readSigningKey(dir: string): Promise<KeyObject | undefined> {
   return pem === undefined ? undefined : createPrivateKey(pem);
 }
 
-/** Undefined until DIR has signed a copy. */
+/** Returns undefined until DIR has signed its first copy, which creates the key. */
 export async function signingKeyFingerprint(dir: string): Promise<string | undefined> {
   const key = await readSigningKey(dir);
   return key && fingerprintOf({ publicKey: spkiOf(key).toString('base64') });
@@ -81,7 +81,11 @@ export function signDirCopy(
   ]);
 }
 
-/** @returns undefined unless it is signed by the key that it contains. The caller must check that key's fingerprint */
+/**
+ * Parses a copy's header, and returns undefined unless the header is signed by the key that it contains. The caller
+ * must check that key's fingerprint.
+ * @returns undefined unless it is signed by the key that it contains. The caller must check that key's fingerprint
+ */
 export function parseDirCopyHeader(start: Buffer): DirCopyHeader | undefined {
   const [line = '', signature = ''] = start.toString('utf8', 0, maxHeaderBytes).split('\n');
   const header = parseJson(headerSchema, line);
@@ -94,20 +98,23 @@ export function parseDirCopyHeader(start: Buffer): DirCopyHeader | undefined {
   }
 }
 
-/** Undefined for a file that is missing, or is not a copy. */
+/** Returns undefined if the file is missing, or is not a copy of DIR. */
 export async function readDirCopyHeader(path: string): Promise<DirCopyHeader | undefined> {
   const file = await open(path).catch(() => undefined);
   const read = await file?.read(Buffer.alloc(maxHeaderBytes)).finally(() => file.close());
   return read && parseDirCopyHeader(read.buffer.subarray(0, read.bytesRead));
 }
 
-/** Undefined unless the ciphertext matches the digest in the signed header. */
+/** Returns a copy's age file, or undefined if that does not match the digest in the signed header. */
 export function ciphertextOf(copy: Buffer, { sha256 }: DirCopyHeader): Buffer | undefined {
   const ciphertext = copy.subarray(copy.indexOf('\n', copy.indexOf('\n') + 1) + 1);
   return hash('sha256', ciphertext) === sha256 ? ciphertext : undefined;
 }
 
-/** Its name in off-site storage. Diverged copies with the same number must not overwrite each other. */
+/**
+ * A copy's name in off-site storage. It includes the ID, so that diverged copies with the same sequence number don't
+ * overwrite each other.
+ */
 export const dirCopyFileName = (cluster: string, { sequence, id }: DirCopyHeader): string =>
   `${cluster}-${String(sequence).padStart(6, '0')}${/-[0-9a-f]+$/.exec(id ?? '')?.[0] ?? ''}.copy`;
 

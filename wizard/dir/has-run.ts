@@ -1,4 +1,5 @@
-// Quorate does not start the members of a files-only cluster, so only this record tells an outage from a new cluster.
+// Records that a files-only cluster has run. Quorate does not start its members, so nothing else distinguishes an
+// outage from a cluster that is not installed yet.
 
 import * as z from 'zod';
 import { isFilesOnly, type Plan } from '../plan/plan.js';
@@ -8,7 +9,7 @@ const section = new StateSection('hasRun', z.boolean());
 
 export const isRunRecorded = async (dir: string): Promise<boolean> => (await section.read(dir)) === true;
 
-/** Call it when the store has got its users. */
+/** Call it once the plan's users have been written to the store. */
 export async function recordRun(plan: Plan, dir: string): Promise<void> {
   if (isFilesOnly(plan)) await section.write(dir, true);
 }
@@ -17,6 +18,6 @@ export const forgetRun = (dir: string): Promise<void> => section.write(dir, unde
 
 /**
  * Records that a command saw the store run with auth. The included store needs no `bootstrap`, so this may be the only
- * record. A DIR that can't be written stays usable for commands that only report.
+ * record. Errors are ignored, so that commands that only report still work in a read-only DIR.
  */
 export const recordSighting = (plan: Plan, dir: string): Promise<void> => recordRun(plan, dir).catch(() => undefined);

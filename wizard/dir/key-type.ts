@@ -15,8 +15,9 @@ import { kitFiles, pkiFolder } from './layout.js';
 const readIfPossible = (path: string): Promise<Certificate | undefined> => readCertificate(path).catch(() => undefined);
 
 /**
- * The key type of a DIR whose plan names none, so that a new default changes nothing in it: that of its CA. Another
- * tool's CA says nothing about the keys below it, so there it is that of root's kit.
+ * Returns the key type to use if the plan names none. It is the type of DIR's CA, so that a new default changes no
+ * existing cluster. Another tool's CA says nothing about the keys below it, so in that case it is the type of root's
+ * kit.
  */
 export async function readDirKeyType(dir: string): Promise<KeyType> {
   const authority = await readIfPossible(join(dir, pkiFolder, authorityFiles.certificate));

@@ -7,7 +7,7 @@ import { StateSection } from './state.js';
 const lateRejectionSchema = z.object({
   user: z.string(),
   member: z.string(),
-  /** When the member was first seen to reject the user's revoked certificates. Until then, when they expire. */
+  /** When the member was first seen to reject the user's revoked certificates. Until that happens, their expiry. */
   acceptsUntil: z.string(),
 });
 
@@ -32,7 +32,10 @@ export const isStillAccepted = ({ acceptsUntil }: LateRejection, now: Date): boo
 
 const keyOf = ({ user, member }: LateRejection | RejectionTest): string => `${member} ${user}`;
 
-/** Keeps one entry for each user and member. A member that rejects a certificate at the first test gets none. */
+/**
+ * Adds test results to the entries, keeping one entry for each user and member. A member that rejects a certificate at
+ * the first test gets no entry.
+ */
 export function withRejectionTests(
   present: readonly LateRejection[],
   tests: readonly RejectionTest[],

@@ -7,7 +7,9 @@ export const planFile = 'quorate.yaml';
 export const stateFile = 'state.json';
 export const pkiFolder = 'pki';
 
-/** Exist only while the CA is replaced. Which of them exists tells the stage: wizard/dir/rotation-stage.ts. */
+/**
+ * The following folders exist only during a CA rotation. rotation-stage.ts derives the stage from which of them exist.
+ */
 export const nextPkiFolder = 'pki-next';
 export const oldPkiFolder = 'pki-old';
 /** The new CA of a rotation that was restarted with `--new-keys`. It is dropped together with the old one. */
@@ -44,11 +46,14 @@ export const restoredFolder = 'restored';
 /** Exists once the hosts' data is being replaced: from then on, every deploy has to finish that. */
 export const replacingDataMarker = join(restoredFolder, '.replacing');
 
-/** The part of a member's tree that holds its certificates, keys and settings; the same path on the member's host. */
+/**
+ * The folder with a member's certificates, keys and settings, relative to the member's tree in DIR and to `/` on its
+ * host.
+ */
 const memberEtc = 'etc/quorate';
 
 export const membersFolder = 'members';
-/** With `cluster.filesOnly`: how to install the members' trees. */
+/** The installation guide that is generated with `cluster.filesOnly`. */
 export const installGuideFile = join(membersFolder, 'README.md');
 export const kitsFolder = 'users';
 export const memberTree = (member: string): string => join(membersFolder, member);
@@ -59,7 +64,7 @@ export const kitFolder = (user: string): string => join(kitsFolder, user);
 /** Certificates created by `cert issue`, by profile. */
 export const issuedFolder = (profile: string): string => join('issued', profile);
 
-/** The revocation list that a running member reads. In DER, which every etcd reads. */
+/** The revocation list that a running member reads. It is in DER, because every version of etcd reads that format. */
 export const crlFileName = 'ca.crl.der';
 
 /** Enough for a million entries. */
@@ -82,7 +87,10 @@ export const portalFiles = {
   signInSecret: 'sign-in.secret',
 } as const;
 
-/** The portal's copy of a `caFile` in the plan. It does not end in .crt: changing it is a setting, not a renewal. */
+/**
+ * The name of the portal's copy of a `caFile` in the plan. It does not end in .crt, so that a change counts as a
+ * setting and not as a renewal.
+ */
 export const providerCaFile = (original: string): string => `provider-${hash('sha256', original).slice(0, 8)}.pem`;
 
 /** File names in a member's folder. */

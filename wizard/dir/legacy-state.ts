@@ -26,7 +26,10 @@ const sectionOfFile: Readonly<Record<string, string>> = {
 /** run/NAME.member, which becomes an entry of `localMembers`. */
 const memberSuffix = '.member';
 
-/** @returns paths relative to DIR */
+/**
+ * Returns the paths of the legacy files that exist, relative to DIR.
+ * @returns paths relative to DIR
+ */
 export async function findLegacyFiles(dir: string): Promise<readonly string[]> {
   const [top, run] = await Promise.all([listFolder(dir), listFolder(join(dir, runFolder))]).catch((error: unknown) =>
     rethrowWithOwnerHint(dir, error),
@@ -50,7 +53,7 @@ async function readJson(path: string): Promise<unknown> {
 }
 
 /**
- * Adds the files' contents to `sections`, which take precedence.
+ * Returns `sections` with the contents of the legacy files added. A section that exists already is kept.
  * @throws {@link WizardError} `files-refused`
  */
 export async function importLegacyFiles(

@@ -26,15 +26,14 @@ type Holder = ProcessIdentity & { readonly command?: string };
 
 /** The exclusive lock on DIR. */
 export interface Lock {
-  /** The process whose interrupted run this one continues. */
+  /** The dead process whose lock was taken over, if any. Its work may be unfinished. */
   readonly interrupted: ProcessIdentity | undefined;
   release(): Promise<void>;
 }
 
 interface LockOptions {
-  /** Shown to commands that wait: `user add`. */
+  /** The holder's command, such as `user add`. Other commands show it while they wait. */
   readonly command?: string;
-  /** Stops waiting. */
   readonly signal?: AbortSignal;
   /** How long to wait for other processes; by default 10 s. */
   readonly timeoutMs?: number;
@@ -56,8 +55,8 @@ async function taken(path: string, content: string): Promise<boolean> {
 }
 
 /**
- * Removes the lock of a dead process. Since `stale` was read, another process may have removed it and taken the lock;
- * its lock is then put back.
+ * Removes the lock file of a dead process, whose content was `stale`. Another process may have taken the lock since
+ * that was read; its file is then put back.
  */
 async function clear(path: string, stale: string): Promise<void> {
   const aside = `${path}.${process.pid}`;
@@ -90,9 +89,8 @@ async function untilReleased(dir: string, path: string, content: string, deadlin
 }
 
 /**
- * Locks DIR for this process; waits for another one. The lock of a dead process is taken over. Within an operation that
- * holds the lock this succeeds at once.
- *
+ * Locks DIR, and waits if another process holds the lock. The lock of a dead process is taken over. Within an operation
+ * that already holds the lock, this succeeds at once.
  * @throws {@link WizardError} `busy`
  */
 export async function takeLock(dir: string, options: LockOptions = {}): Promise<Lock> {
@@ -108,7 +106,7 @@ export async function takeLock(dir: string, options: LockOptions = {}): Promise<
 }
 
 /**
- * Runs one update of state.json.
+ * Runs `update` under the lock of state.json, which is separate from DIR's lock.
  * @throws {@link WizardError} `busy`
  */
 export const withStateLock = (dir: string, update: () => Promise<void>): Promise<void> =>

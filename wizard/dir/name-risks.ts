@@ -1,5 +1,5 @@
-// A certificate signs in as the user of its name. So a removed user's name is held until their certificates are
-// rejected.
+// A certificate signs in as whichever user has its common name. A removed user's name therefore can't be reused until
+// all members reject that user's certificates.
 
 import { join } from 'node:path';
 import { pathExists, stateOf } from '#pki';
@@ -11,9 +11,9 @@ import { readUnconfirmedRevocations, type UnconfirmedRevocation } from './unconf
 /** Why a certificate with this name may still be accepted. */
 export interface NameRisk {
   readonly name: string;
-  /** The user is from before the adoption, and their certificate was not found, or not revoked. */
+  /** The user existed before the adoption, and their certificate was not found or is not revoked. */
   readonly hasUnknownCertificate: boolean;
-  /** The revocations that all members have to enforce. */
+  /** The revocations of this name that some member has not been seen to enforce. */
   readonly unconfirmed: readonly UnconfirmedRevocation[];
 }
 
@@ -29,7 +29,10 @@ async function mayHaveValidCertificate(dir: string, user: AdoptedUser, now: Date
   });
 }
 
-/** Of many certificates that were revoked at once, only some are recorded as unconfirmed. They stand for the others. */
+/**
+ * Returns each name's unconfirmed revocations. If many certificates are revoked at once, only a sample is recorded. A
+ * name without a record of its own therefore gets the record that has the same revocation time.
+ */
 async function unconfirmedByName(
   dir: string,
   names: readonly string[],
@@ -52,8 +55,8 @@ async function unconfirmedByName(
 }
 
 /**
- * Commands and the portal both decide by this.
- * @returns nothing for the names that are safe to use
+ * Returns a risk for each name that is not safe to give to a new user. Commands and the portal both use this rule.
+ * @returns No entry for a name that is safe.
  */
 export async function findNameRisks(dir: string, names: readonly string[], now: Date): Promise<readonly NameRisk[]> {
   if (names.length === 0) return [];

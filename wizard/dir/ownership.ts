@@ -27,7 +27,7 @@ async function ownerOf(path: string, top = path): Promise<Owner> {
   }
 }
 
-/** The owner of DIR when root works in the folder of another user. Call before DIR is created. */
+/** Returns DIR's owner if this process is root and DIR belongs to another user. Call it before DIR is created. */
 export async function foreignOwner(dir: string): Promise<Owner | undefined> {
   if (process.geteuid?.() !== root) return undefined;
   const owner = await ownerOf(dir);
@@ -52,8 +52,8 @@ export async function withDirOwnership<Result>(dir: string, work: () => Promise<
 const usedFolders = ['.', pkiFolder, runFolder, kitFolder('root')];
 
 /**
- * The advice for a user whose DIR has files of another user, such as root's from an earlier version; undefined when it
- * has none.
+ * Returns a hint if the caller's DIR contains another user's files, such as those that an earlier version left for
+ * root.
  */
 export async function ownerHint(dir: string): Promise<string | undefined> {
   const me = process.geteuid?.();
@@ -81,8 +81,8 @@ export async function rethrowWithOwnerHint(dir: string, error: unknown): Promise
 }
 
 /**
- * Resolves names relative to the open folder and follows no links, so that the owner can't redirect root to system
- * files.
+ * Gives root's files in a folder to `owner`. It resolves names relative to the open folder and follows no links, so
+ * that the owner can't redirect root to system files.
  */
 async function giveFolder(owner: Owner, path: string): Promise<void> {
   const folder = await open(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
@@ -92,7 +92,7 @@ async function giveFolder(owner: Owner, path: string): Promise<void> {
     for (const entry of await readdir(here, { withFileTypes: true })) {
       const inside = join(here, entry.name);
       const giving = entry.isDirectory() ? giveFolder(owner, inside) : giveFile(owner, inside);
-      // Running members delete files; some file systems have no owners.
+      // Ignore failures: running members delete files, and some file systems have no owners.
       await giving.catch(() => {});
     }
   } finally {

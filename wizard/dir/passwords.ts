@@ -21,7 +21,7 @@ export function validatePassword(password: string): Finding | undefined {
 export const generatePassword = (): string => randomBytes(18).toString('base64url');
 
 export async function readPassword(path: string): Promise<string | undefined> {
-  // Most users have none, and creating an error for each is slow.
+  // Check first, because most users have no password file, and creating an error for each is slow.
   if (!(await pathExists(path))) return undefined;
   return (await readTextIfPresent(path))?.replace(/\r?\n$/, '');
 }

@@ -20,8 +20,8 @@ import {
 const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.pid`);
 
 /**
- * Exists until the pid is recorded. If the command is killed before that, the process is found by the path of its
- * certificate.
+ * A marker that exists while a member is started, until its pid is recorded. If the command is killed in between, the
+ * process is found by the path of its certificate.
  */
 const startingPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.starting`);
 
@@ -42,7 +42,7 @@ function parse(text: string): ProcessIdentity | undefined {
   return { pid: Number(pid), host, started, ...(machine === '' ? {} : { machine }) };
 }
 
-/** Undefined when there is no pid file, or none that can be parsed. */
+/** Returns the member's process, or undefined if its pid file is missing or can't be parsed. */
 async function recorded(dir: string, name: string): Promise<ProcessIdentity | undefined> {
   const text = await readTextIfPresent(pidPath(dir, name));
   if (await pathExists(startingPath(dir, name))) {
@@ -80,9 +80,8 @@ export async function uncleanExitReason(
 }
 
 /**
- * The pids of members that run, to start or stop them.
- * @throws {@link WizardError} `busy` naming all that were started on another machine, which a shared or copied DIR may
- * record
+ * Returns the pids of the named members that are running, for a command that starts or stops them.
+ * @throws {@link WizardError} `busy` if any was started on another machine, as a shared or copied DIR may record.
  */
 export async function requireLocalPids(dir: string, names: readonly string[]): Promise<ReadonlyMap<string, number>> {
   const pids = new Map<string, number>();
@@ -113,13 +112,13 @@ export const requireLocalPid = async (dir: string, name: string): Promise<number
 export const recordStarting = (dir: string, name: string): Promise<void> =>
   replaceFile(startingPath(dir, name), '', privateMode);
 
-/** @param logFrom - how long its log was before, in bytes */
+/** @param logFrom - The size of the member's log before this start, in bytes. */
 export async function recordPid(dir: string, name: string, pid: number, logFrom: number): Promise<void> {
   await replaceFile(pidPath(dir, name), pidText(processIdentity(pid), logFrom), privateMode);
   await rm(startingPath(dir, name), { force: true });
 }
 
-/** Undefined for a member that an earlier version started. */
+/** Returns the offset at which the member's latest start began to log. Earlier versions did not record it. */
 export async function readLogStartOffset(dir: string, name: string): Promise<number | undefined> {
   const line = (await readTextIfPresent(pidPath(dir, name)))?.split('\n')[3];
   return line === undefined || line === '' ? undefined : Number(line);
@@ -129,7 +128,7 @@ export async function removePidFiles(dir: string, name: string): Promise<void> {
   for (const path of [pidPath(dir, name), startingPath(dir, name)]) await rm(path, { force: true });
 }
 
-/** The members that have a pid file, whatever the plan says by now. */
+/** Lists the members that have a pid file, including those that the plan no longer has. */
 export async function membersWithPidFiles(dir: string): Promise<readonly string[]> {
   const files = await listFolder(join(dir, runFolder)).catch((error) => rethrowWithOwnerHint(dir, error));
   return [...new Set(files.flatMap((file) => /^(.*)\.(?:pid|starting)$/.exec(file)?.[1] ?? []))].sort();

@@ -29,14 +29,18 @@ export interface PlanDraft {
   readonly text: string | undefined;
 }
 
-/** @throws {@link WizardError} `plan-refused` */
+/**
+ * Parses DIR's plan. A command that does not apply the plan may skip some mistakes, depending on its `planView`.
+ * @throws {@link WizardError} `plan-refused`
+ */
 export async function parseDirPlan({ dir, planView }: PlanReader, text: string): Promise<UsablePlan> {
   const path = join(dir, planFile);
   const keyType = await readDirKeyType(dir);
   try {
     return parsePlanText(text, path, keyType);
   } catch (error) {
-    // The first command that writes files also writes the members' settings.
+    // Skip no mistake in a plan that was never applied: any command that writes files would then write the members'
+    // settings too.
     const isApplied = (await pathExists(join(dir, membersFolder))) || (await isAdopted(dir));
     if (planView === 'edited' || !isApplied) throw error;
     const { skipMistakes } = await import('../plan/skip-mistakes.js');
@@ -45,18 +49,19 @@ export async function parseDirPlan({ dir, planView }: PlanReader, text: string):
 }
 
 /**
+ * Applies an edit to the text of DIR's plan, and checks the result. Writes nothing.
  * @throws {@link WizardError} `answer-refused`, `plan-refused`
  * @throws {@link PkiError} for file system errors
  */
 export async function draftPlan(reader: PlanReader, edit: PlanEdit, explain?: Explain): Promise<PlanDraft> {
   const original = (await readTextIfPresent(join(reader.dir, planFile))) ?? '';
   const { plan: before, skipped } = await parseDirPlan(reader, original);
-  // An entry that was left out would keep what the edit revokes.
+  // The edit can't see a user or role that was skipped as a mistake, so that entry would keep what the edit revokes.
   if (edit !== noEdit && skipped?.sections.includes('access')) throw skipped.error;
   const text = edit(original, before);
   if (text === original) return { before, plan: before, text: undefined };
   try {
-    // An edit must not add the first mistake.
+    // If the plan had no mistake before the edit, tolerate none after it.
     const planView = skipped ? reader.planView : 'edited';
     return { before, text, plan: (await parseDirPlan({ dir: reader.dir, planView }, text)).plan };
   } catch (error) {

@@ -1,4 +1,5 @@
-// Commands write the plan with `changePlan`. An import rule lists the other modules that may use this one.
+// The one function that writes the plan file. Commands call it through `changePlan`, and an import rule lists the few
+// other modules that may use it.
 
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,8 +12,9 @@ import { draftPlan, type PlanEdit } from './plan-store.js';
 import type { PlanView } from './session.js';
 
 /**
- * Changes the plan file under DIR's lock, and returns the new plan. Adds no mistake to it.
- * @throws {@link WizardError} `busy`, and like `draftPlan`
+ * Changes the plan file under DIR's lock, and returns the new plan. An edit that would make a valid plan invalid is
+ * refused.
+ * @throws {@link WizardError} `busy`, or an error of `draftPlan`.
  */
 export function editPlan(dir: string, edit: PlanEdit, planView?: PlanView): Promise<Plan> {
   return withLock(dir, {}, async () => {

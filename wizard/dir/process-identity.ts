@@ -9,9 +9,9 @@ export interface ProcessIdentity {
   readonly pid: number;
   /** The name of its host when it was recorded. */
   readonly host: string;
-  /** `BOOT:TICK` of its start, or on macOS the time; empty if it is unknown. */
+  /** When the process started: `BOOT_ID:TICK` on Linux, and a time on macOS. Empty if it is unknown. */
   readonly started: string;
-  /** Stays the same when the host is renamed; absent where it is unknown, and in records of earlier versions. */
+  /** Identifies the machine, even after it is renamed. Absent if it is unknown, and in records of earlier versions. */
   readonly machine?: string;
 }
 
@@ -93,7 +93,7 @@ export function startTimeOf(pid: number): Date | undefined {
   return new Date(Date.now() - 1000 * (Number(seconds) - Number(tick) / ticksPerSecond));
 }
 
-/** Whether it was started on this machine, which may have been renamed since. */
+/** Whether the process was started on this machine, which may have been renamed since. */
 export const isOnThisMachine = ({ pid, host, started, machine }: ProcessIdentity): boolean =>
   host === hostname() ||
   (machine !== undefined && machine === ownMachine()) ||
@@ -122,7 +122,7 @@ export function mayBeAlive(identity: ProcessIdentity): boolean {
   const now = statOf(pid);
   // A zombie accepts signals as if it were alive; a container without an init never reaps it.
   const isZombie = now?.state === 'Z' || now?.state === 'X';
-  // That is the state of the main thread. Ports and locks are released only when the last thread exits.
+  // The state is only that of the main thread. Ports and locks are released when the last thread exits.
   if (isZombie && (now.threads ?? 1) <= 1) return false;
   return started === '' || now === undefined || started === now.started;
 }

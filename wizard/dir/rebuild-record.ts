@@ -1,5 +1,5 @@
-// Version 0.2.0 took members out of the plan during a recovery, and kept them in this record. A recovery puts them
-// back.
+// During a recovery, version 0.2.0 moved members from the plan into this record. If it was interrupted, the next
+// recovery puts them back.
 
 import * as z from 'zod';
 import type { Plan } from '../plan/plan.js';

@@ -1,4 +1,5 @@
-// When DIR has started a cluster from a snapshot. This explains why a later backup can have a lower revision.
+// The times at which this cluster was restored from a snapshot. They explain why a later backup can have a lower
+// revision.
 
 import * as z from 'zod';
 import { StateSection } from './state.js';
@@ -8,7 +9,7 @@ const maxRestores = 100;
 const restoreSchema = z.object({
   /** In ms since 1970. */
   at: z.int(),
-  /** Of the restored cluster, in hexadecimal. A restore at the same addresses can keep the ID. */
+  /** The restored cluster's ID, in hexadecimal. A restore at the same addresses can keep the ID. */
   clusterId: z.string(),
 });
 
@@ -16,7 +17,7 @@ export type PastRestore = z.infer<typeof restoreSchema>;
 
 const section = new StateSection('restoreHistory', z.array(restoreSchema));
 
-/** The oldest first. */
+/** Returns the restores, the oldest first. */
 export const readRestoreHistory = async (dir: string): Promise<readonly PastRestore[]> =>
   (await section.read(dir)) ?? [];
 

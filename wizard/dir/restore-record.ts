@@ -4,7 +4,8 @@ import { pathExists } from '#pki';
 import { restoredFolder } from './layout.js';
 import { StateSection } from './state.js';
 
-// What later commands need to know about data that was restored, or taken from a member that lagged.
+// What later commands need to know after the store's data was rolled back, by a restore or by a recovery from a member
+// that lagged.
 
 const shape = z.object({
   /** The highest revision at which a restored cluster has started. */
@@ -27,8 +28,8 @@ export const writeRestoreRecord = (dir: string, record: RestoreRecord | undefine
   section.write(dir, record);
 
 /**
- * Whether members run on restored data whose access was not reconciled yet. Data that awaits `deploy --restore` does
- * not count.
+ * Whether members run on restored data to which the plan's users and roles have not been applied yet. Data that awaits
+ * `deploy --restore` does not count.
  */
 export const hasRestoredAccess = async (dir: string): Promise<boolean> =>
   (await readRestoreRecord(dir))?.accessPending === true && !(await pathExists(join(dir, restoredFolder)));
@@ -36,7 +37,7 @@ export const hasRestoredAccess = async (dir: string): Promise<boolean> =>
 export const recordAccessReconciled = (dir: string): Promise<void> =>
   section.update(dir, (record) => record && { ...record, accessPending: false });
 
-/** Before the cluster continues from a member that may lack the last changes. */
+/** Call it before a recovery continues from a member that may lack the last changes. */
 export const recordRollback = (dir: string, revisionPending: boolean): Promise<void> =>
   section.update(dir, (record) => ({ revision: record?.revision ?? 0, accessPending: true, revisionPending }));
 

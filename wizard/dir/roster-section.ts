@@ -1,4 +1,4 @@
-// The current and former users of DIR, as state.json has them.
+// The section of state.json that lists the cluster's current and removed users.
 
 import * as z from 'zod';
 import { StateSection } from './state.js';

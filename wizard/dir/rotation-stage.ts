@@ -59,7 +59,7 @@ export async function finishCaSwap(dir: string): Promise<void> {
 
 /** Makes the next CA the signing one. Needs DIR's lock. */
 export async function promoteNextCa(dir: string): Promise<void> {
-  // Left if a cancellation was interrupted, and the rotation resumed instead.
+  // This marker remains if a cancellation was interrupted, and the rotation was then resumed.
   await rm(join(dir, nextPkiFolder, 'cancelled' satisfies Marker), { force: true });
   await moveWithinDir(dir, pkiFolder, (await isThere(dir, oldPkiFolder)) ? interimPkiFolder : oldPkiFolder);
   await moveWithinDir(dir, nextPkiFolder, pkiFolder);
@@ -107,8 +107,9 @@ export async function readTrustBundle(dir: string): Promise<string> {
 }
 
 /**
- * The CAs that a cluster was adopted with, unless `trusted` has them, in PEM. Clients need them too: its members'
- * certificates may be of another CA, or lack their chain. Members must not trust them for clients.
+ * Returns the CAs that the cluster was adopted with and that `trusted` lacks, in PEM. Clients need them, because the
+ * members' certificates may be from another CA, or lack their chain. Members must not accept client certificates of
+ * these CAs.
  */
 export async function readAdoptedServerCas(dir: string, trusted: string): Promise<string> {
   const path = join(dir, adoptedFiles.ca);
@@ -117,7 +118,10 @@ export async function readAdoptedServerCas(dir: string, trusted: string): Promis
   return pemOf((await readCertificates(path)).filter((ca) => !own.some((each) => haveSameKey(each, ca))));
 }
 
-/** The path of a file with all trusted CAs. During a rotation, and in some adopted DIRs, only client files have one. */
+/**
+ * Returns the path of a file with all CAs that a client has to trust. That is usually `pki/ca.crt`. During a rotation,
+ * and in some adopted DIRs, only the administrator's CA file has them all.
+ */
 export async function trustBundlePath(dir: string): Promise<string> {
   const own = join(dir, pkiFolder, authorityFiles.certificate);
   const client = join(dir, (await adminFiles(dir)).ca);
@@ -153,13 +157,14 @@ export const rotationReplacesKeys = async (dir: string): Promise<boolean> =>
   (await firstMarked(dir, 'leaked')) !== undefined;
 
 /**
- * The folder of the CA that signs the certificates of members. Clients that have not received the new CA can only
- * verify the old one. A rotation begun by an earlier release has no marker: its members already use the new CA.
+ * The folder of the CA that signs the members' certificates. During a rotation that is the old CA, because clients
+ * without a new kit can verify no other. A rotation that an earlier release began has no marker, and its members
+ * already use the new CA.
  */
 export const serverCaFolder = async (dir: string): Promise<string> =>
   (await firstMarked(dir, 'signs-servers')) ?? pkiFolder;
 
-/** From now on, the CA in `pki` signs the certificates of members. Needs DIR's lock. */
+/** Makes the CA in `pki` sign the members' certificates from now on. Needs DIR's lock. */
 export async function clearServerCaMarkers(dir: string): Promise<void> {
   for (const folder of await listCaFolders(dir)) {
     await rm(join(dir, folder, 'signs-servers' satisfies Marker), { force: true });

@@ -8,25 +8,25 @@ export interface Reporter {
   /** Shows a progress message until the next call. */
   readonly progress: (text: string) => void;
   endProgress(): void;
-  /** Something that was achieved. */
+  /** Reports a completed step. */
   done(text: string): void;
-  /** An internal step, a serial number or the like, which the command line prints only with `--verbose`. */
+  /** Reports an internal step, a serial number or the like. The command line prints it only with `--verbose`. */
   detail(text: string): void;
   warn(text: string): void;
-  /** Something that the command has not achieved, although it continues. */
+  /** Reports a failure after which the command continues. */
   fail(text: string): void;
   hint(text: string): void;
-  /** These skip a text that was reported before. */
+  /** `sayOnce` and `warnOnce` skip a text that was reported before. */
   sayOnce(text: string): void;
   warnOnce(text: string): void;
 }
 
 /**
- * How a command sees edits of the members that are not applied yet.
- * - `in-effect`: not at all
- * - `tolerant`: not at all, and it works despite a mistake under `access`, `portal` or `upkeep`
- * - `compared`: it reports them, and works despite a mistaken setting
- * - `edited`: it applies them
+ * How a command treats pending edits of the plan's members.
+ * - `in-effect`: it ignores them.
+ * - `tolerant`: it ignores them, and also works despite a mistake under `access`, `portal` or `upkeep`.
+ * - `compared`: it reports them, and works despite an invalid setting.
+ * - `edited`: it applies them.
  */
 export type PlanView = 'in-effect' | 'tolerant' | 'compared' | 'edited';
 
@@ -86,7 +86,7 @@ export const withSay = (report: Reporter, say: Reporter['say']): Reporter => ({
   warnOnce: (text) => report.warnOnce(text),
 });
 
-/** For retries and downloads, which know nothing of a session. */
+/** Adapts a session to the options of retries and downloads, which don't depend on `Session`. */
 export const waitOptions = ({ signal, report }: Pick<Session, 'signal' | 'report'>) => ({
   signal,
   progress: report.progress,

@@ -3,7 +3,10 @@ import { dirname, join } from 'node:path';
 import { ensureFolder, pathExists } from '#pki';
 import { retiredPath } from './layout.js';
 
-/** A command that is repeated may retire the same path twice in one second. */
+/**
+ * Returns an unused path in DIR/retired. The time alone is not enough: a repeated command may retire the same path
+ * twice in one second.
+ */
 export async function freeRetiredPath(dir: string, path: string, now: Date): Promise<string> {
   const first = retiredPath(path, now);
   let free = first;
@@ -12,7 +15,7 @@ export async function freeRetiredPath(dir: string, path: string, now: Date): Pro
 }
 
 /**
- * Moves a file or folder of DIR to DIR/retired. It may contain keys, which are never deleted.
+ * Moves a file or folder to DIR/retired. It is not deleted, because it may contain keys.
  * @param path - relative to DIR
  * @returns its new path, relative to DIR; undefined if it did not exist
  */

@@ -5,7 +5,10 @@ import { join } from 'node:path';
 import { ensureFolder, listSubfolders, pathExists } from '#pki';
 import { replacingDataMarker, restoredFolder, runFolder } from './layout.js';
 
-/** From now on, members with old data and members with restored data must not be started together. */
+/**
+ * Records that the members' data is being replaced. From then on, members with old and with restored data must not be
+ * started together.
+ */
 export const markReplacingData = (dir: string): Promise<void> => writeFile(join(dir, replacingDataMarker), '');
 
 export const isReplacingData = (dir: string): Promise<boolean> => pathExists(join(dir, replacingDataMarker));
@@ -20,13 +23,13 @@ export async function deleteRestoredData(dir: string): Promise<void> {
   await rm(used, { recursive: true });
 }
 
-/** Copies the data of any member: all have the same keys. */
+/** Copies one member's restored data to `folder`. Any member will do, because all have the same keys. */
 export async function copyStagedData(dir: string, folder: string): Promise<void> {
   const [member = ''] = (await listSubfolders(join(dir, restoredFolder))).filter((name) => !name.startsWith('.'));
   await cp(join(dir, restoredFolder, member), folder, { recursive: true });
 }
 
-/** Replaces the staged data with what `create` writes into a folder. An unfinished restore stays unfinished. */
+/** Replaces DIR/restored with what `create` writes into a new folder. The marker of an unfinished restore is kept. */
 export async function stageData<Result>(dir: string, create: (folder: string) => Promise<Result>): Promise<Result> {
   const next = join(dir, runFolder, 'staging');
   await rm(next, { recursive: true, force: true });

@@ -40,7 +40,10 @@ async function readSaved(dir: string): Promise<Sections> {
   return document;
 }
 
-/** The lock file serializes processes; this keeps updates of one process from polling it. */
+/**
+ * The lock file serializes processes. This queue serializes the updates within one process, so that they don't poll
+ * that file.
+ */
 const oneAtATime = pLimit(1);
 
 /** Changes the state atomically. It does not need the lock of DIR, which `quorate upkeep` does not hold. */
@@ -70,14 +73,18 @@ export class StateSection<Value> {
     this.#schema = schema;
   }
 
-  /** Writes nothing, even if DIR has not been migrated. */
+  /** Returns the section's value, also from a legacy file. Never writes, so it does not migrate that file. */
   async read(dir: string): Promise<Value | undefined> {
-    // In this order: a concurrent migration writes state.json before it deletes the other files.
+    // Read the legacy files first, because a concurrent migration writes state.json before it deletes them.
     const imported = await importLegacyFiles(dir, await findLegacyFiles(dir), {});
     return this.#parse(dir, { ...imported, ...(await readSaved(dir)) });
   }
 
-  /** @param change - is pure, and returns undefined to delete the section. Nothing is written if it changes nothing. */
+  /**
+   * Changes the section atomically. Nothing is written if the value stays the same.
+   * @param change - Returns the new value, or undefined to delete the section. It must be pure, because it may be
+   *   called twice.
+   */
   async update(dir: string, change: (value: Value | undefined) => Value | undefined): Promise<void> {
     const before = await this.read(dir);
     if (isDeepStrictEqual(before, change(before))) return;

@@ -1,5 +1,5 @@
-// The revocations that some member has not been seen to enforce. Each has a certificate with which to try it, so that
-// `status` needs no CA key.
+// The revocations that some member has not been seen to enforce. Each is stored with a test certificate, so that
+// `status` can test it again without the CA key.
 
 import * as z from 'zod';
 import { StateSection } from './state.js';
@@ -12,7 +12,10 @@ const revocationSchema = z.object({
   /** A certificate with the same serial number and no user, and its key, in PEM. */
   cert: z.string(),
   key: z.string(),
-  /** Whether a member has ever accepted it, or some have only failed to respond. Absent until it is tried. */
+  /**
+   * The result of the tests: `accepted` if any member has ever accepted the certificate, and `unanswered` if some have
+   * only failed to respond. Absent before the first test.
+   */
   probe: z.enum(['accepted', 'unanswered']).optional(),
 });
 
@@ -20,7 +23,7 @@ export type UnconfirmedRevocation = z.infer<typeof revocationSchema>;
 
 const section = new StateSection('unconfirmedRevocations', z.array(revocationSchema));
 
-/** The latest first, without those whose certificates have expired. */
+/** Returns the revocations whose certificates have not expired, the latest first. */
 export async function readUnconfirmedRevocations(dir: string, now: Date): Promise<readonly UnconfirmedRevocation[]> {
   return ((await section.read(dir)) ?? []).filter(({ notAfter }) => Date.parse(notAfter) > now.getTime());
 }

@@ -4,9 +4,9 @@ import { runsUnattended } from '../plan/validity.js';
 import { isInFuture } from '../util/clock-skew.js';
 import { StateSection } from './state.js';
 
-// The result of each task's last run.
+// The section of state.json with the last result of each task of `quorate upkeep`.
 
-/** In the order in which they run: a backup is saved before anything changes. */
+/** The tasks in the order in which they run, so that a backup is saved before anything changes. */
 export const upkeepTaskNames = [
   'backups',
   'certificates',
@@ -18,7 +18,7 @@ export const upkeepTaskNames = [
 ] as const;
 export type UpkeepTaskName = (typeof upkeepTaskNames)[number];
 
-/** A DIR without a cluster has only a CA. */
+/** The tasks that apply to a plan. Without a cluster, only the CA needs upkeep. */
 export const upkeepTasksOf = (plan: Plan): readonly UpkeepTaskName[] =>
   hasCluster(plan) ? upkeepTaskNames : ['certificates', 'revocations'];
 
@@ -29,7 +29,7 @@ const resultSchema = z.object({
   errors: z.array(z.string()),
   /** What needs attention, but does not fail the task. Absent if there is nothing. */
   warnings: z.array(z.string()).exactOptional(),
-  /** Every run so far was at a terminal, so none is evidence of a scheduler. */
+  /** Set while every run has been at a terminal. Such runs are no evidence that upkeep is scheduled. */
   manualOnly: z.literal(true).exactOptional(),
   /** When the current series of failures began. */
   failingSince: time.exactOptional(),
@@ -42,7 +42,6 @@ export type UpkeepResults = Readonly<Partial<Record<UpkeepTaskName, UpkeepResult
 
 const section = new StateSection<UpkeepResults>('upkeep', z.partialRecord(z.enum(upkeepTaskNames), resultSchema));
 
-/** Empty before the first run. */
 export const readUpkeepResults = async (dir: string): Promise<UpkeepResults> => (await section.read(dir)) ?? {};
 
 export const writeUpkeepResults = (dir: string, results: UpkeepResults): Promise<void> => section.write(dir, results);
@@ -56,13 +55,16 @@ export async function mergeUpkeepResults(source: string, target: string): Promis
     await writeUpkeepResults(target, { ...results, ...Object.fromEntries(later.map((name) => [name, own[name]])) });
 }
 
-/** For a cluster without a timer, whose tasks would otherwise be reported as late. */
+/** Deletes the results. Without a timer, the tasks would otherwise be reported as late. */
 export const clearUpkeepResults = (dir: string): Promise<void> => section.write(dir, undefined);
 
-/** For a scheduler that calls every hour: false if every task has succeeded in a scheduled run within the interval. */
+/**
+ * Decides `upkeep --if-due`, which a scheduler calls every hour. Returns false if every task has succeeded in a
+ * scheduled run within the backup interval.
+ */
 export async function isUpkeepDue(plan: Plan, dir: string, now: Date): Promise<boolean> {
   const results = await readUpkeepResults(dir);
-  // Half an hour less, or each run would be an hour later than the one before.
+  // Subtract half an hour, or each run would start an hour later than the previous one.
   const dueMs = (backupSettings(plan).everyHours - 0.5) * 3_600_000;
   const isDue = (result: UpkeepResult | undefined): boolean =>
     result === undefined ||
@@ -73,7 +75,8 @@ export async function isUpkeepDue(plan: Plan, dir: string, now: Date): Promise<b
 }
 
 /**
- * Tasks that have failed more than once in a row or were not run for twice the usual time; none before the first run.
+ * Describes the tasks that have failed more than once in a row, or have not run for two intervals. Returns none before
+ * the first run.
  */
 export async function overdueTasks(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {
   const everyMs = backupSettings(plan).everyHours * 3_600_000;
@@ -82,7 +85,7 @@ export async function overdueTasks(plan: Plan, dir: string, now: Date): Promise<
     if (manualOnly === true && runsUnattended(plan)) return [];
     if (isInFuture(Date.parse(ranAt), now)) return [`${name}: last run ${ranAt}, which is in the future`];
     if (ago(ranAt) > 2 * everyMs) return [`${name}: last run ${ranAt}`];
-    // Less than a whole interval, because the timer's delay varies.
+    // Half an interval is enough to show a second failure, and allows for the timer's varying delay.
     const isLate =
       failingSince !== undefined && (ago(failingSince) > everyMs / 2 || isInFuture(Date.parse(failingSince), now));
     return isLate ? [`${name}: failing since ${failingSince}: ${errors.join('; ')}`] : [];
