@@ -32,7 +32,10 @@ const hints: readonly (readonly [path: RegExp, hint: string])[] = [
   [/^cluster\.pod\.securityContext\.capabilities\.drop$/, 'remove it: all that the member does not need are dropped'],
 ];
 
-/** @param group - the field's parent, without list positions: `members.systemd` */
+/**
+ * Returns a hint for a field that the plan does not have, if the field is a common guess.
+ * @param group - The field's parent, without list positions, such as `members.systemd`.
+ */
 export function absentFieldHint(group: string, field: string): string | undefined {
   const section = unitSections.find((each) => directiveNames[each].includes(field));
   if (section !== undefined && group.endsWith('.systemd')) return `it belongs in ${group}.${section}`;

@@ -14,7 +14,7 @@ import { rolePresets } from './presets.js';
 
 export const authorityChecks: readonly PlanCheck[] = [lifetimes, rootName, sharedRoot, tokenKeys, kubernetesGroup];
 
-/** Also applied to the files of `access apply`. */
+/** The checks of users and roles. They apply to plans, and to the files of `access apply`. */
 export const accessChecks: readonly PlanCheck[] = [
   ({ roles }) => checkDuplicateNames(roles, false),
   literalCharacters,
@@ -25,7 +25,7 @@ export const accessChecks: readonly PlanCheck[] = [
   expiringRoles,
 ];
 
-/** Applied only to plans, whose users have certificates. */
+/** The checks of users that apply only to plans, because their users get certificates. */
 export const userChecks: readonly PlanCheck[] = [
   lookAlikeUsers,
   usersNamedAsMembers,
@@ -37,11 +37,12 @@ export const userChecks: readonly PlanCheck[] = [
 ];
 
 /**
- * Limits the role names listed, and the unknown names that get a suggestion, which needs a comparison with every role.
+ * The most role names that a hint lists. It also limits how many unknown names get a suggestion, because each needs a
+ * comparison with every role.
  */
 const maxRoles = 20;
 
-/** The roles of users, and those that the portal gives. */
+/** Every list of roles in the plan: each user's, and those that the portal grants. */
 const givenRoles = ({ users, portalRoles }: PlanParts): PlanParts['portalRoles'] => [
   ...users.map(({ path, value }) => ({ path: [...path, 'roles'], value: value.roles })),
   ...portalRoles,
@@ -159,7 +160,7 @@ function usersNamedAsMembers({ users, members }: PlanParts): PlanFinding[] {
     );
 }
 
-/** Refuses `key` for root, because quorate signs in with that key, and together with keyType. */
+/** Checks the users whose keys are not in DIR. Root can't be one of them, and some fields have no effect for them. */
 function keysElsewhere({ users }: PlanParts): PlanFinding[] {
   return users
     .filter(({ value }) => value.key !== undefined)

@@ -9,12 +9,12 @@ export type ApplicationName = (typeof applicationNames)[number];
 export interface Application {
   readonly title: string;
   readonly user: string;
-  /** It uses the JSON gateway, which takes a password and a certificate without a common name. */
+  /** Set if the application uses the JSON gateway, which takes a password and a certificate without a common name. */
   readonly usesGateway?: true;
-  /** The name of its settings in the kit, and the configuration that they belong in. */
+  /** `file` is the name of the settings in the kit, and `target` the configuration that they belong in. */
   readonly file: string;
   readonly target: string;
-  /** The account that usually runs it. */
+  /** The system account that usually runs the application. */
   readonly account: string;
   readonly note?: string;
 }
@@ -66,7 +66,7 @@ export const applications: Readonly<Record<ApplicationName, Application>> = {
   },
 };
 
-/** For use in a sentence. */
+/** The application's name as it is written within a sentence. */
 export const programName = (name: ApplicationName): string =>
   name === 'http' ? 'your HTTP client' : applications[name].title;
 
@@ -82,7 +82,10 @@ export const applicationUsersOf = ({ access }: Plan): readonly ApplicationUser[]
 export const isGatewayUser = (user: User): user is ApplicationUser =>
   hasApplication(user) && applications[user.application].usesGateway === true;
 
-/** The first application that has a user. In plans of 0.5.0 and earlier, only the user's name shows it. */
+/**
+ * Returns the first application that has a user in the plan. Plans of 0.5.0 and earlier have no `application` field, so
+ * the user's name decides there.
+ */
 export const applicationOf = ({ access }: Plan): ApplicationName | undefined =>
   access.users.find(hasApplication)?.application ??
   knownApplications.find((name) => {

@@ -85,7 +85,7 @@ export function withMember(text: string, member: NewMember): string {
 
 export const withoutMember = (text: string, name: string): string => withoutEntry(text, members, name);
 
-/** Keeps the member's place in the list. */
+/** Replaces a member's entry in place. Fields that describe the old host are dropped. */
 export function withReplacedMember(text: string, { name, addresses = [], ...fields }: NewMember): string {
   const old = entriesAt(text, members).find((entry) => valueAt(entry, 'name') === name);
   const settings = valueAt(old, 'host') === fields.host ? undefined : (fields.settings ?? valueAt(old, 'settings'));

@@ -18,7 +18,7 @@ export interface FieldEdit {
   readonly appends?: true;
 }
 
-/** Converts only what prints the same again, so that UMask=0077 stays text. */
+/** Converts text to a number only if that prints the same again, so that `UMask=0077` stays text. */
 function parseScalar(text: string): string | number | boolean {
   if (text === 'true' || text === 'false') return text === 'true';
   return Number.isFinite(Number(text)) && String(Number(text)) === text ? Number(text) : text;
@@ -31,7 +31,7 @@ function parseFlowYaml(text: string): unknown {
   return value;
 }
 
-/** The field's type decides, so that a name such as 2024 needs no quotes. */
+/** Parses a value according to the field's type, so that a name such as 2024 needs no quotes. */
 function parseValue(text: string, schema: FieldSchema): unknown {
   if (text === 'null') return null;
   if (schema.type === 'string') return text;
@@ -55,7 +55,10 @@ export function parseAssignment(text: string): FieldEdit {
 
 const assignmentSeparator = new RegExp(`,(?=(?:${Object.keys(planSchema.shape).join('|')})[.[][^=,\\s]*=)`);
 
-/** As in Helm, commas separate assignments. Values contain commas too, so a section of the plan has to follow. */
+/**
+ * Splits at commas, as Helm does. Values can contain commas too, so a comma separates only if a section of the plan
+ * follows it.
+ */
 export const splitAssignments = (text: string): readonly string[] => text.split(assignmentSeparator);
 
 const selects = (step: unknown, item: unknown, at: number): boolean =>
@@ -76,7 +79,7 @@ function editList(list: readonly unknown[], edit: FieldEdit, depth: number): rea
   const isSelected = (item: unknown, at: number): boolean => selects(step, item, at);
   const isNamedEntry = typeof step === 'string' && step !== everyEntry && depth === edit.path.length - 1;
   if (isNamedEntry && isMapping(edit.value)) return withEntry(list, step, edit.value);
-  // Deleting a field of every entry needs none.
+  // Deleting a field from all entries also succeeds if the list is empty.
   if (!list.some(isSelected) && !(step === everyEntry && edit.value === null)) {
     const entries = list.map((item, at) => valueAt(item, 'name') ?? at).join(', ');
     const hasNames = list.some((item) => valueAt(item, 'name') !== undefined);
@@ -89,7 +92,7 @@ function editList(list: readonly unknown[], edit: FieldEdit, depth: number): rea
   return edited.filter((item) => item !== null);
 }
 
-/** Copies what it changes, and assigns to no object. */
+/** Applies an edit from the step at `depth` on. It returns a copy, and does not modify `present`. */
 function editValue(present: unknown, edit: FieldEdit, depth: number): unknown {
   const step = edit.path[depth];
   if (step === undefined) return edit.appends ? [...new Set([present ?? [], edit.value].flat())] : edit.value;
@@ -102,7 +105,7 @@ function editValue(present: unknown, edit: FieldEdit, depth: number): unknown {
 }
 
 /**
- * A later edit overrides an earlier one.
+ * Applies the edits in order, so a later edit overrides an earlier one.
  * @throws {@link WizardError} `usage` if a list lacks the selected entry
  */
 export const applyFieldEdits = (plan: unknown, edits: readonly FieldEdit[]): unknown =>
@@ -123,10 +126,10 @@ function valuesAt(present: unknown, [step, ...rest]: PlanPath): readonly unknown
   return present.filter((item, at) => selects(step, item, at)).flatMap((item) => valuesAt(item, rest));
 }
 
-/** What the plan has in the edited fields, without those that have no effect there. */
+/** Returns the values that the edited fields have in the parsed plan. Fields that have no effect there are left out. */
 export function resultingEdits({ plan, warnings }: ParsedPlan, edits: readonly FieldEdit[]): readonly FieldEdit[] {
   const unused = warnings.filter(({ hasNoEffect }) => hasNoEffect);
-  // A warning has an entry's position, where an edit may have its name.
+  // A position matches any step, because a warning identifies an entry by position, and an edit may use its name.
   const isBelow = (path: PlanPath, above: PlanPath): boolean =>
     above.every((step, at) => typeof step === 'number' || step === path[at]);
   return edits

@@ -15,7 +15,7 @@ export type FieldSchema = z.core.JSONSchema.JSONSchema;
 interface Field {
   readonly path: PlanPath;
   readonly schema: FieldSchema;
-  /** The steps from the first one that the schema lacks. */
+  /** The rest of the typed path, beginning with the first step that the schema lacks. */
   readonly unknown: readonly string[];
 }
 
@@ -38,7 +38,7 @@ function rootSchema(): FieldSchema {
 const asSchema = (value: FieldSchema['items']): FieldSchema | undefined =>
   typeof value === 'object' && !Array.isArray(value) ? value : undefined;
 
-/** Undefined unless the field may be a list. */
+/** Returns the schema of a list's entries, or undefined if the field can't be a list. */
 export const entrySchema = ({ items, anyOf = [] }: FieldSchema): FieldSchema | undefined =>
   asSchema(items) ?? anyOf.map(entrySchema).find(Boolean);
 
@@ -63,7 +63,7 @@ function follow(steps: readonly string[], schema = rootSchema(), path: PlanPath 
   return follow(rest, child, [...path, step]);
 }
 
-/** The path of an etcd flag or a systemd directive. */
+/** Expands the name of an etcd flag or a systemd directive to its path in the plan. */
 function expandName(name: string): readonly string[] | undefined {
   if (describeSetting(name) !== undefined) return ['cluster', 'settings', name];
   const section = unitSections.find((each) => directiveNames[each].includes(name));
@@ -94,7 +94,10 @@ function namedPathsBelow({ schema, path }: Pick<Field, 'path' | 'schema'>): (rea
   return [...paths, ...[[], ...paths].flatMap(withKeys)];
 }
 
-/** A member's field that overrides the cluster's is the same setting, and does not make a short name ambiguous. */
+/**
+ * Drops each member's field that overrides a cluster's field in the list. Both are the same setting, so they don't make
+ * a short name ambiguous.
+ */
 function withoutOverrides<Found extends Pick<Field, 'path'>>(found: readonly Found[]): Found[] {
   const paths = found.map(({ path }) => path.join('.'));
   const isOverride = ([list, entry, ...field]: PlanPath): boolean =>
@@ -104,7 +107,7 @@ function withoutOverrides<Found extends Pick<Field, 'path'>>(found: readonly Fou
 
 /** A field that a path can mean if parts of it were left out. */
 interface Completion extends Field {
-  /** Whether a left-out part is the entry of a list. Nothing is ever set for all entries unless the path says so. */
+  /** Whether the path omits which entry of a list it means. Such a path is refused, and never set for all entries. */
   readonly lacksEntry: boolean;
 }
 
@@ -210,8 +213,8 @@ function splitPath(typed: string): readonly string[] {
 }
 
 /**
- * An entry of a list is selected by its position, by its name, or with `*`. Other parts of a path can be left out if
- * exactly one field fits, as in `systemd.Nice`.
+ * Finds the field that a typed path names. An entry of a list is selected by its position, by its name, or with `*`.
+ * Other parts of a path can be left out if exactly one field fits, as in `systemd.Nice`.
  * @throws {@link WizardError} `usage`, with the paths that may be meant
  */
 export function findField(typed: string): Pick<Field, 'path' | 'schema'> {

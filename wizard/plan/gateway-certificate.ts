@@ -1,5 +1,5 @@
-// etcd's JSON gateway rejects certificates with a common name. The one in a kit names its user as the organization
-// instead, which no name constraint of a CA restricts, and which gives no access.
+// etcd's JSON gateway rejects certificates with a common name. A kit's gateway certificate therefore names its user as
+// the organization. That field gives no access, and a CA's name constraints don't restrict it.
 
 import { type CustomProfile, type LedgerEntry, maxLeafDays } from '#pki';
 

@@ -1,4 +1,5 @@
-// Anyone can have a project on a public CI platform, with any branch or environment. Only some claims name its owner.
+// On a public CI platform, anyone can create a project with any branch or environment. A job's claims therefore have to
+// include one that identifies the project's owner.
 
 const ownerClaims: ReadonlyMap<string, readonly string[]> = new Map([
   [
@@ -23,7 +24,11 @@ const ownerClaims: ReadonlyMap<string, readonly string[]> = new Map([
 /** A wildcard has to follow the complete owner, as in `example/*`, because `example*` matches other owners too. */
 const namesOwner = (pattern = ''): boolean => /^[^*]+$|^[^*]+\//.test(pattern);
 
-/** @returns the claims of which a job needs one; none if it has one, or the platform is not known to be public */
+/**
+ * Returns the claims that would identify a job's owner, if the job has none of them. Returns an empty list if it has
+ * one, or if the platform is not known to be public.
+ * @returns the claims of which a job needs one; none if it has one, or the platform is not known to be public
+ */
 export function missingOwnerClaims(job: {
   readonly issuer: string;
   readonly claims: Readonly<Record<string, string>>;

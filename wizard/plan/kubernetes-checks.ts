@@ -9,7 +9,10 @@ import type { Plan } from './plan.js';
 /** The name of a Service. Kubernetes appends a hash of 10 characters to it in a label, which has at most 63. */
 const statefulSetName = /^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$/;
 
-/** All pods of a StatefulSet have one template. */
+/**
+ * Checks that the members are the StatefulSet's pods. They share one template, so they can't have settings of their
+ * own.
+ */
 function statefulSetMembers({ run, clusterName, namespace, members, memberCount }: PlanParts): PlanFinding[] {
   if (run !== 'statefulset' || clusterName === undefined || namespace === undefined) return [];
   if (!statefulSetName.test(clusterName)) {
@@ -60,8 +63,8 @@ const unusedFields: PlanCheck = ({ run, clusterFields }) =>
 export const kubernetesChecks: readonly PlanCheck[] = [statefulSetMembers, unusedFields];
 
 /**
- * A StatefulSet scales down from its highest ordinal.
- * @throws {@link WizardError} `plan-refused` for any other pod
+ * Refuses to remove any pod but the last, because a StatefulSet scales down from its highest ordinal.
+ * @throws {@link WizardError} `plan-refused`
  */
 export function requireRemovablePod({ cluster, members }: Plan, name: string): void {
   const last = `${cluster.name}-${members.length - 1}`;

@@ -36,8 +36,9 @@ export const covers = (url: string, other: string): boolean =>
   occupies(url, other) && parseListener(url)?.isSecure === parseListener(other)?.isSecure;
 
 /**
- * With a host of its own, a member also listens on the loopback address, as kubeadm's etcd does. So does one whose
- * peers have stayed there, for the kits from before `apply --listen`.
+ * The URLs on which a member listens without any setting. A member with a host of its own also listens on the loopback
+ * address, as kubeadm's etcd does. So does a local member whose peers use that address, so that kits from before
+ * `apply --listen` keep working.
  */
 export function ownListeners(member: Member, hasOwnHost: boolean): Record<ListenerFlag, readonly string[]> {
   const host = listenAddress(member);
@@ -50,7 +51,10 @@ export function ownListeners(member: Member, hasOwnHost: boolean): Record<Listen
   };
 }
 
-/** Leaves out URLs whose port another one occupies, since the member could not start with both. */
+/**
+ * Adds the URLs of a setting to the member's own. If two occupy the same address and port, only one is kept, because
+ * the member could not start with both.
+ */
 export function mergeListeners(own: readonly string[], added: Settings[string] | undefined): string {
   let merged = own;
   for (const url of splitUrls(added)) {
@@ -60,7 +64,10 @@ export function mergeListeners(own: readonly string[], added: Settings[string] |
   return merged.join(',');
 }
 
-/** For a member that moves to another host, which lacks the addresses of the old one. */
+/**
+ * Removes the listeners at a specific address from the settings. A member that moves to another host can't use the old
+ * host's addresses.
+ */
 export function withoutHostListeners(settings: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const entries = Object.entries(settings).flatMap(([name, value]) => {
     if (!listenerFlags.some((flag) => flag === name)) return [[name, value]];

@@ -54,7 +54,7 @@ const eastAsian: readonly RegExp[] = [
   /^[\p{Script=Han}\p{Script=Bopomofo}\P{L}]*$/u,
 ];
 
-/** Why a name is rejected as visually confusable. */
+/** Returns why a name is rejected as visually confusable, or undefined if it is accepted. */
 export function checkConfusableName(name: string): Finding | undefined {
   const normal = name.normalize('NFKC');
   if (name !== normal) {

@@ -17,7 +17,10 @@ export const memberChecks: readonly PlanCheck[] = [
   ...kubernetesChecks,
 ];
 
-/** Refuses duplicate names. With `foldCase` also those that differ in case only, because their files could collide. */
+/**
+ * Refuses duplicate names. With `foldCase`, it also refuses names that differ only in case, because their files could
+ * collide.
+ */
 export function checkDuplicateNames(
   items: PlanParts['members' | 'users' | 'roles' | 'profiles'],
   foldCase: boolean,

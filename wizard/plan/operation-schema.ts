@@ -61,7 +61,7 @@ export const upkeepSchema = z.strictObject({
   onHosts: z.boolean().exactOptional(),
   backups: z
     .strictObject({
-      /** Relative to DIR; by default `backups`, which is created. */
+      /** The backup folder, relative to DIR. Only the default, `backups`, is created if it is missing. */
       folder: stringWithRule(folderRule).exactOptional(),
       /** The number of backups to keep there. */
       keep: numberWithRule(positiveIntegerRule('number of backups')).exactOptional(),
@@ -70,11 +70,11 @@ export const upkeepSchema = z.strictObject({
       command: stringWithRule(commandRule).exactOptional(),
       /** Whether the command gets the backups encrypted to the keys of `admins`. */
       encrypt: z.boolean().exactOptional(),
-      /** With `onHosts`; by default /var/backups/quorate. */
+      /** The hosts' backup folder with `onHosts`; by default /var/backups/quorate. */
       hostFolder: stringWithRule(patternRule(/^(\/[\w.+-]+)+$/, 'is not an absolute path')).exactOptional(),
     })
     .exactOptional(),
-  /** Never compacts the store. */
+  /** If set, the store's history is never compacted. */
   keepHistory: z.boolean().exactOptional(),
 });
 

@@ -21,7 +21,7 @@ export interface ParsedPlan {
   readonly warnings: readonly PlanFinding[];
 }
 
-/** Selects among the findings that involve several fields. The schema applies in any case. */
+/** Selects findings to ignore. It applies only to checks of several fields, and never to the schema's errors. */
 type FindingFilter = (finding: PlanFinding) => boolean;
 
 const checks: readonly PlanCheck[] = [
@@ -80,8 +80,8 @@ const parseText = memoizeRecent(
 
 /**
  * Parses the text of a plan file.
- * @param file - its name, for messages
- * @param keyType - if the plan has none. For a DIR, it is that of `readDirKeyType`
+ * @param file - The file's name, for messages.
+ * @param keyType - The key type to use if the plan names none. For a DIR, pass the result of `readDirKeyType`.
  * @throws {@link WizardError} `plan-refused` listing all problems
  */
 export const parsePlanText = (text: string, file: string, keyType: KeyType = defaultPki.keyType): ParsedPlan =>

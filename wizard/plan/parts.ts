@@ -1,4 +1,4 @@
-// The valid parts of a plan that may have errors.
+// Extracts the valid parts from a plan that may have errors.
 
 import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../errors/finding.js';

@@ -16,10 +16,10 @@ export interface KeyRange {
 const lowest = Uint8Array.of(0);
 
 /**
- * The first key after all keys with a prefix: increments the last byte that is not 0xff and cuts off the rest. After a
- * prefix of 0xff bytes only there is none, so its end is [0], which means the end of all keys.
+ * Returns the first key after all keys with a prefix. It increments the last byte that is not 0xff, and cuts off the
+ * rest. If all bytes are 0xff, there is no such key, and the result is [0], which means the end of all keys.
  *
- *     /app/  ->  /app0        a\xff  ->  b        \xff\xff  ->  \0
+ * Examples: `/app/` gives `/app0`, `a\xff` gives `b`, and `\xff\xff` gives `\0`.
  */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   const last = prefix.findLastIndex((byte) => byte < 0xff);

@@ -27,7 +27,7 @@ export const rootUserAndRole = 'root';
 
 export const defaultIntermediateDays = 1825;
 
-/** The users of the plan. The first one is root, also if it is not declared. */
+/** Returns the plan's users, beginning with root, which is included even if the plan does not declare it. */
 export function usersOf(plan: Plan): readonly User[] {
   const declared = plan.access.users.find((user) => user.name === rootUserAndRole);
   const others = plan.access.users.filter((user) => user.name !== rootUserAndRole);
@@ -81,7 +81,7 @@ export const defaultPlan: Plan = {
   },
 };
 
-/** Stands for the plan in a DIR that only has a CA and the certificates of `cert issue`. */
+/** Used in place of a plan in a DIR that has only a CA and the certificates of `cert issue`. */
 export const standalonePlan: Plan = {
   ...defaultPlan,
   cluster: { ...defaultPlan.cluster, name: 'Quorate' },
@@ -102,7 +102,7 @@ export const peerHostOf = ({ host, peerHost }: MemberHosts): string => peerHost 
 export const peerUrl = (member: Member): string => httpsUrl(peerHostOf(member), member.peerPort);
 export const peerEndpoint = (member: Member) => ({ host: peerHostOf(member), port: member.peerPort });
 
-/** Whether its peers reach it at another address than its clients do. */
+/** Whether a member's peers reach it at another address than its clients do. */
 export const hasPeerNetwork = (member: MemberHosts): boolean =>
   canonicalHost(peerHostOf(member)) !== canonicalHost(member.host);
 
@@ -110,7 +110,10 @@ export const hasPeerNetwork = (member: MemberHosts): boolean =>
 export const listenAddress = ({ host, listen }: Pick<Member, 'host' | 'listen'>): string =>
   listen ?? (isIpAddress(host) || host === 'localhost' ? host : '0.0.0.0');
 
-/** On a peer network, it listens for peers only at `peerHost`, unless that is a name. */
+/**
+ * The address at which a member listens for peers. On a peer network that is only `peerHost`, unless `peerHost` is a
+ * DNS name.
+ */
 export function peerListenAddress(member: MemberHosts): string {
   if (!hasPeerNetwork(member)) return listenAddress(member);
   const address = listenAddress({ host: peerHostOf(member) });
@@ -118,19 +121,21 @@ export function peerListenAddress(member: MemberHosts): string {
   return isUnspecified(address) && isUnspecified(listen) ? listen : address;
 }
 
-/** Every member's certificates have these, unless the CA forbids them. */
+/** Every member's certificates have these names, unless the CA forbids them. */
 export const loopbackNames: readonly string[] = ['localhost', '127.0.0.1', '::1'];
 
-/** The addresses that the plan gives a member's certificate. It connects to its peers from any of them. */
+/**
+ * The addresses that the plan puts into a member's certificate. The member may connect to its peers from any of them.
+ */
 export function certifiedAddresses(member: Member, profile: 'server' | 'peer'): readonly string[] {
   const listen = member.listen === undefined || isUnspecified(member.listen) ? [] : [member.listen];
   const peerHost = profile === 'peer' && hasPeerNetwork(member) ? [peerHostOf(member)] : [];
-  // In a peer certificate, a wildcard would let this member pass for the others.
+  // In a peer certificate, a wildcard would let this member impersonate the others.
   const addresses = member.addresses.filter((name) => profile === 'server' || !isWildcardName(name));
   return [member.host, ...peerHost, ...listen, ...addresses];
 }
 
-/** The addresses at which a member runs that its planned certificates lack. */
+/** Returns the addresses of the running member, `present`, that the planned member's certificates would lack. */
 export function uncertifiedAddresses(member: Member, present: Member): readonly string[] {
   const lacking = (profile: 'server' | 'peer', address: string): readonly string[] => {
     const names = [...loopbackNames, member.name, ...certifiedAddresses(member, profile)];
@@ -172,6 +177,6 @@ export const serviceName = ({
 export const invitedUsersOf = ({ access, portal }: Plan): readonly User[] =>
   access.users.filter(({ name, key }) => key === 'portal' && !portal?.jobs?.some(({ user }) => user === name));
 
-/** Without a slash at the end. */
+/** The portal's public URL, without a trailing slash. */
 export const portalUrl = ({ url, host, port }: PortalSettings): string =>
   url?.replace(/\/$/, '') ?? httpsUrl(host, port);

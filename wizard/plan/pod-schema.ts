@@ -20,7 +20,7 @@ const keyRule: ValidationRule<string> = (key) =>
     ? { what: 'the kubelet manages this key' }
     : patternRule(qualifiedName, 'is not a valid key', segmentHint)(key);
 
-/** The host scripts read a manifest line by line. */
+/** Allows only text of one line, because the scripts on hosts read a manifest line by line. */
 const textRule: ValidationRule<string> = (value) => {
   if (value.length > maxTextLength) return { what: `is longer than ${maxTextLength} characters` };
   if (/[\p{C}\u2028\u2029]/u.test(value)) return { what: 'has a line break or an invisible character' };
@@ -43,7 +43,7 @@ const variableRule: ValidationRule<string> = (name) =>
     ? { what: `Quorate manages ${name}`, hint: useSettingsHint }
     : patternRule(/^[A-Za-z_]\w{0,252}$/, 'is not a valid name for a variable')(name);
 
-/** NaN unless it is a quantity of Kubernetes, such as `500m` or `1Gi`. */
+/** Parses a Kubernetes quantity, such as `500m` or `1Gi`. Returns NaN for any other value. */
 export function parseQuantity(quantity: unknown): number {
   if (typeof quantity !== 'string' && typeof quantity !== 'number') return Number.NaN;
   const [, amount, suffix = ''] = /^(\d{1,18}(?:\.\d{1,9})?)([mkMGTP]|[KMGTP]i)?$/.exec(String(quantity)) ?? [];
@@ -57,7 +57,7 @@ const cpuSchema = z.custom<string | number>((value) => parseQuantity(value) >= 0
   error: 'must be a quantity such as 500m or 2',
 });
 
-/** Kubernetes would read 512m as half a byte. */
+/** A size. The suffix `m` is refused, because Kubernetes would read 512m as half a byte. */
 const bytesSchema = z.custom<string | number>((value) => parseQuantity(value) >= 0 && !String(value).endsWith('m'), {
   error: 'must be a quantity such as 512Mi or 2G',
 });
@@ -87,7 +87,7 @@ const profileSchema = z
     error: 'type: Localhost and localhostProfile need each other',
   });
 
-/** capabilities(7). Container runtimes ignore other names. */
+/** The names in capabilities(7). Container runtimes silently ignore any other. */
 const capabilityNames = `AUDIT_CONTROL AUDIT_READ AUDIT_WRITE BLOCK_SUSPEND BPF CHECKPOINT_RESTORE CHOWN DAC_OVERRIDE
   DAC_READ_SEARCH FOWNER FSETID IPC_LOCK IPC_OWNER KILL LEASE LINUX_IMMUTABLE MAC_ADMIN MAC_OVERRIDE MKNOD NET_ADMIN
   NET_BIND_SERVICE NET_BROADCAST NET_RAW PERFMON SETFCAP SETGID SETPCAP SETUID SYSLOG SYS_ADMIN SYS_BOOT SYS_CHROOT
@@ -130,7 +130,7 @@ export const podSchema = z.strictObject({
     .strictObject({ requests: quantitiesSchema.exactOptional(), limits: quantitiesSchema.exactOptional() })
     .exactOptional(),
   priorityClassName: objectName.exactOptional(),
-  /** That of the container. */
+  /** The container's security context, not the pod's. */
   securityContext: securityContextSchema.exactOptional(),
   startupProbe: probeSchema.exactOptional(),
   livenessProbe: probeSchema.exactOptional(),

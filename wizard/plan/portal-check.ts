@@ -21,7 +21,7 @@ function portalMember({ portal: { member: name }, run, members }: PlanParts): Pl
   return [errorFinding(path, 'is no member', `one of ${members.map(({ value }) => value.name).join(', ')}`)];
 }
 
-/** A certificate without its key, or the other way round. */
+/** Refuses a certificate without its key, and a key without its certificate. */
 function portalCertificate({ portal }: PlanParts): PlanFinding[] {
   const certificate = portal.certificate;
   const key = portal.key;
@@ -31,7 +31,10 @@ function portalCertificate({ portal }: PlanParts): PlanFinding[] {
   return [errorFinding(['portal', there], `needs portal.${missing} as well`)];
 }
 
-/** A missing user is only a warning, so that `quorate user remove` can end a job's access at once. */
+/**
+ * Checks each CI job's user. A missing user is only a warning, so that `quorate user remove` can end a job's access at
+ * once.
+ */
 function jobUsers({ portal: { jobs }, users }: PlanParts): PlanFinding[] {
   return (Array.isArray(jobs) ? jobs : []).flatMap((job, index) => {
     const path = ['portal', 'jobs', index, 'user'];
@@ -46,7 +49,10 @@ function jobUsers({ portal: { jobs }, users }: PlanParts): PlanFinding[] {
   });
 }
 
-/** Only a warning, so that a plan of an earlier release still opens. The portal refuses such a job. */
+/**
+ * Warns of a CI job whose claims don't identify its owner. The portal refuses such a job; an error here would keep
+ * plans of earlier releases from opening.
+ */
 function jobOwners({ portal: { jobs } }: PlanParts): PlanFinding[] {
   return (Array.isArray(jobs) ? jobs : []).flatMap((job, index) => {
     const claims = Object.entries(asRecord(valueAt(job, 'claims'))).map(([name, value]) => [name, String(value)]);

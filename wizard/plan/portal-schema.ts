@@ -62,7 +62,7 @@ const connectionFields = {
 const signInSchema = z.strictObject({
   /** The URL of the provider, below which its `/.well-known/openid-configuration` is. */
   issuer,
-  /** Users of these providers keep their names when they sign in at the present one. */
+  /** Users of these providers keep their names when they sign in at `issuer`. */
   formerIssuers: z.array(issuer).exactOptional(),
   clientId: word('a client id'),
   /** The file with the client secret, relative to DIR; absent for a public client. */
@@ -70,7 +70,7 @@ const signInSchema = z.strictObject({
   /** How the secret is sent; by default `basic`. */
   clientAuth: z.enum(['basic', 'post']).exactOptional(),
   ...connectionFields,
-  /** By default the usual ones that the provider publishes. */
+  /** By default the usual scopes, as far as the provider publishes them. */
   scopes: z
     .array(stringWithRule(patternRule(/^[!#-[\]-~]+$/, 'is not a scope', 'list each scope as a separate entry')))
     .exactOptional(),
@@ -106,12 +106,12 @@ const jobClaimsSchema = z.record(z.string(), z.string()).superRefine((claims, co
 
 /** CI jobs that exchange their OIDC token for a certificate. */
 const jobSchema = z.strictObject({
-  /** A user of the plan. */
+  /** The user of the plan whose certificate the job gets. */
   user: stringWithRule(userNameRule),
   issuer,
   ...connectionFields,
   audience: word('an audience'),
-  /** All have to match; `*` stands for any text. */
+  /** The token has to match all of these claims. `*` stands for any text. */
   claims: jobClaimsSchema,
   minutes: numberWithRule(positiveIntegerRule('number of minutes', 720)).default(defaultJobMinutes),
 });
@@ -122,21 +122,24 @@ const graceRule: ValidationRule<number> = (value) =>
     : { what: `${value} is not a valid number of days`, hint: 'use a whole number from 0 to 365' };
 
 const givenPortal = z.strictObject({
-  /** The name or address in links and in its certificate; by default that of `url`. */
+  /** The portal's name or address in links and in its certificate; by default the host of `url`. */
   host: stringWithRule(hostRule).exactOptional(),
   port: numberWithRule(portRule).default(defaultPortal.port),
-  /** Its address behind a reverse proxy, which replaces `host` and `port` in links. */
+  /** The portal's address behind a reverse proxy, which replaces `host` and `port` in links. */
   url: publicUrl.exactOptional(),
   /** `ADDRESS` or `ADDRESS:PORT` to listen on. By default all addresses, or only loopback for a loopback host. */
   listen: stringWithRule(listenRule).exactOptional(),
-  /** Validity of the certificates that it issues. */
+  /** The validity of the certificates that the portal issues. */
   days: numberWithRule(positiveIntegerRule('number of days', 90)).default(defaultPortal.days),
   /** For how long after its certificate has expired a kit can still renew; by default not at all. */
   graceDays: numberWithRule(graceRule).exactOptional(),
   /** Files with a publicly trusted certificate and its key, relative to DIR. By default the cluster's CA issues one. */
   certificate: pathSchema.exactOptional(),
   key: pathSchema.exactOptional(),
-  /** The member on whose host `quorate deploy` runs it; `quorate portal` runs it on this machine if absent. */
+  /**
+   * The member on whose host `quorate deploy` runs the portal. If it is absent, `quorate portal` runs it on this
+   * machine.
+   */
   member: z.string().exactOptional(),
   /** Lets anyone who reaches the portal ask for one of these roles. */
   requests: z.strictObject({ roles: roleListSchema, contact: word('a line of text').exactOptional() }).exactOptional(),

@@ -10,13 +10,16 @@ import { checkConfusableName } from './look-alikes.js';
 /** Returns undefined for a valid value. */
 export type ValidationRule<T> = (value: T) => Finding | undefined;
 
-/** @param what - follows the refused value: `is not a path` */
+/**
+ * Creates a rule that requires a pattern.
+ * @param what - The text that follows the refused value in the message, such as `is not a path`.
+ */
 export const patternRule =
   (pattern: RegExp, what: string, hint?: string): ValidationRule<string> =>
   (value) =>
     pattern.test(value) ? undefined : { what: `${quoteValue(value)} ${what}`, hint };
 
-/** @param kind - `port` */
+/** @param kind - What the number is, for the message, such as `port`. */
 export const positiveIntegerRule =
   (kind: string, max = Number.POSITIVE_INFINITY): ValidationRule<number> =>
   (value) => {
@@ -25,7 +28,7 @@ export const positiveIntegerRule =
     return { what: `${value} is not a valid ${kind}`, hint: `use a whole number from 1 ${end}` };
   };
 
-/** @param kind - `a user name` */
+/** @param kind - What the value is, for the message, such as `a user name`. */
 function lengthFinding(kind: string, value: string, maxLength: number): Finding | undefined {
   if (value === '') return { what: `${kind} may not be empty` };
   if (value.length <= maxLength) return undefined;
@@ -165,7 +168,6 @@ export const peerDomainRule: ValidationRule<string> = (value) =>
     ? undefined
     : { what: `${quoteValue(value)} is not a domain in lower case`, hint: 'example: corp.example' };
 
-/** The PKCS#11 URI of a key. */
 export const pkcs11UriRule: ValidationRule<string> = (value) => {
   const reasons = tokenUriProblems(value);
   const hint = 'example: pkcs11:token=NAME;object=NAME?module-path=/usr/lib/softhsm/libsofthsm2.so';

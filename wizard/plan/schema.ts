@@ -1,4 +1,4 @@
-// The schema of the plan file. Checks that involve several values are in access-checks.ts and member-checks.ts.
+// The schema of the plan file. Checks that involve several values are in the `*-checks.ts` files.
 
 import * as z from 'zod';
 import { type CustomProfile, profileProblems } from '#pki';
@@ -121,8 +121,8 @@ const permissionSchema = z
 export const roleSchema = z.strictObject({
   name: stringWithRule(roleNameRule),
   /**
-   * The user whom it was created for. While no one else has it, it changes with their prefixes, and is removed with
-   * them.
+   * The user for whom the role was created. While no one else has the role, commands for that user edit it, and remove
+   * it with the user.
    */
   owner: stringWithRule(storeUserRule).exactOptional(),
   permissions: z.array(permissionSchema).default([]),
@@ -135,9 +135,9 @@ export const userSchema = z.strictObject({
   until: z.record(z.string(), stringWithRule(expiryRule)).exactOptional(),
   /** Whether the user can also sign in with a password. */
   password: z.boolean().default(false),
-  /** The cluster ignores the names in certificates, so the kit's settings sign in with the password. */
+  /** Set if the cluster ignores the names in certificates. The kit's settings then sign in with the password. */
   needsPassword: z.boolean().exactOptional(),
-  /** The kit also has this application's settings, and the files that they name. */
+  /** Adds this application's settings to the kit, with the files that they refer to. */
   application: z.enum(applicationNames).exactOptional(),
   /** Where the application keeps its keys. Without it, existing settings keep their prefix. */
   prefix: z.string().exactOptional(),
@@ -146,8 +146,10 @@ export const userSchema = z.strictObject({
   /** Key type of the certificate; by default the plan's. */
   keyType: z.enum(keyTypes).exactOptional(),
   /**
-   * `elsewhere`: the user created the key and sent a request. `portal`: the user was invited, and gets certificates
-   * there. `existing`: a client of an adopted cluster, which keeps its own certificate.
+   * Where the user's key is, if it is not in DIR.
+   * - `elsewhere`: the user created the key, and sent a signing request.
+   * - `portal`: the user was invited, and gets certificates from the portal.
+   * - `existing`: the user is a client of an adopted cluster, and keeps its own certificate.
    */
   key: z.enum(['elsewhere', 'portal', 'existing']).exactOptional(),
 });
@@ -173,9 +175,9 @@ export const clusterSchema = z.strictObject({
   etcdPath: stringWithRule(etcdPathRule).exactOptional(),
   /** TLS 1.2 cipher suites; by default the engine's. */
   cipherSuites: z.array(z.enum(cipherSuites)).min(1).exactOptional(),
-  /** Gives units and paths on hosts names of their own, so that clusters can share hosts. */
+  /** A suffix for the units and paths on hosts, so that clusters can share hosts. */
   instance: stringWithRule(instanceRule).exactOptional(),
-  /** The data folder on each host; with run: local, the folder that has one for each member. */
+  /** The data folder on each host. With run: local, each member gets a subfolder of it. */
   dataDir: stringWithRule(dataDirRule).exactOptional(),
   settings: settingsSchema.exactOptional(),
   systemd: systemdSchema.exactOptional(),
@@ -236,13 +238,13 @@ export const pkiSchema = z.strictObject({
   certDays: numberWithRule(certificateDaysRule).default(defaultPki.certDays),
   /** Whether the certificates of members and other machines last as long as the CA, instead of `certDays`. */
   longLived: z.boolean().exactOptional(),
-  /** In the subjects of a new CA and of the members' certificates. */
+  /** The organization in the subjects of a new CA and of the members' certificates. */
   organization: stringWithRule(organizationRule).exactOptional(),
   /** PKCS#11 URI (RFC 7512) of the CA key, if it is on a token. */
   key: stringWithRule(pkcs11UriRule).exactOptional(),
   /**
-   * Whether the CA can sign for members' names and addresses only; a list adds domains and networks. Part of the CA
-   * certificate, so it can't be changed later.
+   * Restricts the CA to the members' names and addresses; a list adds domains and networks. The constraints are part of
+   * the CA certificate, so only a rotation changes them.
    */
   nameConstraints: z.union([z.boolean(), z.array(stringWithRule(nameConstraintRule))]).exactOptional(),
   /** For etcd under a CA with name constraints: a permitted domain, appended to the name that identifies peers. */

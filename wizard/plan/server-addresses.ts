@@ -10,17 +10,22 @@ export interface ServerNetwork {
   readonly sshHost: string;
   /** What `sshHost` resolves to on this machine. */
   readonly resolved: readonly string[];
-  /** Its own addresses, beginning with the one at which ssh arrived and that of its default route. */
+  /**
+   * The server's own addresses. The first are the address at which ssh arrived, and the address of its default route.
+   */
   readonly own: readonly string[];
 }
 
 const isRoutable = (address: string): boolean => !isLoopback(address) && !/^(fe80:|169\.254\.)/.test(address);
 
-/** The address in front of a server behind NAT, as in most clouds. */
+/** Returns the public address of a server behind NAT, as in most clouds, or undefined for any other server. */
 export const publicAddress = ({ resolved, own }: ServerNetwork): string | undefined =>
   resolved.some((address) => own.includes(address)) ? undefined : resolved.find(isRoutable);
 
-/** One own address for each server; undefined for a server that has none that the others lack. */
+/**
+ * Chooses one of each server's own addresses. The entry is undefined for a server that shares all its addresses with
+ * others.
+ */
 export function chooseAddresses(servers: readonly ServerNetwork[]): readonly (string | undefined)[] {
   // Docker's bridge, for example, has the same address on every server.
   const isUnique = (address: string): boolean => servers.filter(({ own }) => own.includes(address)).length === 1;
@@ -35,8 +40,8 @@ export function chooseAddresses(servers: readonly ServerNetwork[]): readonly (st
 }
 
 /**
- * The plan's further fields for a member that clients reach at `host`.
- * @param address - from `chooseAddresses`
+ * Returns `listen` and `addresses` for a member that clients reach at `host`.
+ * @param address - The server's address from `chooseAddresses`.
  */
 export function addressFields(
   host: string,

@@ -15,7 +15,7 @@ export interface TypedServer {
   readonly user: string | undefined;
   /** An address, a host name, or an alias from ssh's configuration. */
   readonly host: string;
-  /** Of its member, if it was typed. */
+  /** The member's name, if the server was typed as NAME=SERVER. */
   readonly name?: string;
 }
 
@@ -28,7 +28,7 @@ export interface ServerList {
 const maxServers = 7;
 export const serverListExample = 'for example: ubuntu@10.0.0.1 ubuntu@10.0.0.2 db3';
 
-/** The plan's paths are relative to DIR, and typed ones to the current folder. */
+/** Makes a typed path absolute. It is relative to the current folder, but in the plan it would be relative to DIR. */
 export const typedPath = (path: string): string => (path.startsWith('~/') ? path : resolve(path));
 
 const sshOptions = new Map<string, (value: string) => ServerList['ssh']>([
@@ -43,7 +43,7 @@ function refuse(what: string, hint = serverListExample): never {
   throw new WizardError('answer-refused', what, { hint });
 }
 
-/** `host` · `user@host` · `user@host:22` · `user@2001:db8::1` · `ssh://user@[2001:db8::1]:22` */
+/** Parses `host`, `user@host`, `user@host:22`, `user@2001:db8::1` or `ssh://user@[2001:db8::1]:22`. */
 export function parseServer(word: string): TypedServer {
   const [, user, address = ''] = /^(?:ssh:\/\/)?(?:(.{1,100})@)?([^@]{1,260})$/.exec(word) ?? [];
   const [, bracketed, plain, port] = /^(?:\[(.+)\]|(\w[\w.+-]*))(?::(\d+))?$/.exec(urlHost(address)) ?? [];
@@ -69,7 +69,7 @@ function parseNamedServer(word: string): TypedServer {
 }
 
 /**
- * Servers are separated by spaces or commas.
+ * Parses servers, separated by spaces or commas, and the ssh options among them.
  * @throws {@link WizardError} `answer-refused`
  */
 export function parseServerList(text: string): ServerList {

@@ -5,7 +5,7 @@ import { type Plan, serviceName } from './plan.js';
 
 export const accountField = 'cluster.systemd.Service.User';
 
-/** Undefined for Quorate's own account, which has the name of the unit. */
+/** Returns the account that the plan chooses, or undefined for the default account, which is named after the unit. */
 export function customAccount({ cluster }: Plan): ServiceAccount | undefined {
   const own = serviceName(cluster);
   const user = directiveValues(cluster.systemd?.Service?.User).at(-1) ?? own;

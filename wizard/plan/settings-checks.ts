@@ -51,7 +51,9 @@ const managedFlags: readonly (readonly [pattern: RegExp, hint: string])[] = [
   [/^strict-reconfig-check$/, 'without it, a change of members could cost the quorum'],
 ];
 
-/** Configurations often spell out these defaults of managed flags. */
+/**
+ * These values of managed flags are accepted: they are the defaults, and existing configurations often spell them out.
+ */
 const safeDefaults: readonly string[] = ['strict-reconfig-check=true', 'unsafe-no-fsync=false'];
 
 const isIncludedOnly = (name: string): boolean => name.startsWith('audit-log');
@@ -99,7 +101,10 @@ function logFinding(
   return { what: `the member can't write ${file} on its host`, hint: `use a file in ${folder}` };
 }
 
-/** @param inherited - the cluster's settings, with which a member's have to fit together */
+/**
+ * Checks the cluster's or a member's settings.
+ * @param inherited - For a member, the cluster's settings, with which its own must be compatible.
+ */
 function check(own: Settings, inherited: Settings, path: PlanPath, parts: Placement): PlanFinding[] {
   const { engine = 'included' } = parts;
   const hasHosts = parts.run === 'systemd' || parts.run === 'static-pod';
@@ -131,7 +136,7 @@ function check(own: Settings, inherited: Settings, path: PlanPath, parts: Placem
 /** The names of the settings that a plan can't have, each with the reason. */
 export function findRefusedSettings(settings: Settings, cluster: Placement): readonly (readonly [string, string])[] {
   const errorsOf = (some: Settings) => check(some, {}, [], cluster).filter(({ severity }) => severity === 'error');
-  // An error of a combination has no path. Its cause is a setting without which it disappears.
+  // An error about a combination of settings has no path. Blame each setting without which the error disappears.
   const causesOf = (what: string): string[] =>
     Object.keys(settings).filter((name) => {
       const { [name]: _, ...others } = settings;
@@ -152,7 +157,7 @@ function memberSettings(parts: PlanParts): PlanFinding[] {
   );
 }
 
-/** Emptied at boot, or hidden from the member by the sandbox of its unit. */
+/** Folders that are emptied at boot, or that the unit's sandbox hides from the member. */
 const hiddenOnHosts = /^\/(home|root|run|tmp|var\/run|var\/tmp)\//;
 
 function dataFolders({ run, dataDir, members }: PlanParts): PlanFinding[] {
@@ -194,7 +199,7 @@ function probeListeners({ run, settings, members }: PlanParts): PlanFinding[] {
   });
 }
 
-/** grpcio fails with "wrong curve". */
+/** Warns of limiting P-384 keys to TLS 1.2, with which Python's grpcio fails with "wrong curve". */
 function limitedTlsVersions({ pki, settings, members }: PlanParts): PlanFinding[] {
   if (pki?.keyType !== 'ecdsa-p384') return [];
   const flag = 'tls-max-version';

@@ -6,10 +6,13 @@ import { patternRule, type ValidationRule } from './rules.js';
 
 // Validation rules for the values that configure where and how a member runs.
 
-/** `quorate-NAME` is already the name of a unit or folder on hosts. */
+/** For each of these, `quorate-NAME` is already the name of a unit or folder on hosts. */
 const reservedInstances: readonly string[] = ['certificates', 'crl', 'deploy', 'portal', 'upkeep'];
 
-/** It becomes part of a user name, and must not contain the `-` that separates it from the rest of a unit's name. */
+/**
+ * An instance name becomes part of a user name. It must not contain `-`, which separates it from the rest of a unit's
+ * name.
+ */
 export const instanceRule: ValidationRule<string> = (value) => {
   if (!/^[a-z][a-z0-9]{0,15}$/.test(value))
     return {
@@ -66,7 +69,10 @@ export const etcdPathRule: ValidationRule<string> = (value) => {
 
 type SettingValue = string | number | boolean;
 
-/** etcd takes sizes only in bytes. As in Kubernetes, `4Gi` is a power of 1024, and `4G` one of 1000. */
+/**
+ * Converts a size with a unit to bytes, which is all that etcd accepts. As in Kubernetes, `4Gi` is 4 × 1024³, and `4G`
+ * is 4 × 1000³.
+ */
 function inBytes(value: SettingValue): SettingValue {
   const [, amount, unit, binary] = /^(\d{1,12}(?:\.\d+)?) ?([kmg])(i)?b?$/.exec(String(value).toLowerCase()) ?? [];
   if (unit === undefined) return value;

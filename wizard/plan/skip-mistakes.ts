@@ -14,7 +14,7 @@ export interface UsablePlan extends ParsedPlan {
 
 const startOnlyFields: readonly unknown[] = ['settings', 'systemd', 'pod', 'cipherSuites'];
 
-/** The part of the plan to leave out for a mistake in what members read at their start. */
+/** For a mistake in the settings that members read at their start, returns the part of the plan to leave out. */
 function settingsPath(path: PlanPath): PlanPath | undefined {
   const depth = path[0] === 'members' ? 2 : 1;
   if (!['cluster', 'members'].includes(String(path[0])) || !startOnlyFields.includes(path[depth])) return undefined;
@@ -32,7 +32,7 @@ const issuingFields: readonly unknown[] = [
   'profiles',
 ];
 
-/** The field to leave out for a mistake that only concerns new certificates. */
+/** For a mistake that concerns only new certificates, returns the field to leave out. */
 function issuingPath(path: PlanPath): PlanPath | undefined {
   if (path[0] === 'pki' && issuingFields.includes(path[1])) return path.slice(0, 2);
   return path[0] === 'members' && path[2] === 'keyType' ? path.slice(0, 3) : undefined;
@@ -41,7 +41,10 @@ function issuingPath(path: PlanPath): PlanPath | undefined {
 /** A member's key type counts as a part of `pki`. */
 const sectionOf = (path: PlanPath): unknown => (issuingPath(path) === undefined ? path[0] : 'pki');
 
-/** The user, role, section or field to leave out. */
+/**
+ * Returns the user, role, section or field that a tolerant command leaves out for a mistake, or undefined if it can't
+ * skip that mistake.
+ */
 function tolerablePath(path: PlanPath): PlanPath | undefined {
   if (path[0] === 'access') return path.slice(0, 3);
   if (path[0] === 'portal' || path[0] === 'upkeep') return path.slice(0, 1);

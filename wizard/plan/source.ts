@@ -13,7 +13,7 @@ export interface PlanSource {
   readonly file: string;
   readonly value: unknown;
   readonly broken: readonly PlanFinding[];
-  /** The finding with line and column. */
+  /** Adds the file, line and column to a finding. */
   located(finding: PlanFinding): PlanFinding;
 }
 
@@ -86,8 +86,8 @@ export function withoutEmptyFields(value: unknown): unknown {
 }
 
 /**
- * Validates a source against its shape, and returns its value with warnings. `more` are the results of checks that
- * involve several values.
+ * Validates a source against a schema, and returns its value with warnings.
+ * @param more - The findings of the checks that involve several values.
  * @throws {@link WizardError} `plan-refused` listing all problems
  */
 export function validateSource<T>(source: PlanSource, shape: z.ZodType<T>, more: readonly PlanFinding[]) {
@@ -100,7 +100,10 @@ export function validateSource<T>(source: PlanSource, shape: z.ZodType<T>, more:
   return { value: read.data, warnings: findings };
 }
 
-/** Parsing takes a second per half megabyte. Checking this much first rejects most non-plan files within 0.1 s. */
+/**
+ * How much of a large file is checked first. Parsing takes a second per half megabyte, and this rejects most files that
+ * are not plans within 0.1 s.
+ */
 const headLength = 8 * 1024;
 
 /** Parsing with positions takes some 200 bytes of memory for each byte. */
@@ -108,7 +111,7 @@ const maxPlanBytes = 4 * 1024 ** 2;
 /** More errors than truncating a valid plan can cause. */
 const manyMistakes = 50;
 
-/** The errors in the beginning of a text that are errors whatever follows. */
+/** Returns those errors in the beginning of a text that the rest of it can't resolve. */
 function earlyMistakes(head: PlanSource): readonly PlanFinding[] {
   const issues = planSchema.safeParse(withoutEmptyFields(head.value)).error?.issues ?? [];
   // Files for `access apply` have other rules for names, and no members.

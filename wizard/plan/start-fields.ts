@@ -16,8 +16,8 @@ interface WrittenPlan {
 }
 
 /**
- * Gives a plan the start fields of an earlier version. Other differences stay, because they may have taken effect: a
- * user whose certificates were revoked must not return.
+ * Sets these fields back to their values in an earlier version of the plan. Other differences stay, because they may
+ * have taken effect: a user whose certificates were revoked must not return.
  * @returns `earlierText` itself if nothing else differs.
  * @throws {@link WizardError} `answer-refused` if the text can't be edited.
  */

@@ -7,7 +7,10 @@ import { applyFieldEdits, editedValue, type FieldEdit } from './field-edits.js';
 import { everyEntry, formatFieldPath } from './field-paths.js';
 import { typedPath } from './server-list.js';
 
-/** The first login finds ssh's files from the current folder, and later ones from DIR. */
+/**
+ * Makes the path of an ssh key or configuration file absolute. The first login would resolve it from the current
+ * folder, and later ones from DIR.
+ */
 export function resolveSshFile({ path, value }: FieldEdit): FieldEdit {
   const isFile = /^cluster\.ssh\.(key|config)$/.test(path.join('.')) && typeof value === 'string' && value !== '';
   return { path, value: isFile ? typedPath(value) : value };
@@ -31,7 +34,10 @@ export function describeReplacedEdits(edits: readonly FieldEdit[]): readonly str
   return repeated.map(([name]) => `${name} is set more than once; only the last value is used`);
 }
 
-/** A number of days is meant for all certificates, unless the edits also ask for long-lived ones. */
+/**
+ * Whether the edits turn long-lived certificates off. Setting `certDays` does, unless the edits also ask for long-lived
+ * ones.
+ */
 export function limitsValidity(edits: readonly FieldEdit[]): boolean {
   const longLived = editedValue(edits, 'pki', 'longLived');
   return longLived === undefined ? editedValue(edits, 'pki', 'certDays') !== undefined : longLived === false;
@@ -43,7 +49,8 @@ const withoutLongLived: readonly FieldEdit[] = [
 ];
 
 /**
- * @returns a value for `parsePlan`
+ * Applies the edits, and removes `longLived` throughout the plan if they limit the validity.
+ * @returns A value for `parsePlan`.
  * @throws {@link WizardError} `usage`
  */
 export function applyTypedEdits(plan: unknown, edits: readonly FieldEdit[]): unknown {
@@ -51,7 +58,7 @@ export function applyTypedEdits(plan: unknown, edits: readonly FieldEdit[]): unk
   return applyFieldEdits(plan, [...(endsLongLived ? withoutLongLived : []), ...edits]);
 }
 
-/** Names the field, because one answer may set several. */
+/** Returns the first mistake of an invalid plan. It names the field, because one answer may set several. */
 export function firstMistake({ findings, message, hint }: WizardError): Finding {
   const finding = findings.find(({ severity }) => severity === 'error');
   if (finding === undefined) return { what: message, hint };

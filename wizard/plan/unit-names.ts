@@ -94,6 +94,6 @@ const addedInVersion: Readonly<Record<string, readonly string[]>> = {
   256: words('WantsMountsFor MemoryZSwapWriteback'),
 };
 
-/** Undefined if every supported systemd has the directive. */
+/** Returns the systemd version that added a directive, or undefined if every supported version has it. */
 export const firstSystemdWith = (name: string): string | undefined =>
   Object.keys(addedInVersion).find((version) => addedInVersion[version]?.includes(name));

@@ -44,11 +44,14 @@ function nameFinding(section: UnitSection, name: string): Finding | undefined {
 /** systemd.syntax(7), "Quoting". */
 const quotedWord = /(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\\.|[^\s"'\\])+/g;
 
-/** The names in a value of Environment=. It has undefined for a word that does not begin with a plain `NAME=`. */
+/**
+ * Returns the variable names in a value of Environment=, with undefined for a word that does not begin with a plain
+ * `NAME=`.
+ */
 export const assignedVariables = (value: string): (string | undefined)[] =>
   (value.match(quotedWord) ?? []).map((word) => /^["']?([A-Za-z_]\w*)=/.exec(word)?.[1]);
 
-/** etcd has no flag for ETCD_UNSUPPORTED_ARCH. */
+/** Whether the plan must not set this variable. ETCD_UNSUPPORTED_ARCH is allowed, because etcd has no flag for it. */
 const isManagedVariable = (name = ''): boolean => /^(ETCD_(?!UNSUPPORTED_ARCH$)|NOTIFY_SOCKET$)/.test(name);
 
 function variablesFinding(directive: string, value: string): Finding | undefined {
@@ -73,7 +76,7 @@ function valueFinding(name: string, value: string): Finding | undefined {
   return valueRules.find(([names]) => names.test(name))?.[1](value);
 }
 
-/** Why a plan can't have this directive. */
+/** Returns why a plan can't have this directive, or undefined if it can. */
 export function checkDirective(section: UnitSection, name: string, given: unknown): Finding | undefined {
   const finding = nameFinding(section, name);
   if (finding !== undefined) return finding;

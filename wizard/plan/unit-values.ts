@@ -41,7 +41,7 @@ const secondsByUnit: readonly (readonly [unit: RegExp, seconds: number])[] = [
   [/^y/, 31_557_600],
 ];
 
-/** `1min 30s` -> 90. For systemd, a timeout of 0 is none. */
+/** Converts a time span such as `1min 30s` to seconds. 0 becomes infinity, because to systemd it means no timeout. */
 export function timeoutSeconds(span: string): number {
   const parts = [...span.matchAll(/([\d.]+) ?([A-Za-z]*)/g)].map(([, count, unit = '']) => {
     const [, seconds = 1] = secondsByUnit.find(([pattern]) => pattern.test(unit)) ?? [];
@@ -69,7 +69,7 @@ const memoryLimit: Rule = (value) =>
 
 const weight = between(1, 10_000);
 
-/** What systemd-sysusers accepts, and the dots of directory services. */
+/** The names that systemd-sysusers accepts, and also names with dots, which directory services use. */
 const accountName = patternRule(/^[A-Za-z_][\w.-]{0,30}$/, 'is not the name of an account', 'example: svc-etcd');
 
 const account: Rule = (value) =>
@@ -78,7 +78,7 @@ const account: Rule = (value) =>
     : accountName(value);
 
 export const valueRules: readonly (readonly [names: RegExp, rule: Rule])[] = [
-  // A member neither forks nor exits by itself.
+  // Other types don't fit, because a member neither forks nor exits on its own.
   [/^Type$/, oneOf('exec, notify, simple')],
   [/^(User|Group)$/, account],
   [/^Restart$/, oneOf('always, on-failure, on-abnormal, on-abort, on-success, on-watchdog, no')],

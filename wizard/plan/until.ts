@@ -17,7 +17,7 @@ export function parseExpiry(until: string): number {
   return time === undefined ? midnight + dayMs : Date.parse(until);
 }
 
-/** The shortest text for the same moment: the last day, if the grant ends at midnight in UTC. */
+/** Returns the shortest spelling of an end date: only the last day, if the grant ends at midnight in UTC. */
 export function toPlanExpiry(until: string): string {
   const end = parseExpiry(until);
   if (end % dayMs === 0) return new Date(end - dayMs).toISOString().slice(0, 10);
@@ -51,7 +51,7 @@ export const expiryRule: ValidationRule<string> = (value) =>
 
 const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: dayMs };
 
-/** `30m`, `8h`, `7d` in milliseconds; NaN for another text. */
+/** Converts a duration such as `30m`, `8h` or `7d` to milliseconds. Returns NaN for any other text. */
 export function parseDuration(text: string): number {
   const [, count, unit = ''] = /^(\d{1,5})([smhd])$/.exec(text.trim()) ?? [];
   return Number(count) * (units[unit] ?? Number.NaN);

@@ -11,7 +11,10 @@ export const untilCaExpires: PlannedValidity = { days: maxLeafDays, endsWithCa: 
 /** Whether the cluster runs without renewal until its CA expires. */
 export const isLongLived = ({ pki }: Plan): boolean => pki.longLived === true;
 
-/** @param days - unless the plan is long-lived */
+/**
+ * The validity of a certificate for a member or another machine.
+ * @param days - The validity to use if the plan is not long-lived.
+ */
 export const machineValidity = (plan: Plan, days = plan.pki.certDays): PlannedValidity =>
   isLongLived(plan) ? untilCaExpires : { days };
 
@@ -20,7 +23,9 @@ export function userValidity(plan: Plan, { name, longLived, application }: User)
   return longLived === true ? untilCaExpires : { days: plan.pki.certDays };
 }
 
-/** Gateway clients and Prometheus are machines, whose certificates come from `cert issue`. */
+/**
+ * Whether `cert issue` creates long-lived certificates for a profile. Gateway clients and Prometheus count as machines.
+ */
 export const isLongLivedProfile = (plan: Plan, profile: ProfileChoice): boolean =>
   isLongLived(plan) && (profile === 'proxy-client' || profile === 'metrics-client');
 

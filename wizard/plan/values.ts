@@ -13,7 +13,8 @@ export const authorityKinds = ['root', 'intermediate', 'offline-root'] as const;
 export const accessTypes = ['read', 'write', 'readwrite'] as const;
 
 /**
- * The TLS 1.2 suites with forward secrecy and an AEAD, by their IANA names. Those of TLS 1.3 can't be selected in Go.
+ * The TLS 1.2 suites with forward secrecy and an AEAD, by their IANA names. Go does not let programs select TLS 1.3
+ * suites.
  */
 export const cipherSuites = [
   'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256',

@@ -47,7 +47,7 @@ const lineEnd = (text: string, [, end]: Range): number => {
 
 const newlineOf = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n');
 
-/** The indentation of the dashes, or of the names of fields. */
+/** Returns the indentation of a block list's dashes, or of a block map's field names. */
 function indentOf(text: string, node: Node): string | undefined {
   const start = rangeOf(node)?.[0] ?? 0;
   const indent = text.slice(text.lastIndexOf('\n', start) + 1, start);
@@ -113,7 +113,7 @@ function insertItems(text: string, list: YAMLSeq, at: number, items: readonly st
 
 export function* insertionCuts(text: string, path: Path, at: number, added: readonly unknown[]): Generator<string> {
   const items = added.map((item) => formatListItem(text, item));
-  // A list within an entry is not looked for by its name, because every entry may have one.
+  // Search by name only for a section's list. A list within an entry is ambiguous, because every entry may have one.
   const isSection = path.every((step) => typeof step === 'string');
   if (isSection && at === valueAt(readYamlValue(text), ...path, 'length'))
     for (const end of blockListEnds(text, String(path.at(-1))))
@@ -191,7 +191,7 @@ export function toFlowYaml(value: unknown): string {
   return line.toString({ lineWidth: 0, doubleQuotedAsJSON: true }).trimEnd();
 }
 
-/** A value in one line; in JSON if the whole text is. */
+/** Prints a value in one line, as JSON if the whole text is JSON. */
 const formatListItem = (text: string, value: unknown): string =>
   text.trimStart().startsWith('{') ? JSON.stringify(value) : toFlowYaml(value);
 

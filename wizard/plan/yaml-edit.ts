@@ -120,7 +120,7 @@ function writeStep(text: string, step: Step): string {
 }
 
 /**
- * Returns the text with this value.
+ * Edits a YAML text so that it parses to `wanted`.
  * @throws {@link WizardError} `answer-refused` if anchors, aliases or merge keys would change other values too.
  */
 export const withValue = (text: string, wanted: unknown): string =>

@@ -2,9 +2,9 @@ import { CORE_SCHEMA, load, mergeTag } from 'js-yaml';
 import { type Document, isAlias, isMap, isNode, isSeq, LineCounter, parseDocument, type YAMLError } from 'yaml';
 import { memoizeRecent } from '../util/cached.js';
 
-/** Plans with 10,000 users have fewer values. The limit protects the memory. */
+/** Limits the memory that aliases can expand to. A plan with 10,000 users has fewer values. */
 const maxValues = 1_000_000;
-/** Protects the parser's stack, as it is recursive. */
+/** Limits the nesting, because the parser is recursive. */
 const maxDepth = 500;
 
 /** Parsed YAML or JSON. The document is cached: use `parseYaml` to get one that you can change. */
@@ -34,8 +34,8 @@ function tooDeepAt(text: string): number {
 }
 
 /**
- * The number of values after expanding aliases; infinite for an alias within its own anchor.
- * @param anchored - that number for each anchor so far
+ * Counts the values after expanding aliases. The count is infinite for an alias within its own anchor.
+ * @param anchored - The count for each anchor that has been seen so far.
  */
 function countValues(node: unknown, anchored = new Map<string, number>()): number {
   if (isAlias(node)) return anchored.get(node.source) ?? 0;
@@ -73,12 +73,12 @@ const broken = (parsed: Parsed, message: string, pos = 0): ParsedYaml => ({
 function read(text: string): ParsedYaml {
   const lines = new LineCounter();
   const deep = tooDeepAt(text);
-  // Registers the lines of text that is not parsed, to report the position.
+  // The text will not be parsed, so register its lines here in order to report the position.
   if (deep >= 0) for (const { index } of text.matchAll(/^/gm)) lines.addNewLine(index);
   const document = parseYaml(deep >= 0 ? '' : text, deep >= 0 ? undefined : lines);
   if (deep >= 0) return broken({ document, lines }, `more than ${maxDepth} nested levels`, deep);
   const errors = document.errors.map((error) => ({ message: messageOf(error), pos: error.pos[0] }));
-  // With CR alone, a comment in the first line never ends.
+  // Also check an empty document: with CR alone, a comment in the first line swallows the whole text.
   if (errors.length > 0 || document.contents === null)
     for (const [pattern, cause] of causes)
       if (pattern.test(text)) return broken({ document, lines }, cause, text.search(pattern));
@@ -97,8 +97,8 @@ function withValue(parsed: Parsed): ParsedYaml {
 }
 
 /**
- * Parses the beginning of a text. Errors caused by the truncation are dropped, and a value is returned despite others.
- * @param length - not counting the comments at its beginning
+ * Parses the beginning of a text, and ignores the errors that the truncation causes.
+ * @param length - How much to parse, not counting leading comments.
  */
 export function readYamlHead(text: string, length: number): ParsedYaml {
   const cut = text.slice(0, Math.max(0, text.search(/^ *(?!---)[^\s#]/m)) + length);
@@ -118,8 +118,8 @@ export const readYaml = memoizeRecent(read);
 export const largeYamlLength = 32 * 1024;
 
 /**
- * The value alone, without positions; undefined if there are errors. js-yaml reads a large text several times as fast.
- * What it refuses, and aliases and directives, are left to `readYaml`.
+ * Parses YAML without positions, and returns undefined if there are errors. A large text is read by js-yaml, which is
+ * several times as fast. If js-yaml refuses it, or it has aliases or directives, `readYaml` reads it instead.
  */
 export const readYamlValue = memoizeRecent((text: string): unknown => {
   if (text.length <= largeYamlLength || /^%/m.test(text)) return readYaml(text).value;
