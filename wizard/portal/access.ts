@@ -1,4 +1,4 @@
-// Access as the running portal knows it.
+// Reads and changes users and roles from the running portal, which has the access history but no plan.
 
 import pLimit from 'p-limit';
 import { byName } from '../access/desired/facts.js';
@@ -13,7 +13,7 @@ import type { PortalBase } from './base.js';
 const timeoutMs = 60_000;
 
 export class PortalAccess {
-  /** Runs one change of access at a time, so that none applies what a later one has revoked. */
+  /** Runs one change of access at a time, so that an earlier change can't grant what a later one has revoked. */
   readonly exclusively = pLimit(1);
   readonly #context: PortalBase;
 
@@ -21,7 +21,10 @@ export class PortalAccess {
     this.#context = context;
   }
 
-  /** @param synchronizes - whether the history is first merged with the store's copy, which lists all events */
+  /**
+   * Returns the portal as the site of an access update.
+   * @param synchronizes - Whether to merge the history with the store's copy first, which reads all events.
+   */
   async site(synchronizes: boolean): Promise<AccessSite> {
     const { history, register } = this.#context;
     const { store } = await this.#context.connection();
@@ -42,7 +45,7 @@ export class PortalAccess {
     };
   }
 
-  /** Who owns a name according to the history. */
+  /** Returns who owns a user name according to the history, or undefined if the name is free. */
   async claimTo(name: string): Promise<Claim | undefined> {
     const { history, register } = this.#context;
     const claim = accessLog(history.events).users.get(name)?.claim;
@@ -51,7 +54,7 @@ export class PortalAccess {
       : claim;
   }
 
-  /** Needs no request. */
+  /** Whether any grant has passed its end date. It sends no request to the store. */
   get hasOverdueGrants(): boolean {
     const now = this.#context.now();
     return this.#context.history.openGrants.some((grant) => hasEnded(grant, now));

@@ -25,7 +25,7 @@ type Context = PortalBase & { readonly access: PortalAccess };
 
 const maxAttempts = 5;
 
-/** What the provider has said, without the fields that describe the store. */
+/** The part of an account that comes from the OIDC provider, without the fields that describe the store. */
 const providerPart = ({ roles: _roles, version: _version, ...account }: PortalUser): unknown =>
   JSON.parse(JSON.stringify(account));
 
@@ -46,7 +46,7 @@ export class SignInAccounts {
       this.#own.set(account.name, account);
   }
 
-  /** The record of a user of the portal, with the newest refresh token. */
+  /** Returns the record of a portal user, with the newest refresh token. */
   async find(name: string): Promise<PortalUser | undefined> {
     return (await this.#read([name])).newest[0];
   }
@@ -77,7 +77,7 @@ export class SignInAccounts {
   }
 
   /**
-   * Logs the accounts of earlier releases, and makes journal and store agree.
+   * Adds the accounts of earlier releases to the history, and synchronizes the journal with the store.
    * @throws {@link ClusterError}
    */
   maintain(): Promise<void> {
@@ -102,7 +102,10 @@ export class SignInAccounts {
     });
   }
 
-  /** Tokens from before a new key of the portal may have leaked with the old one. */
+  /**
+   * The journal's accounts. They are dropped when the portal gets a new key, because their tokens may have leaked with
+   * the old key.
+   */
   get #own(): Map<string, PortalUser> {
     const sealId = recordKeyId(this.#context.files.seal);
     if (this.#kept.sealId !== sealId) this.#kept = { sealId, accounts: new Map() };
@@ -127,7 +130,7 @@ export class SignInAccounts {
   }
 
   /**
-   * Keeps the record's roles, which only `syncAccess` changes.
+   * Writes an account to the store. It keeps the record's roles, which only `syncAccess` changes.
    * @returns false if the record was changed meanwhile
    */
   async #store(account: PortalUser, stored: PortalUser | undefined, revision: number | undefined): Promise<boolean> {

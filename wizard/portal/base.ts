@@ -3,7 +3,7 @@ import type { PortalHistory } from './history.js';
 import type { CertificateRegistry } from './register.js';
 import type { ConnectedStore } from './store-connection.js';
 
-/** Reports what happened, for the administrator. */
+/** Writes an event to the portal's log. */
 export type Log = (event: string, details: Readonly<Record<string, unknown>>) => void;
 
 /** The files, records and connection of a running portal. */

@@ -3,11 +3,11 @@ import { createHash, randomBytes, randomInt, scryptSync, timingSafeEqual } from 
 // The secrets of an invitation: the link's id, the code that is sent separately, and the ticket issued for a correct
 // code.
 
-/** Without characters that look alike: 30^8 codes. */
+/** The characters of a code, without those that look alike. There are 30^8 codes. */
 const alphabet = 'ABCDEFGHJKMNPQRSTVWXYZ23456789';
 const codeLength = 8;
 
-/** `K7QF-93MD` */
+/** Generates a code such as `K7QF-93MD`. */
 export function generateInvitationCode(): string {
   const code = Array.from({ length: codeLength }, () => alphabet[randomInt(alphabet.length)]).join('');
   return `${code.slice(0, codeLength / 2)}-${code.slice(codeLength / 2)}`;
@@ -17,10 +17,13 @@ export const newId = (): string => randomBytes(12).toString('base64url');
 export const newTicket = (): string => randomBytes(32).toString('base64url');
 
 const digestOf = (ticket: string): string => createHash('sha256').update(ticket).digest('base64url');
-/** A code as it is compared, however it was typed. */
+/** Removes case and separators from a typed code, for comparison. */
 export const normalizeCode = (code: string): string => code.toUpperCase().replace(/[^A-Z0-9]/g, '');
 
-/** Takes 4 MB and about 10 ms. An attacker who can read the store would need centuries to brute-force a code. */
+/**
+ * The cost of scrypt: 4 MB and about 10 ms. An attacker who can read the store would need centuries to brute-force a
+ * code.
+ */
 const cost = { N: 4096, r: 8, p: 1 };
 
 /** Hashes synchronously, because each worker thread would retain scrypt's memory. */

@@ -12,7 +12,7 @@ export type DeviceKeyType = keyof typeof deviceCurves;
 
 export const isDeviceKeyType = (text: string): text is DeviceKeyType => Object.hasOwn(deviceCurves, text);
 
-/** The type of a new device's key: that of the portal's CA, or P-384 if that is not ECDSA. */
+/** The type of a new device's key. It is the key type of the portal's CA, or P-384 if that is not ECDSA. */
 export const deviceKeyTypeOf = ({ keyType }: { readonly keyType: KeyType }): DeviceKeyType =>
   isDeviceKeyType(keyType) ? keyType : 'ecdsa-p384';
 

@@ -3,7 +3,7 @@ import { WizardError } from '../errors/errors.js';
 /** A response header for clients, which must not depend on a message's wording. */
 export const refusalHeader = 'quorate-refusal';
 
-/** `ended`: the code was right, so there is no point in asking for it again. */
+/** The values of that header. With `ended`, the code was right, so a client should not ask for it again. */
 export type Refusal = 'ended' | 'ca-replaced';
 
 const newInvitationHint = 'ask the administrator for a new invitation';
@@ -20,7 +20,7 @@ export class EnrolmentError extends WizardError {
   }
 }
 
-/** For a caller with the right code, who may know the reason. */
+/** The error for a caller with the right code, who may be told the reason. */
 export const invitationEndedError = (reason: string, what: string, hint = newInvitationHint): EnrolmentError =>
   new EnrolmentError(reason, what, hint, 'ended');
 
@@ -33,7 +33,7 @@ export const certificateRejectedError = (reason: string): WizardError =>
 
 export const caReplacedText = 'the CA that issued this certificate was replaced, or belongs to another cluster';
 
-/** For a kit that has missed a rotation of the portal's CA. */
+/** The error for a kit that has missed a rotation of the portal's CA. */
 export const caReplacedError = (name: string): EnrolmentError =>
   new EnrolmentError(
     `the certificate of ${name} is from another CA`,

@@ -22,16 +22,22 @@ export interface PortalFiles extends PortalIssuer {
   readonly settings: PortalFile;
   readonly contact: PortalEndpoint;
   readonly seal: Uint8Array;
-  /** While a rotation changes the key type: the earlier key, and the id of the record key that follows `seal`. */
+  /**
+   * Set while a rotation changes the key type: the previous CA key, and the id of the record key that will replace
+   * `seal`.
+   */
   readonly outgoing: (PortalIssuer & { readonly nextSealId: string }) | undefined;
-  /** The CA bundle of the members, and the fingerprints of these CAs and of the intermediates above the portal's. */
+  /**
+   * `trust` is the members' CA bundle. `trusts` has the fingerprints of those CAs, and of the intermediates above the
+   * portal's CA.
+   */
   readonly trust: string;
   readonly trusts: readonly string[];
   readonly server: { readonly cert: string; readonly key: string };
   readonly signInSecret: string | undefined;
   /** The content of each `caFile`, by its path in the plan. */
   readonly providerCas: ReadonlyMap<string, string>;
-  /** Serial numbers on the members' revocation list; none where the portal runs from a copy of its folder. */
+  /** The serial numbers on the members' revocation list. Empty if the portal runs from a copy of its folder. */
   readonly revoked: ReadonlySet<string>;
 }
 

@@ -54,7 +54,10 @@ const headings = {
 /** How many rows may precede the headings. */
 const maxTitleRows = 10;
 
-/** Excel on Windows saves "CSV" in the code page of the system. */
+/**
+ * Decodes the file. Excel on Windows saves "CSV" in the system's code page, so other text than UTF-8 or UTF-16 is read
+ * as Windows-1252.
+ */
 function textOf(bytes: Buffer, path: string): string {
   const isLegacy = !isUtf8(bytes) && !bytes.includes(0);
   return isLegacy ? new TextDecoder('windows-1252').decode(bytes) : decodeText(bytes, path);
@@ -88,9 +91,10 @@ const hasMostlyUserNames = (rows: readonly Row[], column: number): boolean =>
   rows.filter(({ record }) => userNameRule(record[column] ?? '') === undefined).length > rows.length / 2;
 
 /**
- * The position of each column, if the row has headings. A remark in parentheses is ignored: `Until (UTC)`.
- * @param below - with these rows, a column of full names gives way to one of addresses, but a column with a typo does
- * not
+ * Returns the position of each column, if the row has headings. A remark in parentheses, as in `Until (UTC)`, is
+ * ignored.
+ * @param below - The rows below it. If most values in the column `name` are not user names, a column of addresses is
+ *   used instead. A single typo does not cause that.
  */
 function columnsOf({ record }: Row, below: readonly Row[] = []): Columns | undefined {
   const cells = record.map(toHeading);
@@ -103,8 +107,8 @@ function columnsOf({ record }: Row, below: readonly Row[] = []): Columns | undef
 }
 
 /**
- * A user who is called `name` or `mail` must not turn the rows above into a title.
- * @returns -1 without headings
+ * Finds the row with the headings. A user who is called `name` or `mail` must not be mistaken for that row.
+ * @returns Its index, or -1 if there is none.
  */
 function findHeadings(rows: readonly Row[]): number {
   return rows.slice(0, maxTitleRows + 1).findIndex((row, at) => {
@@ -129,7 +133,7 @@ const describeColumn = (heading: Row | undefined, column: number): string =>
   `column ${heading?.record[column] ? quoteValue(heading.record[column]) : column + 1}`;
 
 /**
- * The separator depends on the spreadsheet's language. Excel may name it in a first line.
+ * Parses the CSV text. The separator depends on the spreadsheet's language, and Excel may name it in a first line.
  * @throws CsvError
  */
 function readTable(text: string): Table {
@@ -155,7 +159,7 @@ function readTable(text: string): Table {
   return { columns, rows, heading, unread, ignored };
 }
 
-/** Names a column with valid user names, if the one that was read has others. */
+/** If the column that was read has invalid user names, suggests another column whose values are valid. */
 function renameHint({ columns, rows, heading, unread }: Table): string | undefined {
   // Headings that were not recognised are the first row.
   const [first, ...others] = rows;
@@ -172,7 +176,7 @@ function renameHint({ columns, rows, heading, unread }: Table): string | undefin
   return `if ${describeColumn(labels, found)} has the user names, give it the heading "user"; the others are "role" and "until"`;
 }
 
-/** A column that is not read, but has a future date for a user who would get permanent access. */
+/** Finds a column that is not read, but has a future date for a user who would get permanent access. */
 function findIgnoredDates(
   { rows, heading, unread }: Table,
   invitees: readonly Invitee[],
@@ -185,13 +189,13 @@ function findIgnoredDates(
 }
 
 export interface ReadInviteesOptions {
-  /** For empty cells. */
+  /** The values for empty cells. */
   readonly defaults: Omit<Invitee, 'name'>;
   readonly knownRoles: readonly string[];
   readonly knownUsers: readonly string[];
   readonly formerUsers?: readonly string[];
   readonly now: Date;
-  /** Receives what is ignored. */
+  /** Called with a description of each part of the file that is ignored. */
   warn(text: string): void;
 }
 
@@ -227,7 +231,10 @@ function lacksNameColumn({ heading, rows: [first] }: Table, knownRoles: readonly
   return heading === undefined && first?.record.some(isHeading) === true;
 }
 
-/** @param users - the present and former users. A row of theirs that has ended is skipped later, and is no mistake. */
+/**
+ * @param users - The present and former users. If such a user's row has a past end date, it is skipped later, and is no
+ *   mistake.
+ */
 function mistakeOf(
   { name, until }: Invitee,
   earlier: ReadonlySet<string>,

@@ -21,7 +21,7 @@ type Origin = Pick<
 };
 
 /**
- * The portal has no ledger: DIR sends it the compromised keys.
+ * Refuses a key that was revoked. The portal has no ledger, so it relies on the compromised keys that DIR sends it.
  * @throws {@link WizardError} `not-invited`
  */
 export async function refuseRevokedKey({ register }: PortalContext, name: string, key: KeyObject): Promise<void> {

@@ -27,7 +27,7 @@ interface Holder {
   readonly portalKeyType: DeviceKeyType;
 }
 
-/** `read and write keys that begin with /app/` */
+/** Describes permissions in words, as in `read and write keys that begin with /app/`. */
 export const describePermissions = (rights: EffectivePermissions): readonly string[] =>
   formatPermissions(rights).map((line) =>
     line.replace(/^readwrite /, 'read and write ').replace(/ prefix /, ' keys that begin with '),
@@ -43,7 +43,8 @@ export const describeAccess = ({
 }): readonly string[] => [...describePermissions(rights), ...ends];
 
 /**
- * The texts of a client kit that works in the folder where it is unpacked. Without the key, which only its user has.
+ * Renders the files of a client kit that works in whichever folder it is unpacked. The private key is not among them,
+ * because only the user has it.
  */
 export function renderKitFiles(
   { settings, contact, signingKeys }: PortalFiles,

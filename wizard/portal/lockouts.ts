@@ -88,7 +88,10 @@ export async function portalMovesKeys({ portal }: Plan, dir: string): Promise<bo
   return text !== undefined && parsePortalKeyFile(text).outgoing !== undefined;
 }
 
-/** The script of its kit may be too old to replace a key, which the portal can't see before the kit renews. */
+/**
+ * The lockout of a user whose kit still has the old key type. The kit's script may be too old to replace a key, which
+ * the portal can't see before the kit renews.
+ */
 const notMoved = (name: string, portal: PortalAddress): Lockout => ({
   name,
   reason: 'their kit still has its old key, and needs a new invitation after --finish',

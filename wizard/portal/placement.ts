@@ -1,4 +1,4 @@
-// Where a first portal runs.
+// Chooses where the portal runs when a command adds it to the plan.
 
 import { isDeepStrictEqual } from 'node:util';
 import { listFolder } from '#pki';
@@ -25,7 +25,10 @@ export interface PortalPlacement {
   readonly port?: number;
 }
 
-/** The first member's host. No portal is installed beside a pod, so that of pods runs on this machine. */
+/**
+ * Returns the first member's host. With pods, the portal runs on the administrator's machine, because it can't be
+ * installed on the hosts.
+ */
 function defaultPortalHost(run: RunMode, firstHost: string, mayUseLocalhost: boolean): string {
   const runsInPods = run === 'static-pod' || run === 'statefulset';
   const host = runsInPods && !isOwnHost(firstHost) ? (detectHostAddress(firstHost) ?? '127.0.0.1') : firstHost;
@@ -45,7 +48,7 @@ const portalFor = (
   ...(first !== undefined && host === undefined && canRunPortal(cluster) ? { member: first.name } : {}),
 });
 
-/** Installing the portal beside an adopted member would take that member over. */
+/** Whether the first member is adopted and not taken over yet. Installing the portal on its host would take it over. */
 export async function awaitsTakeover(plan: Plan, dir: string): Promise<boolean> {
   if (!canRunPortal(plan.cluster)) return false;
   return (await runtimeFor(plan).driver.foreignMembers(dir)).includes(plan.members[0]?.name ?? '');
@@ -79,7 +82,10 @@ export async function hasCompletePortal({ plan, dir }: Workspace): Promise<boole
   return Object.values(portalFiles).every((file) => file === portalFiles.signInSecret || present.includes(file));
 }
 
-/** Links have to lead to the portal as it runs. Warns if the plan has other settings for it. */
+/**
+ * Returns the workspace with the portal's settings that are in effect, because links have to lead to the running
+ * portal. Warns if the plan has other settings.
+ */
 export async function withPortalInEffect(workspace: Workspace): Promise<Workspace> {
   const { plan, dir, report } = workspace;
   const inEffect = await withExistingPortal(plan, dir);

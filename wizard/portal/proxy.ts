@@ -4,7 +4,10 @@ import { HttpsProxyAgent } from 'https-proxy-agent';
 import { getProxyForUrl } from 'proxy-from-env';
 import { hostOfUrl, isLoopback } from '../plan/address.js';
 
-/** Sends one request through this proxy, or that of HTTPS_PROXY and NO_PROXY, or on a direct connection of its own. */
+/**
+ * Returns the options for one request. It goes through `proxy` if that is given, and otherwise follows HTTPS_PROXY and
+ * NO_PROXY. A direct request gets a connection of its own.
+ */
 export function proxyOptionsFor(url: string, proxy?: string): RequestOptions {
   const host = hostOfUrl(new URL(url));
   const chosen = proxy ?? (isLoopback(host) ? '' : getProxyForUrl(url));

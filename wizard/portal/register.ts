@@ -59,7 +59,7 @@ export class CertificateRegistry {
     return this.#revocations;
   }
 
-  /** All revocations, with those that the store has now. */
+  /** Reads the store's revocations, adds them to the journal, and returns all that are known. */
   async revocations(): Promise<Revocations> {
     return this.revoke(await (await this.#options.records()).revocations());
   }
@@ -103,8 +103,8 @@ export class CertificateRegistry {
   }
 
   /**
-   * The record from which a certificate is renewed. That of an expired certificate may be gone, if the response to a
-   * later renewal was lost; then the last one for its key counts.
+   * Returns the record from which a certificate is renewed. If the response to a later renewal was lost, an expired
+   * certificate's record may be gone. The last record for the same key is then used.
    * @throws {@link WizardError} `not-invited`
    */
   async renewableRecord(

@@ -28,7 +28,8 @@ export function verifyTextSignature(key: KeyObject, text: string, signature: str
 }
 
 /**
- * What a kit signs. The portal's nonce prevents a replay of the request, and the kit's challenge one of the response.
+ * The text that a kit signs. The portal's nonce prevents a replay of the request, and the kit's challenge prevents a
+ * replay of the response.
  * @param newKey - the public key that is to replace the kit's, as DER in base64
  */
 export const renewalRequestText = (nonce: string, challenge: string, newKey?: string): string =>
@@ -45,23 +46,26 @@ export interface RoleRequest {
 export const roleRequestText = (nonce: string, { role, reason, until }: RoleRequest): string =>
   `quorate-role-request ${JSON.stringify([nonce, role, reason, until])}`;
 
-/** A key with which the portal signs responses. A kit verifies them with the one that it got with its own key. */
+/** A key with which the portal signs responses. A kit stores the public key as portal.pub. */
 export interface SigningKey {
   readonly privateKey: KeyObject;
-  /** In PEM: a kit's portal.pub. */
+  /** The public key in PEM, as in a kit's portal.pub. */
   readonly publicKey: string;
-  /** The signature of the portal's CA, whose certificate every kit has. */
+  /** The signature of that key by the portal's CA, whose certificate every kit has. */
   readonly endorsement: string;
 }
 
 const endorsementText = (publicKey: string): string => `quorate-portal-key\n${publicKey}`;
 
-/** Derived from the record encryption key, so it is stable until the key of the portal's CA changes. */
+/**
+ * Derives a signing key from the record encryption key, so that it stays the same until the key of the portal's CA
+ * changes.
+ */
 export function deriveSigningKey(seal: Uint8Array, authorityKey: KeyObject, type: DeviceKeyType): SigningKey {
   const { name: crv, openssl, octets } = deviceCurves[type];
   const purpose = `signatures of the quorate portal${type === 'ecdsa-p256' ? '' : ` with ${crv}`}`;
   const scalar = Buffer.from(hkdfSync('sha256', seal, '', purpose, octets));
-  // Keeps it below the order of the curve.
+  // Halve the first byte, to keep the scalar below the order of the curve.
   scalar.writeUInt8(scalar.readUInt8(0) >> 1, 0);
   const ecdh = createECDH(openssl);
   ecdh.setPrivateKey(scalar);
@@ -78,7 +82,7 @@ export function deriveSigningKey(seal: Uint8Array, authorityKey: KeyObject, type
 export interface KitUpdate {
   readonly certificate: string;
   readonly ca: string;
-  /** Separated by commas. */
+  /** The members' URLs, separated by commas. */
   readonly endpoints: string;
   /** The portal's address, with its pin. */
   readonly portal: string;
@@ -90,7 +94,7 @@ export interface KitUpdate {
   readonly newPortalKey?: string;
 }
 
-/** Lines of `NAME BASE64`. The last one has the signature of all others, in both encodings. */
+/** Encodes a response as lines of `NAME BASE64`. The last line has the signature of all others, in both encodings. */
 export function signResponse(
   update: KitUpdate,
   challenge: string,
@@ -102,7 +106,11 @@ export function signResponse(
   return `${body}signature ${signText(body, privateKey)} ${plain}\n`;
 }
 
-/** @returns undefined unless the portal whose CA has this key has signed it, for this challenge */
+/**
+ * Verifies a response. Returns undefined unless it answers this challenge, and is signed by the portal whose CA has the
+ * key `authority`.
+ * @returns undefined unless the portal whose CA has this key has signed it, for this challenge
+ */
 export function verifyResponse(
   text: string,
   challenge: string,

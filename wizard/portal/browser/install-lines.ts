@@ -2,7 +2,10 @@
 
 export interface Download {
   readonly name: string;
-  /** In the home folder: people clean up Downloads, and macOS does not let scheduled jobs read there. */
+  /**
+   * The kit's folder within the home folder. Downloads won't do: people clean it up, and macOS does not let scheduled
+   * jobs read it.
+   */
   readonly folder: string;
   /** The name of the zip file without its extension, and of the folder in it. */
   readonly archive: string;
@@ -15,11 +18,17 @@ export const loadLines = ({ name, folder }: Download): Lines => ({
   powershell: `cd ~\\${folder}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`,
 });
 
-/** Invoke-Expression passes no arguments. The block keeps the script's variables out of the user's session. */
+/**
+ * Writes the folders into a PowerShell script, because Invoke-Expression passes no arguments. The block keeps the
+ * script's variables out of the user's session.
+ */
 export const withSetupFolders = (script: string, { archive, folder }: Download): string =>
   `& {\n$from = '.\\${archive}'\n$to = '~\\${folder}'\n${script}}\n`;
 
-/** The last line also works if the browser has unpacked the download, and the one before it therefore fails. */
+/**
+ * The commands that install a downloaded kit. If the browser has unpacked it already, the unpacking fails, and the last
+ * line still works.
+ */
 export function installLines(download: Download): Lines {
   const { folder, archive } = download;
   const setup = `sh ${archive}/.setup.sh ~/${folder} && ${loadLines(download).sh}`;

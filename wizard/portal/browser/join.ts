@@ -30,7 +30,10 @@ const { base = '' } = requireElement('main').dataset;
 const form = requireElement<HTMLFormElement>('form');
 const storageKey = `quorate ${location.pathname}`;
 
-/** A browser may refuse to store anything. The page then works until it is reloaded. */
+/**
+ * Reads the saved value, writes `value`, or with null deletes it. If the browser refuses to store anything, the page
+ * still works until it is reloaded.
+ */
 function stored(storage: 'localStorage' | 'sessionStorage', value?: object | null): unknown {
   try {
     if (value === undefined) return JSON.parse(window[storage].getItem(storageKey) ?? 'null');
@@ -50,7 +53,7 @@ function show(id: string): void {
   placeErrorsIn(requireElement(`#${id}`));
 }
 
-/** Leads with what works on this device. The invitation's command needs a Unix shell. */
+/** Shows first the way of joining that works on this device. The invitation's command needs a Unix shell. */
 function adaptToDevice(): void {
   const kind = deviceKind();
   requireElement('#phone').hidden = kind !== 'phone';
@@ -61,7 +64,7 @@ function adaptToDevice(): void {
   if (kind === 'windows') requireElement('#code').focus();
 }
 
-/** Errors appear between the fields of a form or section and its button. */
+/** Moves the error message between the fields of a form or section and its button. */
 const placeErrorsIn = (part: Element): void =>
   void part.insertBefore(requireElement('#problem'), part.querySelector(':scope > .actions'));
 
@@ -74,7 +77,7 @@ async function attempt(button: HTMLButtonElement, work: () => Promise<void>): Pr
   button.disabled = false;
 }
 
-/** Polls until an administrator has decided. The portal may be down for a while. */
+/** Polls until an administrator has decided, and keeps polling while the portal is down. */
 async function awaitKit({ id, ticket, keys }: Progress): Promise<Kit> {
   for (;;) {
     try {
@@ -106,7 +109,9 @@ async function complete(progress: Progress): Promise<void> {
   show('done');
 }
 
-/** Empty if this machine's clock is accurate enough to validate certificates. */
+/**
+ * Returns a warning if this machine's clock is too inaccurate to validate certificates, and otherwise an empty string.
+ */
 function clockWarning({ at }: Offer): string {
   const ahead = Date.now() - Date.parse(at);
   if (Math.abs(ahead) < maxClockDifferenceMs) return '';

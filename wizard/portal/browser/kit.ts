@@ -5,7 +5,7 @@ import { addKitLookup } from '../../artifacts/kit-location.js';
 import { installLines, loadLines, withSetupFolders } from './install-lines.js';
 import { requireElement, setElementText, setListItems } from './page.js';
 
-/** In PEM. */
+/** A public and a private key, in PEM. */
 export interface KeyPair {
   readonly publicKey: string;
   readonly privateKey: string;
@@ -33,7 +33,7 @@ export async function createKeys(): Promise<KeyPair> {
   };
 }
 
-/** `Firefox on Linux` */
+/** A name for this device, such as `Firefox on Linux`. */
 export function deviceName(): string {
   const first = (names: readonly string[]): string | undefined =>
     names.find((name) => navigator.userAgent.includes(name));
@@ -69,14 +69,14 @@ export function presentKit(
     file,
     file === '.setup.ps1' ? withSetupFolders(text, download) : text,
   ]);
-  // The scripts are last, so that they are missing from a partly unpacked folder.
+  // The scripts come last, so that a partly unpacked folder lacks them and can't be installed.
   const all = Object.entries<string>({
     ...files,
     [`${name}.env`]: addKitLookup(files[`${name}.env`] ?? ''),
     [`${name}.key`]: privateKey,
     ...Object.fromEntries(setup),
   });
-  // Unix, with modes: only their user can read the files.
+  // Marks the entries as Unix files with mode 0600, so that only their user can read them.
   const options = { os: 3, attrs: 0o100600 << 16 };
   const zipped = zipSync(
     Object.fromEntries(all.map(([file, text]) => [`${archive}/${file}`, [strToU8(text), options]])),

@@ -39,7 +39,7 @@ export function sendPortalRequest(
       headers: { 'content-type': 'application/json' },
       signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
       ...proxyOptionsFor(url),
-      // If its CA is not known here yet, the key is compared instead.
+      // With a pin, the portal's key is compared instead, because its CA is not known here yet.
       rejectUnauthorized: pin === undefined && !isSigned,
     };
     const fail = (cause: Error): void => {
@@ -79,7 +79,10 @@ export function sendPortalRequest(
   });
 }
 
-/** @throws {@link WizardError} `not-running` if it is not from a portal, such as from a proxy in front of it */
+/**
+ * Parses a response's JSON body.
+ * @throws {@link WizardError} `not-running` if the response is not from a portal, but for example from its proxy.
+ */
 export function parseResponse<Result>(
   { url }: PortalAddress,
   { status, body }: RawResponse,

@@ -43,7 +43,7 @@ export interface JoinOptions {
   readonly proof: InvitationProof;
   readonly name: string;
   readonly device: string;
-  /** Absolute; created if it is missing. */
+  /** The kit's folder, as an absolute path. It is created if it is missing. */
   readonly folder: string;
   readonly signal: AbortSignal;
   /** Called once, if an administrator has to approve the key. */
@@ -51,8 +51,8 @@ export interface JoinOptions {
 }
 
 /**
- * In the order in which they are written: the first one marks the folder as this portal's, and the last one the kit as
- * complete.
+ * A kit's files, in the order in which they are written. The first marks the folder as this portal's, and the last
+ * marks the kit as complete.
  */
 const kitFilesOf = (name: string): readonly string[] => [
   'portal.url',
@@ -72,7 +72,7 @@ const publicPem = (key: KeyObject): string => createPublicKey(key).export({ type
 /** Generates a key of the type that the portal names. */
 async function generateDeviceKey(target: PortalAddress, signal: AbortSignal): Promise<KeyObject> {
   const received = await sendPortalRequest(target, { path: keyTypePath, signal });
-  // Portals up to release 0.4.0 don't name one, and send scripts that support only P-256.
+  // Portals up to release 0.4.0 name no key type, and send scripts that support only P-256.
   if (received.status === 404) return generateKey('ecdsa-p256');
   if (received.status === 200 && isDeviceKeyType(received.body)) return generateKey(received.body);
   const { error = `the portal answered with ${received.status}` } = parseResponse(target, received);
@@ -84,12 +84,16 @@ const hasOwnKit = async (folder: string, name: string, target: PortalAddress): P
   (await readKitPortal(folder))?.url === target.url &&
   (await listFolder(folder)).every((file) => !file.endsWith('.env') || file === `${name}.env`);
 
-/** The user's earlier kit, in or below the working directory or the home folder; otherwise a new folder. */
+/**
+ * Returns the folder of the user's earlier kit, if there is one in or below the working directory or the home folder.
+ * Otherwise returns a new folder.
+ */
 export async function chooseKitFolder(cluster: string, name: string, target: PortalAddress): Promise<string> {
   if ((clusterNameRule(cluster) ?? userNameRule(name)) !== undefined)
     throw new WizardError('usage', `the portal sent an invalid name: ${name} on ${cluster}`);
   const named = kitFolderName(cluster, name, target.url);
-  // Portals of different clusters can have one address, such as a forwarded port.
+  // Also compare the cluster's name, because portals of different clusters can share an address, such as a forwarded
+  // port.
   const isEarlierKit = async (folder: string): Promise<boolean> =>
     (await hasOwnKit(folder, name, target)) &&
     clusterOfSettings(await readText(join(folder, `${name}.env`))) === cluster;
@@ -99,7 +103,8 @@ export async function chooseKitFolder(cluster: string, name: string, target: Por
 }
 
 /**
- * @throws {@link WizardError} `usage`, `files-refused` unless the folder has no kit, or one that this one may replace
+ * Checks that a folder has no kit, or a kit that the new one may replace.
+ * @throws {@link WizardError} `usage`, `files-refused`
  */
 async function checkFolder(folder: string, name: string, target: PortalAddress): Promise<void> {
   if (userNameRule(name) !== undefined) throw new WizardError('usage', `the portal sent an invalid name: ${name}`);
@@ -123,7 +128,7 @@ async function pendingKeyPath(folder: string, name: string): Promise<string> {
   return (await pathExists(next)) || (await pathExists(join(folder, `${name}.crt`))) ? next : key;
 }
 
-/** The device of the kit in a folder; undefined without a readable certificate. */
+/** Returns the device ID of the kit in a folder, or undefined if the kit has no readable certificate. */
 export const readDeviceId = (folder: string, name: string): Promise<string | undefined> =>
   readText(join(folder, `${name}.crt`))
     .then((pem) => deviceIdOf(createPublicKey(pem)))
@@ -144,7 +149,7 @@ export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
   await ensureFolder(folder);
   if (!(await pathExists(keyPath)))
     await writeNewFile(keyPath, keyToPem(await generateDeviceKey(target, signal)), privateMode);
-  // Again, because another account may have been faster in creating them.
+  // Check again, because another account may have created the folder or the key in the meantime.
   await refusePlantedFiles([folder, keyPath]);
   const key = publicPem(await readPrivateKey(keyPath));
   for (let told = false; ; told = true) {
@@ -165,7 +170,8 @@ export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
 }
 
 /**
- * The kit of a used invitation, if it is the one in the folder. Writes nothing, because it may have been renewed since.
+ * Confirms that the folder has the kit of a used invitation, and returns it. Writes nothing, because the kit may have
+ * been renewed since.
  * @throws {@link WizardError} `not-invited` if the invitation was used for another key
  */
 export async function confirmJoinedKit(options: Omit<JoinOptions, 'device' | 'waiting'>): Promise<JoinedKit> {

@@ -1,4 +1,5 @@
-// In a shared folder such as /tmp, another account can prepare the files that a kit would use.
+// In a shared folder such as /tmp, another account can create the files that a kit would use, and so gain control of
+// them.
 
 import { lstat, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -7,7 +8,8 @@ import { WizardError } from '../../errors/errors.js';
 const writableByOthers = 0o022;
 
 /**
- * Root may write a kit into the folder of a service, so for root an owner counts only where others can create entries.
+ * Whether another account has created this path. Root may write a kit into a service's folder, so for root another
+ * owner is suspicious only where others can create entries.
  */
 async function isPlanted(path: string, uid: number): Promise<boolean> {
   const found = await lstat(path).catch(() => undefined);
@@ -16,7 +18,8 @@ async function isPlanted(path: string, uid: number): Promise<boolean> {
 }
 
 /**
- * An account that knows the key can sign in as the user, and one that owns the folder can replace the renewal script.
+ * Refuses paths that another account has created. An account that knows the key can sign in as the user, and one that
+ * owns the folder can replace the renewal script.
  * @throws {@link WizardError} `files-refused`
  */
 export async function refusePlantedFiles(

@@ -81,13 +81,16 @@ async function moveToKeyType(kit: KitFolder, target: PortalAddress, type: Device
   const parsed = parseCertificate(certificate, `the response of ${target.url}`);
   if (newPortalKey === '' || !keyMatchesCertificate(key, parsed))
     throw new WizardError('not-running', 'the portal did not certify the new key; the kit keeps its present one');
-  // Those of earlier releases may not support the new key.
+  // Replace the renewal scripts, because those of earlier releases may not support the new key.
   for (const [file, script] of Object.entries(renewalScripts())) await updateKitFile(join(kit.folder, file), script);
   await replaceKitKey(kit, { key: keyToPem(key), portalKey: newPortalKey, certificate });
   return parsed.notAfter;
 }
 
-/** The portal's CA also endorses a P-256 key for older kits, which a kit with a stronger one must not accept. */
+/**
+ * Whether a response is signed with a weaker key than the kit knows. The portal's CA also endorses a P-256 key for
+ * older kits, which other kits must not accept.
+ */
 async function isDowngrade({ folder }: KitFolder, signer: string): Promise<boolean> {
   const known = await readTextIfPresent(join(folder, 'portal.pub'));
   if (known === undefined || keyTypeOf(createPublicKey(signer)) !== 'ecdsa-p256') return false;
@@ -135,7 +138,7 @@ async function fetchUpdate(
   throw new WizardError('not-running', what, { hint: "ask the administrator for the portal's address" });
 }
 
-/** The contents by path, with the certificate last: a renewal that was interrupted is still due. */
+/** Returns the renewed files by path. The certificate comes last, so that an interrupted renewal is still due. */
 async function filesAfter(
   kit: KitFolder,
   update: KitUpdate & { readonly key: string },
@@ -152,7 +155,7 @@ async function filesAfter(
     const setting = /^( *export ETCDCTL_ENDPOINTS=| *\$env:ETCDCTL_ENDPOINTS = )\S+$/gm;
     if (text !== undefined) files.set(path, text.replace(setting, `$1'${update.endpoints}'`));
   }
-  // These come from this installation, not from the portal.
+  // The scripts come from this installation, so that the portal can't send code.
   for (const [file, script] of Object.entries(renewalScripts()))
     if (!(await readTextIfPresent(join(folder, file)))?.includes(signedRenewalPath))
       files.set(join(folder, file), script);

@@ -6,7 +6,7 @@ import { pathExists, replaceFile } from '#pki';
 import type { KitFolder } from '../../operations/users/kit-folder.js';
 import { refusePlantedFiles } from './planted-files.js';
 
-/** The certificate is last: once its next version exists, the others are complete. */
+/** The files to replace. The certificate is written last, so once its `.next` file exists, the others are complete. */
 const pathsOf = ({ folder, key, certificate }: KitFolder) => ({
   key,
   portalKey: join(folder, 'portal.pub'),
@@ -23,7 +23,7 @@ export async function finishKeyReplacement(kit: KitFolder): Promise<void> {
   for (const path of paths) if (await pathExists(nextOf(path))) await rename(nextOf(path), path);
 }
 
-/** Each file keeps its mode, and as root its owner. */
+/** Replaces the three files. Each keeps its mode, and also its owner if this process is root. */
 export async function replaceKitKey(
   kit: KitFolder,
   contents: Readonly<Record<(typeof parts)[number], string>>,

@@ -10,11 +10,11 @@ import { updateKitFile } from './kit-file.js';
 const timeoutMs = 10 * 60_000;
 
 /**
- * The script prints its result to stderr.
+ * Runs the kit's script that schedules renewal. The script prints its result to stderr.
  * @returns whether a scheduler has renewed the kit
  */
 export async function scheduleRenewal(folder: string, signal: AbortSignal): Promise<boolean> {
-  // Only code of this installation is run, not the portal's.
+  // Replace the scripts first, so that no code from the portal is run.
   for (const [file, script] of Object.entries(renewalScripts())) await updateKitFile(join(folder, file), script);
   const [program, ...args] =
     process.platform === 'win32'

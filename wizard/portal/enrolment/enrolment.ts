@@ -44,13 +44,13 @@ export interface EnrolmentOffer {
   readonly at: string;
 }
 
-/** A certificate with the files that it is used with, by name. */
+/** A client kit without its private key. `files` has each file's content by its name. */
 export interface JoinedKit {
   readonly name: string;
   readonly files: Readonly<Record<string, string>>;
   /**
-   * The setup scripts, load.sh, and a README that uses it: `quorate join` up to 0.5.0 saves none of them.
-   * Portals up to that release send neither this nor `powerShellExample`.
+   * The setup scripts, load.sh, and a README that uses them. They are separate from `files` because `quorate join` up
+   * to 0.5.0 saves none of them. Portals up to that release send neither this field nor `powerShellExample`.
    */
   readonly setupFiles?: Readonly<Record<string, string>>;
   /** A command that works with this access. */
@@ -81,7 +81,7 @@ export function readPublicKey(pem: string): KeyObject {
 
 export const publicKeyPem = (key: KeyObject): string => key.export({ type: 'spki', format: 'pem' }).toString();
 
-/** One line without invisible characters. */
+/** Reduces text to one line without invisible characters. */
 export const sanitizeText = (text: string, maxLength: number): string =>
   [...text.replace(/[\p{C}\p{Z}]+/gu, ' ').trim()].slice(0, maxLength).join('');
 
@@ -96,10 +96,10 @@ const alreadyUsed = ({ method }: Invitation): EnrolmentError =>
       )
     : invitationEndedError('another key was used before', 'this invitation was used already');
 
-/** Whether no other key can take the place of the one that it has. */
+/** Whether the invitation is tied to its present key, so that no other key can replace it. */
 const isBoundToKey = ({ state, request }: Invitation): boolean => state === 'joined' || request !== undefined;
 
-/** @param decided - with the decisions in the history, which count for an access request */
+/** @param decided - The same invitation with the history's decisions applied. They count only for an access request. */
 const isApproved = (stored: Invitation, decided: Admission): boolean =>
   stored.state === 'approved' || (stored.request !== undefined && decided.state === 'approved');
 
@@ -112,7 +112,7 @@ interface Transition {
 }
 
 /**
- * An invitation can outlast the access of its user.
+ * Checks that the user still has access, which may have ended since the invitation was created.
  * @throws {@link WizardError} `not-invited`
  */
 async function requireAccess(context: PortalContext, name: string): Promise<UserPermissions> {
@@ -172,7 +172,7 @@ export class Enrolment {
   }
 
   /**
-   * The user who has just signed in, and got this ticket for it.
+   * Returns the name of the user who got this ticket by signing in.
    * @throws {@link WizardError} `not-invited`
    */
   async signedInUser(id: string, ticket: string): Promise<string> {
@@ -197,7 +197,7 @@ export class Enrolment {
     const context = this.#context;
     const key = readPublicKey(device.key);
     context.files.authority.checkKey(key);
-    // Such a key does not wait for approval.
+    // Refuse a revoked key now, so that it never waits for approval.
     await refuseRevokedKey(context, admission.name, key);
     const { name, certificate, minutes, deviceName, by } = await this.turns.take(() =>
       this.#advance(admission, key, deviceNameOf(device)),
@@ -273,7 +273,10 @@ export class Enrolment {
     return { next: { ...next, state: 'joined', certificate }, issued, event: 'issued' };
   }
 
-  /** Asks the register, because a restore reopens an invitation that was used after the snapshot. */
+  /**
+   * Whether the invitation has certified another key. This asks the registry of certificates, because a restore reopens
+   * an invitation that was used after the snapshot.
+   */
   #wasUsedForOtherKey(id: string, key: KeyObject): boolean {
     return this.#context.register.issued.some(
       ({ invitation, certificate }) => invitation === id && !keyMatchesCertificate(key, { pem: certificate }),

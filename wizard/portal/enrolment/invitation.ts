@@ -34,7 +34,7 @@ export function requireInvitation(invitation: Invitation | undefined): Invitatio
  */
 async function checkCode(records: PortalRecords, id: string, code: string): Promise<Invitation> {
   if (code.length > 64) throw new EnrolmentError('a wrong code');
-  // Counted before it is checked, so that several portals or a lost connection give no extra tries.
+  // Count the try before checking the code, so that several portals or a lost connection give no extra tries.
   const counted = await records.find(id).then((found) =>
     found === undefined
       ? undefined
@@ -50,7 +50,10 @@ async function checkCode(records: PortalRecords, id: string, code: string): Prom
   return counted;
 }
 
-/** Admits the holder of a link and its code. Other methods continue here with their ticket. */
+/**
+ * Admits the holder of a link and its code. The other enrolment methods give their user a ticket, and then continue
+ * here.
+ */
 export class InvitationMethod implements EnrolmentMethod<InvitationProof & { readonly id: string }> {
   readonly #context: PortalContext;
   readonly #turns: SerialQueue;

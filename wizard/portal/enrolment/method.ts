@@ -12,12 +12,15 @@ export interface EnrolmentMethod<Proof, Result extends Admission = Admission> {
   authorize(proof: Proof): Promise<Result>;
 }
 
-/** Stored as an invitation. */
+/** The permission to get one certificate. It is stored as an invitation, whichever method created it. */
 export type Admission = InvitationWithId;
 
 type Terms = Pick<Invitation, 'name' | 'by'> & Partial<Invitation> & { readonly lifeMs: number; readonly id?: string };
 
-/** Records an admission that the portal has decided on. One that has the same id already is returned as it is. */
+/**
+ * Records an admission that the portal has granted. If one with the same id exists already, that one is returned
+ * unchanged.
+ */
 export async function admit(context: PortalContext, { lifeMs, id = newId(), ...terms }: Terms): Promise<Admission> {
   const now = context.now();
   const { records } = await context.connection();

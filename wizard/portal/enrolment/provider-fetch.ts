@@ -15,7 +15,7 @@ export type ProviderFetch = (
   },
 ) => Promise<Response>;
 
-/** Node.js's own fetch takes neither a CA nor a proxy. Redirects are not followed. */
+/** Creates a `fetch` with a CA and a proxy, which Node.js's own does not accept. It does not follow redirects. */
 export const providerFetch =
   (ca: string | undefined, proxy: string | undefined): ProviderFetch =>
   (url, { method, headers, body, signal }) =>

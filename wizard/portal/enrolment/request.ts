@@ -71,7 +71,7 @@ function reasonOf(request: { readonly reason: string }): string {
 }
 
 /**
- * The end of access that a form gives as a day or a time; undefined if it is empty.
+ * Parses the end date in a form, which is a day or a time. Returns undefined if the field is empty.
  * @throws {@link WizardError} `usage`
  */
 export function parseEndDate(text: string, now: Date): string | undefined {
@@ -89,7 +89,8 @@ export interface Requester extends Required<Pick<AccessRequestTerms, 'proof' | '
 const waitingTerms = { method: 'request', approve: true, state: 'waiting', lifeMs: requestLifeMs } as const;
 
 /**
- * Records requests, which an administrator has to approve: of a newcomer for access, and of a user for another role.
+ * Records requests that an administrator has to approve: a newcomer's request for access, or a user's request for
+ * another role.
  */
 export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
   readonly #context: PortalContext;
@@ -123,7 +124,8 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
   }
 
   /**
-   * @returns the end of the role
+   * Records an existing user's request for another role.
+   * @returns The requested end date, if any.
    * @throws {@link WizardError} `not-invited`, `usage`, `busy`
    */
   async requestRole({ name, deviceName, ...origin }: Requester, request: RoleRequest): Promise<string | undefined> {

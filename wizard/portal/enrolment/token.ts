@@ -23,7 +23,7 @@ import { providerFetch } from './provider-fetch.js';
 
 const timeoutMs = 10_000;
 const skewSeconds = 30;
-/** An unreachable provider is not asked again for each token. */
+/** How long to wait after a failure, so that an unreachable provider is not asked again for each token. */
 const retryAfterMs = 10_000;
 
 const discoverySchema = z.object({ jwks_uri: z.url({ protocol: /^https$/ }) });
@@ -59,7 +59,7 @@ function mismatchOf(job: JobSettings, payload: JWTPayload): string | undefined {
 /** Admits a CI job by the OIDC token that its platform has issued. */
 export class TokenMethod implements EnrolmentMethod<string> {
   readonly #context: PortalContext;
-  /** By issuer. */
+  /** Each provider's signing keys, by its issuer URL. */
   readonly #keySets = new Map<string, Promise<JWTVerifyGetKey>>();
 
   /** Create a new instance whenever the settings change. */

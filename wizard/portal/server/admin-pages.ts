@@ -254,7 +254,10 @@ export function historyPage(view: AdminView): string {
   );
 }
 
-/** Its script sends the token, which is after the # so that no log has it. */
+/**
+ * The page that an administrator's link opens. Its script sends the token, which follows the # so that no log records
+ * it.
+ */
 export const adminLinkPage = (files: PortalFiles): string =>
   portalPage(
     files,

@@ -21,8 +21,9 @@ export class AdminAuthenticator {
   }
 
   /**
-   * @param caller - whose chain TLS has verified
-   * @throws {@link WizardError} `not-invited` for others
+   * Checks that a client certificate belongs to an administrator.
+   * @param caller - A client whose chain TLS has verified.
+   * @throws {@link WizardError} `not-invited` if it does not.
    */
   async checkCertificate({ name, serial, certificate }: Caller): Promise<void> {
     const { files, register } = this.#context;
@@ -66,7 +67,8 @@ export class AdminAuthenticator {
   }
 
   /**
-   * Sessions end when the portal gets new keys.
+   * Returns the name of a session's administrator, or undefined if the session has ended. All sessions end when the
+   * portal gets new keys.
    * @returns the administrator's name
    */
   ofSession(ticket: string): string | undefined {

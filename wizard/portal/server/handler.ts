@@ -28,7 +28,7 @@ const isFromDir = ({ files }: Portal, { headers }: IncomingMessage): boolean =>
     hash('sha256', `Bearer ${exchangeToken(files.seal)}`, 'buffer'),
   );
 
-/** @throws {@link WizardError} `usage` for one that is too large, or from another site */
+/** @throws {@link WizardError} `usage` if the request is too large, or comes from another site. */
 async function readBody(portal: Portal, message: IncomingMessage): Promise<Buffer> {
   if (message.method !== 'POST') return Buffer.alloc(0);
   // CSRF protection: another site could use the browser's client certificate or session.
@@ -64,7 +64,9 @@ function wordsOf(error: unknown, status: number): string {
     : 'the portal has failed: ask its administrator to look at its log';
 }
 
-/** Requests are refused while the files are unusable, because they may contain a revocation. */
+/**
+ * Reloads the portal's files. If they are unusable, the request is refused, because they may contain a new revocation.
+ */
 const reloaded = (portal: Portal): Promise<void> =>
   portal.reload().catch((cause: unknown) => {
     const details = { reason: String(cause), hint: 'try again in a moment', cause };
@@ -73,7 +75,7 @@ const reloaded = (portal: Portal): Promise<void> =>
 
 interface Match {
   readonly route: Route;
-  /** Its key in `routes`, which does not contain the id. */
+  /** The route's key in `routes`, which does not contain the id. */
   readonly name: string;
   readonly id: string;
 }
@@ -88,7 +90,10 @@ function matchRoute(method: string | undefined, path: string): Match | undefined
   return { name, id, route: refusesHead ? () => ({ ...textResponse('', 405), headers: { allow: 'GET' } }) : route };
 }
 
-/** A reverse proxy appends the address of its client. Without one, any client could send that header. */
+/**
+ * Returns the client's address. X-Forwarded-For counts only behind a reverse proxy, which appends to it; otherwise any
+ * client could forge it.
+ */
 function clientAddress({ files }: Portal, { headers, socket }: IncomingMessage): string {
   const forwarded =
     String(headers['x-forwarded-for'] ?? '')
@@ -148,7 +153,8 @@ export class RequestHandler {
   }
 
   /**
-   * Failures from the same address block code guessing, but not renewals or administrators.
+   * Applies the rate limits. Too many failures from an address block the routes that take a secret, but not renewals or
+   * administrators.
    * @throws TooManyRequestsError
    */
   #checkLimits(name: string, from: string): void {

@@ -4,7 +4,7 @@ import { readWaitingRequests } from '../../access/records/decisions.js';
 import type { PortalContext } from '../context.js';
 import { RecentResult } from './recent-result.js';
 
-/** A scrape that timed out with the store would report the portal as down. */
+/** How long a scrape waits for the store. If the scrape timed out too, Prometheus would report the portal as down. */
 const storeWaitMs = 3_000;
 
 const gauge = (name: string, value: number): string => `# TYPE ${name} gauge\n${name} ${value}\n`;
@@ -24,7 +24,7 @@ export class PortalMetrics {
     return gauge('process_start_time_seconds', Math.floor(performance.timeOrigin / 1000)) + stored;
   }
 
-  /** Empty while the store does not respond. */
+  /** Returns the metrics that come from the store, or an empty string while it does not respond. */
   async #readFromStore(): Promise<string> {
     const context = this.#context;
     try {

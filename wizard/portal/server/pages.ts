@@ -98,7 +98,7 @@ const phoneNotice = html`<aside id="phone" class="card notice" hidden>
 <p>Only the device on which you continue gets a key, and you need a terminal to use it.</p>
 </aside>`;
 
-/** Anyone may open the page, so names are shown only after the code. */
+/** The invitation's command. It names no user, because anyone may open the page without the code. */
 const commandSection = ({ contact }: PortalFiles, id: string): Markup => html`<section id="command" class="card">
 <h2>Paste this line into a terminal</h2>
 <p>It is the same line as in your invitation. It asks for your code, installs your client kit, and tests the connection.</p>
@@ -115,7 +115,7 @@ const invitationNotice = ({ settings }: PortalFiles): Markup =>
 const downloadIntroduction = html`<h2>Or download the kit</h2>
 <p>After the code, you see who invited you and which permissions you get, before anything is created.</p>`;
 
-/** For a user who has signed in. */
+/** The form with which a user who has signed in requests another role. */
 function roleRequestForm(files: PortalFiles): Markup | '' {
   const { requests } = files.settings;
   if (requests === undefined) return '';
@@ -138,8 +138,8 @@ ${contactLine(files)}
 </section>`;
 
 /**
- * It does not reveal whether there is such an invitation.
- * @param entry - with the code for a user who has signed in
+ * The page of an invitation's link. It does not reveal whether the invitation exists.
+ * @param entry - Includes the code if the user has signed in.
  */
 export const joinPage = (files: PortalFiles, entry: Pick<AdmissionCode, 'id'> & Partial<AdmissionCode>): string =>
   userPage(
@@ -177,7 +177,7 @@ export async function requestPage(context: PortalContext): Promise<string> {
   if (requests === undefined) throw requestsDisabledError();
   const { client } = (await context.connection()).store;
   const option = async (role: string): Promise<Markup> => {
-    // The store may lack the role so far.
+    // The role may not be in the store yet.
     const rights = await readRolePermissions(client, [role], AbortSignal.timeout(storeCallOptions.timeoutMs)).catch(
       () => undefined,
     );
@@ -242,7 +242,7 @@ export const messagePage = (files: PortalFiles, message: string): string =>
   userPage(files, html`<p role="status">${message}</p>`);
 
 /**
- * Why a page can't be shown.
+ * The page that explains an error.
  * @param back - the path to return to
  */
 export const errorPage = (files: PortalFiles, message: string, back = '/'): string =>

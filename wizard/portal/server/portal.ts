@@ -21,7 +21,7 @@ import { PortalMetrics } from './metrics.js';
 import { RecentResult } from './recent-result.js';
 
 interface PortalOptions {
-  /** The portal's files. */
+  /** The folder with the portal's files. */
   readonly folder: string;
   /** The folder of its journal; by default beside its files. */
   readonly journalFolder?: string | undefined;
@@ -63,11 +63,14 @@ export class Portal implements PortalContext {
   readonly renewals: RenewalService;
   readonly administrators: AdminAuthenticator;
   readonly metrics = new PortalMetrics(this);
-  /** The page lists the permissions of roles, and etcd writes a Raft entry for each role that is read. */
+  /**
+   * The cached page for access requests. It lists the permissions of roles, and etcd writes a Raft entry for each role
+   * that is read.
+   */
   readonly requestPage = new RecentResult<string>();
   readonly now: () => Date;
   readonly log: Log;
-  /** Set only if the plan configures them. */
+  /** `signIn` and `jobs` are set only if the plan configures them. */
   signIn: SignInMethod | undefined;
   jobs: TokenMethod | undefined;
   /** Called with new files before any request uses them. If it throws, the reload fails. */
@@ -138,7 +141,7 @@ export class Portal implements PortalContext {
     });
   }
 
-  /** Their libraries are loaded only where they are needed. */
+  /** Creates the OIDC methods. They are imported here, so that a portal without them does not load their libraries. */
   async #openProviders(): Promise<void> {
     const { signIn, jobs } = this.#files.settings;
     this.signIn?.flows.close();

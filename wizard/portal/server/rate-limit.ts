@@ -1,6 +1,6 @@
 import { WizardError } from '../../errors/errors.js';
 
-/** Further addresses share one count. */
+/** The most addresses that are counted separately. Further addresses share one count. */
 const maxAddresses = 10_000;
 
 export class TooManyRequestsError extends WizardError {
@@ -9,7 +9,7 @@ export class TooManyRequestsError extends WizardError {
   }
 }
 
-/** One client usually has a whole /64 of IPv6. */
+/** Reduces an IPv6 address to its /64, because one client usually has all of that network. */
 function networkOf(address: string): string {
   if (!address.includes(':') || address.includes('.')) return address;
   const [head = [], tail = []] = address.split('::').map((part) => part.split(':').filter(Boolean));

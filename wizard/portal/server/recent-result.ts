@@ -1,6 +1,6 @@
 const maxAgeMs = 5_000;
 
-/** Shares one read of the store among the anonymous requests of some seconds, however many there are. */
+/** Caches a read of the store for a few seconds, so that any number of anonymous requests cause only one. */
 export class RecentResult<Result> {
   #latest: { readonly at: number; readonly version: unknown; readonly result: Promise<Result> } | undefined;
 

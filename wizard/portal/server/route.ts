@@ -43,7 +43,6 @@ export const textResponse = (body: string, status = 200): PortalResponse => ({
   body,
 });
 
-/** An HTTP redirect. */
 export const redirect = (location: string, headers = {}): PortalResponse => ({
   ...textResponse('', 303),
   headers: { location, ...headers },
@@ -52,7 +51,7 @@ export const redirect = (location: string, headers = {}): PortalResponse => ({
 export const isJson = ({ headers }: IncomingMessage): boolean =>
   headers['content-type']?.startsWith('application/json') === true;
 
-/** Only sent to this host, over TLS, and not read by scripts. */
+/** A cookie that is sent only to this host and only over TLS, and that scripts can't read. */
 export const cookieHeader = (name: string, value: string, seconds: number): string =>
   `__Host-${name}=${value}; Path=/; Max-Age=${seconds}; Secure; HttpOnly; SameSite=Lax`;
 

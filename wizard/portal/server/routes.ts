@@ -116,7 +116,7 @@ async function askForRole({ portal, body, from }: PortalRequest): Promise<Portal
   });
 }
 
-/** For kits that prove their key in the TLS handshake. */
+/** Renews a kit that proves possession of its key in the TLS handshake, instead of signing its request. */
 async function renewKit(request: PortalRequest): Promise<PortalResponse> {
   const { certificate, ca, endpoints } = await request.portal.renewals.renew(requireCaller(request), 'kit');
   return isJson(request.message)

@@ -16,7 +16,7 @@ const requestTimeoutMs = 20_000;
 const handshakeTimeoutMs = 10_000;
 /** Generous, because many users may share an address, and all do behind a reverse proxy. */
 const maxConnectionsPerAddress = 100;
-/** How often it checks whether its files have changed. Each request checks that too. */
+/** How often the portal checks whether its files have changed. Each request checks that too. */
 const followMs = 1_000;
 const maintainMs = 60_000;
 const handshakeLogMs = 60_000;
@@ -40,7 +40,10 @@ function limitEach(server: Server, max: () => number): void {
   });
 }
 
-/** Such a client sees only a general alert. Anyone can cause this line, so it is logged at most once a minute. */
+/**
+ * Logs handshakes that fail because the client lacks the certificate's curve. The client sees only a general alert.
+ * Anyone can cause this line, so it is logged at most once a minute.
+ */
 function logCurveFailures(server: Server, portal: Portal): void {
   let quietUntil = 0;
   server.on('tlsClientError', (error) => {
@@ -71,7 +74,10 @@ const listen = (server: Server, { host, port }: ListenAddress): Promise<void> =>
     });
   });
 
-/** `setSecureContext` resets the options that it is not given, so they belong here. */
+/**
+ * All options of the TLS context. They have to be together, because `setSecureContext` resets those that it is not
+ * given.
+ */
 const materialOf = ({ server, trust }: PortalFiles) => ({
   ...server,
   ca: trust,

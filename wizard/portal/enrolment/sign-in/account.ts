@@ -7,7 +7,9 @@ import { quoteValue } from '../../../util/format.js';
 import { valueAt } from '../../../util/input.js';
 import { type Claims, claimAt, claimValues } from '../claims.js';
 
-/** Where the provider sends browsers back to: a part of the portal's address that is registered there. */
+/**
+ * The path to which the provider redirects browsers. It is part of the redirect URI that is registered at the provider.
+ */
 export const callbackPath = '/sign-in/callback';
 
 /**
@@ -25,8 +27,8 @@ export interface OidcAccount {
   readonly userInfoFailure?: string | undefined;
   readonly refreshToken?: string | undefined;
   /**
-   * Some providers give a refresh token only after an explicit consent (OpenID Connect Core 11). Others refuse to ask
-   * for it.
+   * Set if the user has to sign in again with an explicit consent. Some providers give a refresh token only after that
+   * (OpenID Connect Core 11), and others refuse to ask for it.
    */
   readonly needsConsent?: boolean;
 }
@@ -34,8 +36,8 @@ export interface OidcAccount {
 export const claimsOf = ({ idToken, userInfo }: OidcAccount): Claims => ({ ...idToken, ...userInfo });
 
 /**
- * Why an account gets no access.
- * @param reason - for the log; the user is told `what` only
+ * The error for an account that gets no access.
+ * @param reason - The cause, for the log. The user is told only `what`.
  */
 export const noAccessError = (
   reason: string,
@@ -44,8 +46,8 @@ export const noAccessError = (
 ): WizardError => new WizardError('not-invited', what, { reason, hint });
 
 /**
- * Why a certificate is not renewed.
- * @param reason - for the log
+ * The error for an SSO user whose certificate is not renewed.
+ * @param reason - The cause, for the log.
  */
 export const signedOutError = (reason: string): WizardError =>
   new WizardError('signed-out', 'your account no longer has access, or you have to sign in again', { reason });
@@ -63,7 +65,7 @@ export function userNameFromClaims(
   const claim = claimAt(claims, user);
   if (typeof claim !== 'string')
     throw noAccessError(`the account has no claim ${user}; it has ${Object.keys(claims).join(', ')}`);
-  // A user could enter the address of a colleague, where the provider does not check it.
+  // If the provider does not verify email addresses, a user could enter a colleague's.
   if (user === 'email' && signIn?.allowUnverifiedEmail !== true)
     checkVerified(claim, claims.email_verified, signIn?.assumeEmailVerified === true);
   const name = Object.entries(replace).reduce((text, [from, to]) => text.split(from).join(to), claim);
@@ -75,7 +77,7 @@ export function userNameFromClaims(
 }
 
 /**
- * Some providers, such as Amazon Cognito, send the claim as a string.
+ * Checks the claim `email_verified`. Some providers, such as Amazon Cognito, send it as a string.
  * @throws {@link WizardError} `not-invited`
  */
 function checkVerified(address: string, claim: unknown, isAssumed: boolean): void {
@@ -91,7 +93,7 @@ function checkVerified(address: string, claim: unknown, isAssumed: boolean): voi
 
 export interface GroupsClaim {
   readonly groups: readonly string[];
-  /** `idToken` or `userInfo`; undefined if neither has the claim. */
+  /** Where the claim was found: `idToken` or `userInfo`. Undefined if neither has it. */
   readonly from: string | undefined;
 }
 
@@ -100,10 +102,10 @@ const hasOverage = (claims: Claims, path: string): boolean =>
   valueAt(claims, '_claim_names', path) !== undefined || (path === 'groups' && claims.hasgroups !== undefined);
 
 /**
- * Many providers omit the claim for a user without groups, so a missing claim means no groups, unless its source (ID
- * token or userinfo) is missing too.
- * @param lastFrom - where the groups were the last time
- * @returns the groups, or why they are unknown
+ * Reads a user's groups. Many providers omit the claim for a user without groups, so a missing claim means no groups.
+ * If its source (the ID token or the userinfo) is missing too, the groups are unknown.
+ * @param lastFrom - The source that had the groups at the last check.
+ * @returns The groups, or why they are unknown.
  */
 export function groupsFromClaims(
   account: OidcAccount,
@@ -131,7 +133,7 @@ export function groupsFromClaims(
 
 const maxGroupsShown = 20;
 
-/** For the log: `no roles for the groups of ann: "staff"` */
+/** Explains for the log why a user gets no role, as in `no roles for the groups of ann: "staff"`. */
 export function explainMissingRoles(name: string, groups: readonly string[], settings: SignInSettings): string {
   if (settings.blocked?.includes(name)) return `${name} is in portal.signIn.blocked`;
   if (groups.length === 0)

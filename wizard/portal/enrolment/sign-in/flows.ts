@@ -34,7 +34,7 @@ export interface BrowserSignIn {
 interface Browser {
   readonly checks: AuthorizationChecks;
   readonly consent: boolean;
-  /** Set if it signs in for a terminal. */
+  /** Set if the browser signs in on behalf of a terminal. */
   readonly terminal: Handover | undefined;
 }
 
@@ -51,7 +51,7 @@ export class SignInFlows {
   readonly #admit: (account: OidcAccount) => Promise<AdmissionCode>;
   readonly #browsers = new Sessions<Browser>(signInLifetimeMs, maxBrowsers);
   readonly #terminals = new Sessions<Terminal>(signInLifetimeMs, maxTerminals, ({ stop }) => stop.abort());
-  /** By the code that the terminal shows. */
+  /** The terminals that wait for a browser, by the code that each one shows. */
   readonly #handovers = new Sessions<Handover>(signInLifetimeMs, maxTerminals);
   readonly #closing = new AbortController();
 
@@ -90,7 +90,8 @@ export class SignInFlows {
   }
 
   /**
-   * @returns where the browser has to go once more, if the provider needs a consent; undefined if a terminal continues
+   * Completes a browser's sign-in.
+   * @returns The admission; another sign-in if the provider needs a consent; or undefined if a terminal continues.
    * @throws {@link WizardError} `not-invited`, `not-running`
    */
   async finish(ticket: string, search: string): Promise<AdmissionCode | BrowserSignIn | undefined> {
@@ -105,7 +106,7 @@ export class SignInFlows {
     return entry.then((admitted) => (terminal === undefined ? admitted : undefined));
   }
 
-  /** For a terminal: the user signs in with any browser, at this address, with this code. */
+  /** Starts a terminal's sign-in. The user then opens the returned address in any browser, and enters the code. */
   async startTerminal(): Promise<{ readonly address: string; readonly code: string; readonly ticket: string }> {
     const stop = new AbortController();
     const { hasDeviceFlow } = await this.#provider.discover();
@@ -125,7 +126,7 @@ export class SignInFlows {
     return found;
   }
 
-  /** Uses the provider's device flow (RFC 8628), which it may support but not allow for this client. */
+  /** Uses the provider's device flow (RFC 8628). A provider may support that flow, but not allow it for this client. */
   async #atProvider(stop: AbortSignal): Promise<{ address: string; code: string; entry: Promise<AdmissionCode> }> {
     try {
       const { account, ...shown } = await this.#provider.startDevice(

@@ -33,7 +33,10 @@ interface ProviderOptions {
   readonly callback: string;
 }
 
-/** Leaves `-._~` as they are, unlike the library: GitLab and Glewlwyd do not decode the header (RFC 6749 2.3.1). */
+/**
+ * HTTP basic authentication that leaves `-._~` unencoded, unlike the library's. GitLab and Glewlwyd do not decode the
+ * header, although RFC 6749 2.3.1 requires it.
+ */
 const basicAuthentication =
   (secret: string): oidc.ClientAuth =>
   (_server, { client_id: id }, _body, headers) => {
@@ -64,7 +67,7 @@ export class OidcProvider {
    */
   async discover(): Promise<{ readonly scope: string; readonly hasDeviceFlow: boolean }> {
     const configuration = await this.#configured();
-    // Entra ID allows it only for clients without a secret, and says so only after the user has signed in.
+    // Entra ID allows the device flow only for clients without a secret, and says so only after the user has signed in.
     const hasDeviceFlow =
       this.#options.secret === undefined && configuration.serverMetadata().device_authorization_endpoint !== undefined;
     return { scope: this.#scopeOf(configuration), hasDeviceFlow };
@@ -97,7 +100,7 @@ export class OidcProvider {
     return { address: address.href, checks };
   }
 
-  /** @param search - of the address to which the provider has sent the browser */
+  /** @param search - The query string of the address to which the provider has redirected the browser. */
   async finish(search: string, checks: AuthorizationChecks): Promise<OidcAccount> {
     const configuration = await this.#configured();
     const address = new URL(search, this.#options.callback);
@@ -176,7 +179,10 @@ export class OidcProvider {
     ].join(' ');
   }
 
-  /** Some providers put the groups into the ID token, others only into their userinfo. */
+  /**
+   * Collects an account's claims from both the ID token and the userinfo, because providers differ in which has the
+   * groups.
+   */
   async #accountOf(
     configuration: oidc.Configuration,
     tokens: oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers,

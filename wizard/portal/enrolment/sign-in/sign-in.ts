@@ -27,7 +27,7 @@ import { SignInFlows, signInLifetimeMs } from './flows.js';
 import { OidcProvider } from './provider.js';
 import { applyRoles, resolveAccountUser } from './users.js';
 
-/** Spreads the checks after a start over some minutes. */
+/** Limits a round, so that the checks that are due after a start are spread over some minutes. */
 const maxChecksPerRound = 200;
 /** Ends a round during an outage, in which each check may wait for its timeout. */
 const maxFailuresInARow = 5;
@@ -145,7 +145,7 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
       .sort((a, b) => lastOf(a) - lastOf(b));
     let failures = 0;
     for (const { name } of due.slice(0, maxChecksPerRound)) {
-      // Also after a failure, so that one account can't hold up the others.
+      // Record the time even if the check fails, so that one account can't hold up the others.
       this.#checkedAt.set(name, now);
       failures = (await this.#check(name)) ? 0 : failures + 1;
       if (failures === maxFailuresInARow) return;
@@ -245,8 +245,8 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
   }
 
   /**
-   * The refresh token is kept, so that a retry has the same result, and a suspended user can renew once the provider
-   * accepts it.
+   * Revokes a user's roles, but keeps the refresh token. A retry then has the same result, and a suspended user can
+   * renew once the provider accepts the token again.
    */
   async #revokeRoles(person: PortalUser, reason: string, groups: string[] = []): Promise<void> {
     await applyRoles(this.#context, { ...person, roles: [], groups, failing: undefined, isStale: undefined }, reason);

@@ -14,9 +14,9 @@ import type { PortalContext } from '../../context.js';
 import { noAccessError, type OidcAccount, signedOutError, userNameFromClaims } from './account.js';
 
 /**
- * The user of an account. Only issuer and subject are stable (OpenID Connect Core 5.7), so a known account keeps its
- * name.
- * @throws {@link WizardError} `not-invited` if the name of a new one is not valid, or belongs to another user
+ * Returns the user name for an account. Only issuer and subject are stable (OpenID Connect Core 5.7), so a known
+ * account keeps its name.
+ * @throws {@link WizardError} `not-invited` if a new account's name is invalid, or belongs to another user.
  */
 export async function resolveAccountUser(
   context: PortalContext,
@@ -83,7 +83,7 @@ export function applyRoles(context: PortalContext, person: PortalUser, reason?: 
     if (!isDone) {
       // The hosts may still have an end date for one of these roles, such as that of a former user of the name.
       await publishEndDatesFromPortal((await context.connection()).store, accessLog(await site.record(events)));
-      // An unreadable record, from before a new key, would keep the user from being changed.
+      // Rewrite the record first: one that was encrypted with an earlier key is unreadable, and would block the update.
       await accounts.publish(name);
       await syncAccess({ ...(await access.site(false)), authorOf: () => signInAuthor }, filter);
     }
