@@ -9,7 +9,7 @@ In a clone, type \`npm start -- COMMAND\` for \`quorate COMMAND\`. \`--help\` on
 Quorate also accepts commands and options of etcdctl, kubectl, terraform and step as aliases, where it has an exact equivalent: \`put\`, \`endpoint health\`, \`user delete\`, \`describe user\`, \`certificate inspect\`, \`apply -auto-approve\`, \`-o json\`.
 The output and exit codes are Quorate's. Some others, such as \`destroy\` and \`get users\`, change nothing, exit with 2, and say what to run for your cluster. In scripts, use the names on this page.
 
-An argument may look like a subcommand, as \`key\` does in \`del key a\`, or \`list\` in \`invite list\`. After an alias, such an argument is refused. After a command on this page, Quorate asks for confirmation at a terminal, and prints a warning in a script.
+An argument that looks like a subcommand, as \`list\` does in \`invite list\`, needs a confirmation at a terminal, and gets a warning in a script. After an alias, it is refused.
 
 ## For all commands
 

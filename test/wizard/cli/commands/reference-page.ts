@@ -71,6 +71,7 @@ const optionGroups: readonly OptionGroup[] = [
 /** The options that the page describes once, and how a command's entry refers to them. */
 const sharedOptions = [
   ...optionGroups.map(({ title, rows }) => ({ rows, name: `the [${title}](#${title.replaceAll(' ', '-')})` })),
+  { rows: Object.entries({ '-y, --yes': 'do not ask' }), name: '`--yes`' },
   { rows: Object.entries(jsonOption), name: '`--json`' },
 ];
 
