@@ -18,6 +18,9 @@ export function beginWork(): void {
   for (let work = current.getStore(); work !== undefined; work = work.outer) work.hasBegun = true;
 }
 
+/** Whether the running command has changed nothing so far. */
+export const isBeforeWork = (): boolean => current.getStore()?.hasBegun === false;
+
 export const isRefusal = (error: unknown): boolean =>
   error instanceof Error && (endings.has(error) ? !endings.get(error) : isRefusal(error.cause));
 

@@ -17,7 +17,7 @@ import {
 } from '../../dir/dir-copy.js';
 import { withLock } from '../../dir/lock.js';
 import type { Session } from '../../dir/session.js';
-import { type ExitCode, exitCodes, isRefusedEdit, WizardError } from '../../errors/errors.js';
+import { isRefusedEdit, WizardError } from '../../errors/errors.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
 import { encryptStream } from '../../packaging/age.js';
@@ -168,15 +168,15 @@ async function storesAfterFailure(error: unknown, dir: string, before: string | 
  * Runs a command under the hosts' lease, and then stores a copy of DIR for the other administrators.
  * @throws {@link WizardError} `busy` if another administrator holds the lease, or `stale-dir` if DIR is outdated.
  */
-export async function withSharedDir(
+export async function withSharedDir<Result>(
   session: Session,
   plan: Plan,
   { command: commandName, isDeployment, isReadOnly, supersedes, readPlan }: SharingOptions,
-  run: () => Promise<ExitCode>,
-): Promise<ExitCode> {
+  run: () => Promise<Result>,
+): Promise<Result> {
   const { dir, signal, report } = session;
   const hosts = await hostsOf(session, plan, isDeployment);
-  const change = async (): Promise<ExitCode> => {
+  const change = async (): Promise<Result> => {
     if (hosts !== undefined && !supersedes) await refuseStale(dir, hosts);
     const store = async (): Promise<void> => {
       if (isReadOnly || signal.aborted) return;
@@ -186,14 +186,12 @@ export async function withSharedDir(
     };
     // The command itself reports damaged files.
     const before = await digestOfDir(dir).catch(() => undefined);
-    const exitCode = await run().catch(async (error: unknown) => {
+    const result = await run().catch(async (error: unknown) => {
       await storesAfterFailure(error, dir, before)
         .then((stores) => (stores ? store() : undefined))
         .catch(({ message }: Error) => report.say(`warning: the copy of DIR was not stored: ${message}`));
       throw error;
     });
-    // A command that only listed the pending changes must not share them.
-    if (exitCode === exitCodes.pending && before === (await digestOfDir(dir))) return exitCode;
     await store().catch((cause: Error) => {
       throw new WizardError(
         'files-refused',
@@ -204,7 +202,7 @@ export async function withSharedDir(
         },
       );
     });
-    return exitCode;
+    return result;
   };
   return hosts === undefined || isReadOnly ? change() : hosts.withLease(`${author()} (quorate ${commandName})`, change);
 }

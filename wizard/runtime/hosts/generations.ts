@@ -2,6 +2,7 @@
 // hosts are skipped.
 
 import { isRefusedEdit, WizardError } from '../../errors/errors.js';
+import { isBeforeWork } from '../../errors/work.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { GuardOptions } from '../runtime.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
@@ -87,11 +88,11 @@ export async function withHostsChecked<Result>(
   try {
     return await run();
   } catch (error) {
-    wasRefused = isRefusedEdit(error);
+    wasRefused = isBeforeWork() || isRefusedEdit(error);
     throw error;
   } finally {
-    // Record the generation even after a failure, which may have changed the store. Skip it for a rejected plan, which
-    // must not make other copies outdated.
+    // Record the generation even after a failure, which may have changed the store. Skip it after a refusal, because
+    // edits that were rejected or not confirmed must not make other copies outdated.
     const plan = signal.aborted || wasRefused ? undefined : await options.readPlan();
     const failures =
       plan === undefined ? [] : await recordGeneration(own, { plan, dir }).catch((error: Error) => [error]);
