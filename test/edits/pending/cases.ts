@@ -19,6 +19,8 @@ export interface PendingRow {
 export interface Case {
   readonly edits: readonly Edit[];
   readonly plan: object;
+  /** If it combines several rows, the case of each. */
+  readonly singles?: readonly Case[];
 }
 
 export const titleOf = ({ change, path }: Edit): string => `${change} ${path}`;
@@ -123,7 +125,8 @@ export function combinedCases(rows: readonly PendingRow[], plan: object, cluster
     const position = candidates.findIndex(Boolean);
     const titles = cases.flatMap(({ edits }) => edits.map(titleOf));
     if (position < 0 && row.edits.every((edit) => titles.includes(titleOf(edit)))) continue;
-    cases[position < 0 ? cases.length : position] = candidates[position] ?? single;
+    const singles = [...(cases[position]?.singles ?? []), single];
+    cases[position < 0 ? cases.length : position] = { ...(candidates[position] ?? single), singles };
   }
   return cases;
 }

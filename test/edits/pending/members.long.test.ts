@@ -1,4 +1,4 @@
-// Edits that need another first plan than combined.integration.test.ts has. single.long.test.ts runs them on etcd.
+// Edits that need another first plan than combined.integration.test.ts has.
 
 import { testEngine } from '../../support/engines.js';
 import { requires } from '../../support/required-tools.js';
@@ -7,7 +7,8 @@ import { comparisonOn, rowsFor } from './run.js';
 
 const { serial: test } = requires('etcd', 'openssl');
 
-const onThreeMembers = comparisonOn(testEngine(), 'three members');
+// The other cases run on the included store.
+const onThreeMembers = comparisonOn(testEngine('etcd'), 'three members');
 const onPlainCluster = comparisonOn(testEngine(), 'plain');
 
 test('commands have the same effect with pending edits of members as without', (t) =>

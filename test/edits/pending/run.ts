@@ -166,8 +166,7 @@ const writePlan = (cluster: Cluster, plan: object): Promise<void> =>
  * The first two begin with the entries of all topics. `plain` has one member, and lacks the portal and the intermediate
  * CA, which its edits add.
  */
-export const beginnings = ['one member', 'three members', 'plain'] as const;
-type Beginning = (typeof beginnings)[number];
+type Beginning = 'one member' | 'three members' | 'plain';
 
 const editsMembers = ({ edits }: PendingRow): boolean => edits.some(({ path }) => path.startsWith('members'));
 
@@ -201,6 +200,20 @@ async function createCluster(t: ExecutionContext, engine: EngineName, beginning:
 export const clusterStates = ['running', 'stopped'] as const;
 type ClusterState = (typeof clusterStates)[number];
 
+/** Part of the titles of the edits to try one at a time, which explains the failure of a combined case. */
+const singledOut = process.env.PENDING_EDITS;
+
+function selectCases(t: ExecutionContext, cases: readonly Case[]): readonly Case[] {
+  if (singledOut === undefined) return cases;
+  const singles = cases
+    .flatMap((each) => each.singles ?? each)
+    .filter(({ edits }) => edits.some((edit) => titleOf(edit).includes(singledOut)));
+  t.log(`${singles.length} single cases`);
+  // A case has up to a hundred of them, which exceed the suite's limit.
+  t.timeout((singles.length + 1) * 5 * 60_000);
+  return singles;
+}
+
 /** Returns a function that compares some of the cases on one shared cluster, and fails with all differences. */
 export function comparisonOn(engine: EngineName, beginning: Beginning, extent: Extent = 'complete') {
   const setUp = shared(async (t: ExecutionContext) => {
@@ -214,12 +227,13 @@ export function comparisonOn(engine: EngineName, beginning: Beginning, extent: E
   ): Promise<void> => {
     const { cluster, plan, comparison } = await setUp(t);
     const failures: string[] = [];
-    for (const pending of casesOf(plan, cluster))
+    for (const pending of selectCases(t, casesOf(plan, cluster)))
       for (const state of states) {
         const problems = await comparison.findProblems(pending, state === 'running', extent);
         const title = `${state}, with ${pending.edits.map(titleOf).join(', ')}`;
         if (problems.length > 0) failures.push(title, ...problems);
       }
+    if (failures.length > 0) t.log('test/edits/README.md says how to try these edits one at a time');
     t.is(failures.length, 0, failures.join('\n'));
   };
 }
