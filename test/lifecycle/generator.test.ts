@@ -28,6 +28,11 @@ test('the written sequences contain every local operation on three members', (t)
   t.deepEqual([...covered].toSorted(), operationsOn('local').toSorted());
 });
 
+test('the written sequences for servers have only steps that are possible there', (t) => {
+  for (const { text } of writtenSequences.servers)
+    for (const { name } of parseSequence(text).steps) t.true(operationsOn('servers').includes(name), name);
+});
+
 test('a failing sequence shrinks to the steps that matter', (t) => {
   const hasNoBug = (sequence: Sequence): boolean => !/restore.*add-member/.test(namesIn(sequence).join(' '));
   const { counterexample } = fc.check(fc.property(sequences, hasNoBug), { seed: 1 });

@@ -6,11 +6,12 @@ import type { SiteKind } from './site.js';
 import { expectToPass } from './trials.js';
 import type { WrittenSequence } from './written.js';
 
-export function testSequence(needs: Requirement, site: SiteKind, { title, text }: WrittenSequence): void {
-  needs.serial(title, async (t) => {
-    const sequence = parseSequence(text);
+export function testSequence(needs: Requirement, site: SiteKind, written: WrittenSequence): void {
+  needs.serial(written.title, async (t) => {
+    const sequence = parseSequence(written.text);
     // The previous release has to be built first.
     const builds = sequence.setup.released ? await currentBuilds() : { underTest: main, released: '' };
-    await expectToPass(t, ownClusters(site, builds), sequence);
+    const excuses = written.hasUnrecordedCertificate ? ['unrecorded-certificate'] : [];
+    await expectToPass(t, ownClusters(site, builds), sequence, excuses);
   });
 }

@@ -70,7 +70,7 @@ async function runSeed<Sequence extends HasSteps>(subject: Subject<Sequence>, se
 }
 
 /** Says what failed, and how to see it again. */
-export function describeFailure<Sequence extends HasSteps>(subject: Subject<Sequence>, trial: Trial<Sequence>): string {
+function describeFailure<Sequence extends HasSteps>(subject: Subject<Sequence>, trial: Trial<Sequence>): string {
   const { sequence, result } = trial.shrunk ?? trial;
   return `${result.failure?.message}\nto replay it: ${subject.replayCommand(subject.format(sequence))}`;
 }
@@ -148,13 +148,18 @@ export async function search<Sequence extends HasSteps>(
   );
 }
 
+/** @param excuses - the expected failures that it may have */
 export async function expectToPass<Sequence extends HasSteps>(
   t: ExecutionContext,
   subject: Subject<Sequence>,
   sequence: Sequence,
+  excuses: readonly string[] = [],
 ): Promise<void> {
   const result = await subject.run(sequence);
   if (result.failure !== undefined) t.log(result.failure.transcript);
   t.is(result.failure?.kind, undefined, describeFailure(subject, { sequence, result }));
-  t.deepEqual(result.excused, []);
+  t.deepEqual(
+    result.excused.filter((name) => !excuses.includes(name)),
+    [],
+  );
 }

@@ -1,6 +1,8 @@
 export interface WrittenSequence {
   readonly title: string;
   readonly text: string;
+  /** Whether 0.1.0 loses the record of a certificate in it, which then outlasts its revocation. */
+  readonly hasUnrecordedCertificate?: true;
 }
 
 /** Those that CI runs. */
@@ -15,7 +17,10 @@ export const quickSequences: Readonly<Record<'included' | 'etcd', WrittenSequenc
   },
 };
 
-/** generator.test.ts checks that these contain every local operation. */
+/**
+ * generator.test.ts checks that these contain every local operation. A comment names the steps that once violated an
+ * invariant: keep those together.
+ */
 export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', readonly WrittenSequence[]>> = {
   included: [
     {
@@ -37,6 +42,27 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       title: 'an upgrade, followed by membership changes',
       text: `included 3 released: install; renew all; upgrade; replace-member m2 moved kill@14; partition m1;
         revoke ann key-compromise; repair; configure 100000`,
+    },
+    {
+      // From `revoke cy` to `restore`, the leaked password returned. `renew all` undid the revocation before it.
+      title: 'revocations and a replaced password outlast a restore and a renewal',
+      text: `included 1: configure 100000; add-user cy writer password; save; revoke cy key-compromise kill@6; restore;
+        renew cy; prune-user cy; revoke ann unspecified; renew all; configure 200000`,
+    },
+    {
+      // `old-plan` took the name back. Users of the portal were told neither of a rotation nor of new endpoints.
+      title: 'an approved user keeps their name, and is told of a new CA and of new endpoints',
+      text: `included 1 portal: remove-user ann; request ann reader; old-plan; rotate; finish;
+        add-member m2; remove-member m1`,
+    },
+    {
+      title: 'a user whom 0.1.0 pruned does not return with a restore',
+      text: 'included 1 released: prune-user ann; upgrade; restore',
+    },
+    {
+      title: 'new keys end the certificates that 0.1.0 left unrecorded',
+      text: 'included 1 portal released: renew-kit bob; restore; revoke bob unspecified; upgrade; rotate new-keys; finish',
+      hasUnrecordedCertificate: true,
     },
   ],
   etcd: [
@@ -60,11 +86,24 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       title: 'of five members two survive, and one of them lags',
       text: 'etcd 5: stop-host m1; grant ann reader; lose-majority m1 m2 kill@2',
     },
+    {
+      // Neither could be finished.
+      title: 'an interrupted replacement is repeated, and an interrupted recovery is finished with member replace',
+      text: 'etcd 3: replace-member m2 here kill@14; abandon-recovery m2 replace',
+    },
+    {
+      // `set-role` had no effect after the end date. After `prune-user`, the portal refused the name.
+      title: 'changes of users outlast a cancelled rotation, and an expired role and a deleted name are given again',
+      text: `etcd 1 portal: rotate company; add-user cy writer; remove-user ann; cancel-rotation kill@20; restore; rotate;
+        finish; grant-until cy; set-role cy root access-apply; prune-user cy; request cy reader`,
+    },
   ],
   servers: [
     {
-      title: 'a deployment that is not confirmed writes, issues and revokes nothing',
-      text: 'etcd 1: refused-deploy setting; refused-deploy san; refused-deploy no-user=ann; edit deploy san no-user=ann',
+      // The replacement of one of two members started with its predecessor's data.
+      title: 'a deployment that is not confirmed changes nothing, and one of two members is replaced without DIR/run',
+      text: `etcd 2: refused-deploy setting; refused-deploy san; refused-deploy no-user=ann; edit deploy san no-user=ann;
+        delete-run; replace-member m1 here`,
     },
     {
       title: 'revocations with a host down, during a partition, and by a second administrator',
@@ -75,6 +114,21 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       title: 'a portal on a host, and the loss of DIR',
       text: `included 1 portal: renew-kit bob; add-member m4; add-member m3; remove-member m3; pull kill@42;
         replace-device bob; restore; upkeep; replace-ca; rotate new-keys kill@8`,
+    },
+    {
+      // After `restore`, neither `lose-disk` nor `lose-majority` was recognised. `add-member` refused m2's former host.
+      title: "disks are lost after a restore, also the portal's, and the host of a former member is used again",
+      text: `included 3 portal: restore; lose-disk m1; repair; renew-kit bob; lose-majority m3;
+        stop-host m2; remove-member m2; add-member m4`,
+    },
+    {
+      title: 'backups and the copy of DIR outlast a rotation',
+      text: `included 3 portal: host-upkeep; rotate; pull; finish; stop-host m2; host-upkeep; old-copy deploy;
+        lose-majority m3`,
+    },
+    {
+      title: 'certificates and the CA change while members run different releases',
+      text: 'included 3 released: install; replace-member m2 here; renew all; rotate; finish; upgrade',
     },
   ],
 };
