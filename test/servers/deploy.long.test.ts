@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
 import { main } from '../support/quorate.js';
+import { sized } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
@@ -16,20 +17,32 @@ onServers.test(`unfit hosts are named before any is changed, and a script needs 
   const { dir, quorate } = await adminOf(t, servers, engine);
   const [unit, program] = [serviceName({ engine }), programOf(engine)];
   const [h1, h2, h3] = servers.servers;
-  await h1.run(
-    `nohup python3 -m http.server 2379 >/dev/null 2>&1 & mkdir /var/lib/${unit} && touch /var/lib/${unit}/something`,
-  );
+  const data = `/var/lib/${unit}`;
+  await h1.run(`mkdir ${data} && mount -t tmpfs -o size=64k full ${data} && touch ${data}/something`);
+  await h1.run('nohup python3 -m http.server 2379 >/dev/null 2>&1 &');
   // A disk of its own has this folder.
-  await h2.run(`rm /etc/sudoers.d/admin; mkdir -p /var/lib/${unit}/lost+found`);
+  await h2.run(`mkdir -p ${data}/lost+found`);
+  // Containers share the clock of this machine.
+  const date = '#!/bin/sh\nexec /bin/date -d "1 hour" "$@"\n';
+  await writeFile(join(h2.disk, 'usr/local/bin/date'), date, { mode: 0o755 });
+  const unfit = await quorate('deploy', '--yes', ...program);
+  t.is(unfit.code, 1);
+  t.regex(unfit.stderr, / {2}m1: \/var\/lib\/\w+ has other files.*: something$/m);
+  t.regex(unfit.stderr, / {2}m1: port 2379 is in use/);
+  t.regex(unfit.stderr, / {2}m1: only 0\.0 GB of disk space are free$/m);
+  t.regex(unfit.stderr, / {2}m2: its clock is 3[56]\d\d s ahead/);
+  t.is(await h3.run('find /opt /etc/quorate -type f 2>/dev/null || true'), '');
+
+  await h2.run('rm /usr/local/bin/date /etc/sudoers.d/admin');
   await h3.stop();
   const unreachable = await quorate('deploy', '--yes', ...program);
   t.is(unreachable.code, 1);
   t.regex(unreachable.stderr, /2 hosts can't be used; nothing was changed:/);
   t.regex(unreachable.stderr, / {2}m2: can't become root there: /);
   t.regex(unreachable.stderr, / {2}m3: connect to host 10\.78\.0\.13 port 22: /);
-  const unfit = await quorate('deploy', 'm1', '--yes', ...program);
-  t.is(unfit.code, 1);
-  t.regex(unfit.stderr, / {2}m1: \/var\/lib\/\w+ has other files.*: something\n {2}m1: port 2379 is in use/);
+  const alone = await quorate('deploy', 'm1', '--yes', ...program);
+  t.is(alone.code, 1);
+  t.regex(alone.stderr, / {2}m1: port 2379 is in use/);
 
   const scripts = await quorate('deploy', '--script', join(dir, 'scripts'), ...program);
   t.is(scripts.code, 0, scripts.stderr);
@@ -38,6 +51,8 @@ onServers.test(`unfit hosts are named before any is changed, and a script needs 
     await h2.run(`sh install.sh && systemctl is-active ${unit} && ${unit} --version`),
     / runs: [\s\S]*\nactive\n.*\d/,
   );
+  // It fails above an exposure of 5.0. installer-review.long.test.ts rates the member's unit.
+  await h2.run('systemd-analyze security --threshold=50 quorate-certificates.service');
   // Data that is kept can be used again.
   t.regex(await h2.run('sh install.sh --uninstall && sh install.sh'), /removed m2\n[\s\S]* runs: /);
   t.regex(await h2.run('sh install.sh --uninstall --data; ls -A /var/lib /opt'), /removed its data/);
@@ -53,7 +68,8 @@ onServers.test(
     await rename(join(dir, 'quorate.yaml'), join(folder, 'quorate.yaml'));
     const [program, words] = booted.admin(process.execPath, main, 'deploy', '--yes', '--dir', folder);
     let kills = 0;
-    for (let ms = 500; ; ms += 1000) {
+    // With equal steps, the total time grows with the square of a deployment's.
+    for (let ms = 500; ; ms += sized(ms / 2, 1000)) {
       const deploy = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'] });
       const timer = setTimeout(() => deploy.kill('SIGKILL'), ms);
       const [[code], said] = await Promise.all([once(deploy, 'exit'), text(deploy.stderr)]);
@@ -90,18 +106,3 @@ onServers.test(
     t.regex(recovery.stdout + recovery.stderr, /can't be used, and may have the only copy of the latest writes/);
   },
 );
-
-onServers.test('a member that exits while its host is inspected is not taken for another program', async (t) => {
-  const booted = await bootServers(t, 3);
-  const { done } = await adminOf(t, booted, 'included');
-  await done('deploy', '--yes');
-  const [h1] = booted.servers;
-  // Stops the member just before its state is read, once.
-  const wrapper = `#!/bin/sh
-if [ "$*" = 'is-active quorate' ]; then rm "$0"; /usr/bin/systemctl stop quorate; fi
-exec /usr/bin/systemctl "$@"
-`;
-  await writeFile(join(h1.disk, 'usr/local/sbin/systemctl'), wrapper, { mode: 0o755 });
-  t.regex(await done('deploy', '--yes', '--verbose'), /^\d\. m1: .*start/m);
-  await done('status');
-});

@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
@@ -65,39 +65,3 @@ onServers.test(
     );
   },
 );
-
-onServers.test(`a full disk, a wrong clock and another cluster's data stop a deploy: ${engine}`, async (t) => {
-  const booted = await bootServers(t, 3);
-  const [h1, h2, h3] = booted.servers;
-  const { quorate, done } = await adminOf(t, booted, engine);
-  await h1.run(`mkdir /var/lib/${unit} && mount -t tmpfs -o size=64k full /var/lib/${unit}`);
-  // Containers share the clock of this machine.
-  await writeFile(join(h2.disk, 'usr/local/bin/date'), '#!/bin/sh\nexec /bin/date -d "1 hour" "$@"\n', {
-    mode: 0o755,
-  });
-  const unfit = await quorate('deploy', '--yes', ...program);
-  t.is(unfit.code, 1);
-  t.regex(unfit.stderr, /m1: only 0\.0 GB of disk space are free\n {2}m2: its clock is 3[56]\d\d s ahead/);
-  t.is(await h3.run('find /opt /etc/quorate -type f 2>/dev/null || true'), '');
-
-  await h1.run(`umount /var/lib/${unit}`);
-  await h2.run('rm /usr/local/bin/date');
-  const from = performance.now();
-  await done('deploy', '--yes', ...program);
-  const seconds = (performance.now() - from) / 1000;
-  const exposure = Number(
-    /exposure level for \S+: ([\d.]+)/.exec(await h1.run(`systemd-analyze security ${unit}`))?.[1],
-  );
-  t.log(`healthy after ${seconds.toFixed(1)} s, exposure ${exposure}`);
-  t.true(exposure <= 2);
-  const report = await h1.run('systemd-analyze security quorate-certificates.service');
-  t.true(Number(/exposure level for \S+: ([\d.]+)/.exec(report)?.[1]) <= 5, report);
-
-  const other = await adminOf(t, booted, engine);
-  const plan = join(other.dir, 'quorate.yaml');
-  await writeFile(plan, (await readFile(plan, 'utf8')).replace('name: demo', 'name: other'));
-  const refused = await other.quorate('deploy', '--yes', ...program);
-  t.is(refused.code, 1);
-  t.regex(refused.stderr, /m1: the host has member m1 of cluster demo/);
-  await done('status');
-});

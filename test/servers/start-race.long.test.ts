@@ -1,10 +1,11 @@
-// A command may find a member stopped that systemd is about to start, as after a reboot.
+// A member may start or exit while a command works on its host, as after a reboot.
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
-import { programOf, withCommandHost } from './quorate.js';
+import { shared } from '../support/shared-fixture.js';
+import { adminAt, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { clientOf, folderWithPlan } from './site.js';
 
@@ -18,11 +19,22 @@ systemctl start ${unit}
 exec /bin/tar "$@"
 `;
 
-onServers.serial(`a member that starts during a deployment gets the new settings: ${engine}`, async (t) => {
+/** Replaces systemctl until it has stopped the member, just before the member's state is read. */
+const systemctlThatStopsMember = `#!/bin/sh
+if [ "$*" = 'is-active ${unit}' ]; then rm "$0"; /usr/bin/systemctl stop ${unit}; fi
+exec /usr/bin/systemctl "$@"
+`;
+
+const siteOf = shared(async (t) => {
   const network = withCommandHost(t, await bootServers(t, 1));
-  const [host] = network.servers;
   const admin = await folderWithPlan(t, network, { engine });
   await admin.done('deploy', '--yes', ...programOf(engine));
+  return { network, host: network.servers[0], dir: admin.dir };
+});
+
+onServers.serial(`a member that starts during a deployment gets the new settings: ${engine}`, async (t) => {
+  const { network, host, dir } = await siteOf(t);
+  const admin = adminAt(t, network, dir);
   await host.run(`sed -i '$ a ETCD_MAX_TXN_OPS=7' /etc/quorate/member.env; systemctl stop ${unit}`);
   await writeFile(join(host.disk, 'usr/local/bin/tar'), tarThatStartsMember, { mode: 0o755 });
 
@@ -35,3 +47,16 @@ onServers.serial(`a member that starts during a deployment gets the new settings
   const app = await clientOf(t, network, admin, 'app');
   t.is(await app('put', '/app/a', 'b'), 'OK');
 });
+
+onServers.serial(
+  `a member that exits while its host is inspected is not taken for another program: ${engine}`,
+  async (t) => {
+    const { network, host, dir } = await siteOf(t);
+    const admin = adminAt(t, network, dir);
+    await writeFile(join(host.disk, 'usr/local/sbin/systemctl'), systemctlThatStopsMember, { mode: 0o755 });
+
+    t.regex(await admin.done('deploy', '--yes', '--verbose'), /^\d\. m1: .*start/m);
+
+    await admin.done('status');
+  },
+);
