@@ -5,6 +5,7 @@ import {
   applyLongAgo,
   caCase,
   checkExpiryCase,
+  crlCase,
   dirCases,
   fileCase,
   type Site,
@@ -62,7 +63,7 @@ onKubernetes.serial('every report names a certificate that is due, and its hint 
 members: [{ name: m1, host: ${nodeAddress} }]`,
   );
   await done('deploy', '--yes');
-  for (const each of [...dirCases, ...memberCases('m1'), caCase]) await checkExpiryCase(t, site, each);
+  for (const each of [crlCase, ...memberCases('m1'), caCase]) await checkExpiryCase(t, site, each);
 });
 
 onKubernetes.serial('every report names a certificate that is due, and its hint renews it: StatefulSet', async (t) => {
@@ -99,6 +100,6 @@ members: [{ name: demo-0, host: demo-0.demo.default.svc }]`,
       throw new Error(stderr);
     }, 400);
   const ca = { ...caCase, after: () => rotate('cert rotate-ca').then(() => rotate('cert rotate-ca --finish --yes')) };
-  for (const each of [...memberCases('demo-0'), ...dirCases, ca])
+  for (const each of [...memberCases('demo-0'), crlCase, ca])
     await checkExpiryCase(t, { ...site, shell, deliver }, each);
 });

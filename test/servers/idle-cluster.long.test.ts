@@ -1,14 +1,14 @@
-// A starting member of etcd 3.6 can hang until the next write. That depends on a race, so each route is repeated.
+// A starting member of etcd 3.6 can hang until the next write.
 
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { roundsOnIdleCluster } from '../support/aged-cluster.js';
 import { execute } from '../support/programs.js';
 import { until } from '../support/wait.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { clientOf, folderWithPlan } from './site.js';
 
-const rounds = [1, 2, 3];
 const loseData = 'systemctl stop etcd; rm -r /var/lib/etcd/*';
 
 onServers.serial('a member of etcd joins a restored, idle cluster over SSH', async (t) => {
@@ -20,7 +20,7 @@ onServers.serial('a member of etcd joins a restored, idle cluster over SSH', asy
   await admin.done('snapshot', 'save', snapshot);
   await admin.done('snapshot', 'restore', snapshot, '--yes');
   const app = await clientOf(t, { ...network, servers: [h3] }, admin, 'app');
-  for (const _ of rounds) {
+  for (const _ of await roundsOnIdleCluster(3)) {
     await h3.run(loseData);
     await admin.done('member', 'replace', 'm3', '--yes');
     t.is(await app('get', '/app/a'), '');
@@ -57,7 +57,7 @@ onServers.serial('a member of etcd joins a restored, idle cluster without SSH', 
   const others = await clientOf(t, network, admin, 'app');
   const app = await clientOf(t, { ...network, servers: [h3] }, admin, 'app');
   const replace = ['member', 'replace', 'm3', h3.address, '--yes'];
-  for (const _ of rounds) {
+  for (const _ of await roundsOnIdleCluster(3)) {
     await h3.run(loseData);
     await until('the others have a leader', async () => (await others('get', '/app/a')) === '');
     t.like(await admin.quorate(...replace), { code: 2 });

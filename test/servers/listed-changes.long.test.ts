@@ -7,7 +7,7 @@ import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Change } from '../../wizard/operations/edits/change.js';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { bothEngines } from '../support/engines.js';
+import { testEngine } from '../support/engines.js';
 import { main } from '../support/quorate.js';
 import { until } from '../support/wait.js';
 import { eventually } from './node.js';
@@ -118,54 +118,56 @@ async function awaitHealth({ network }: Site): Promise<void> {
   for (const host of network.servers) await eventually(() => host.run('curl -fs -m 5 127.0.0.1:2381/health'));
 }
 
-for (const engine of bothEngines)
-  onServers.serial(`apply changes on the hosts exactly what it lists: ${engine}`, async (t) => {
-    const network = withCommandHost(t, await bootServers(t, 3));
-    const admin = await folderWithPlan(t, network, { engine });
-    const site = { network, admin, unit: serviceName({ engine }) };
-    const file = join(admin.dir, 'quorate.yaml');
-    const readPlan = () => readFile(file, 'utf8');
-    const edit = async (from: string, to: string) => writeFile(file, (await readPlan()).replace(from, to));
-    await admin.done('deploy', '--yes', ...programOf(engine));
+// apply-under-load.long.test.ts has the included store.
+const engine = testEngine('etcd');
 
-    const fields = 'settings: { quota-backend-bytes: 3000000000 }, systemd: { Service: { LimitNOFILE: 9000 } },';
-    await edit('cluster: {', `$& ${fields}`);
-    await admin.done('apply', '--yes');
-    await edit('settings: {', '$& snapshot-count: 20000,');
-    await edit('name: m1,', '$& addresses: [db.example.org],');
-    const pending = await applyAsListed(t, site, 'after apply --yes');
-    t.true(pending.includes('+ ETCD_QUOTA_BACKEND_BYTES=3000000000'));
-    t.true(pending.includes('- LimitNOFILE=65536'));
+onServers.serial(`apply changes on the hosts exactly what it lists: ${engine}`, async (t) => {
+  const network = withCommandHost(t, await bootServers(t, 3));
+  const admin = await folderWithPlan(t, network, { engine });
+  const site = { network, admin, unit: serviceName({ engine }) };
+  const file = join(admin.dir, 'quorate.yaml');
+  const readPlan = () => readFile(file, 'utf8');
+  const edit = async (from: string, to: string) => writeFile(file, (await readPlan()).replace(from, to));
+  await admin.done('deploy', '--yes', ...programOf(engine));
 
-    await edit('snapshot-count: 20000', 'snapshot-count: 21000');
-    await interruptApply(t, site, 'ETCD_SNAPSHOT_COUNT=21000');
-    await awaitHealth(site);
-    t.true((await applyAsListed(t, site, 'after Ctrl-C')).includes('+ ETCD_SNAPSHOT_COUNT=21000'));
+  const fields = 'settings: { quota-backend-bytes: 3000000000 }, systemd: { Service: { LimitNOFILE: 9000 } },';
+  await edit('cluster: {', `$& ${fields}`);
+  await admin.done('apply', '--yes');
+  await edit('settings: {', '$& snapshot-count: 20000,');
+  await edit('name: m1,', '$& addresses: [db.example.org],');
+  const pending = await applyAsListed(t, site, 'after apply --yes');
+  t.true(pending.includes('+ ETCD_QUOTA_BACKEND_BYTES=3000000000'));
+  t.true(pending.includes('- LimitNOFILE=65536'));
 
-    const [, , h3] = network.servers;
-    await h3.stop();
-    await edit(', quota-backend-bytes: 3000000000', '');
-    await refused(t, admin, 'apply', '--live', '--yes');
-    await h3.boot();
-    await awaitHealth(site);
-    t.true((await applyAsListed(t, site, 'after a host was down')).includes('- ETCD_QUOTA_BACKEND_BYTES=3000000000'));
+  await edit('snapshot-count: 20000', 'snapshot-count: 21000');
+  await interruptApply(t, site, 'ETCD_SNAPSHOT_COUNT=21000');
+  await awaitHealth(site);
+  t.true((await applyAsListed(t, site, 'after Ctrl-C')).includes('+ ETCD_SNAPSHOT_COUNT=21000'));
 
-    // m3 is never restarted first, so at least one other member gets the value before m3 fails.
-    const plan = await readPlan();
-    const assignments = ['--set', 'snapshot-count=22000', '--set', 'members[m3].systemd.Service.LimitNOFILE=8'];
-    const failure = await refused(t, admin, 'apply', '--yes', ...assignments);
-    t.log(failure);
-    t.is(await readPlan(), plan);
-    const named = failure.match(/m\d(?= still has snapshot-count 22000$)/gm);
-    t.deepEqual(named, await findMembersWith(site, 'ETCD_SNAPSHOT_COUNT=22000'));
-    t.true((await applyAsListed(t, site, 'after a rollback of --set')).includes('- ETCD_SNAPSHOT_COUNT=22000'));
+  const [, , h3] = network.servers;
+  await h3.stop();
+  await edit(', quota-backend-bytes: 3000000000', '');
+  await refused(t, admin, 'apply', '--live', '--yes');
+  await h3.boot();
+  await awaitHealth(site);
+  t.true((await applyAsListed(t, site, 'after a host was down')).includes('- ETCD_QUOTA_BACKEND_BYTES=3000000000'));
 
-    await edit('LimitNOFILE: 9000', 'LimitNOFILE: 8');
-    const ofHandEdit = await refused(t, admin, 'apply', '--live', '--yes');
-    t.regex(ofHandEdit, /the plan still has cluster\.systemd\.Service\.LimitNOFILE: 8$/m);
-    t.regex((await admin.quorate('plan', '--live')).stdout, /LimitNOFILE=8 +was 9000; restarts m\d, m\d, m\d/);
-    await writeFile(file, plan);
-    await admin.done('apply', '--yes');
-    t.deepEqual(await applyAsListed(t, site, 'after an edit was rolled back and undone'), []);
-    t.notRegex((await admin.quorate('status')).stderr, /lacks changed settings/);
-  });
+  // m3 is never restarted first, so at least one other member gets the value before m3 fails.
+  const plan = await readPlan();
+  const assignments = ['--set', 'snapshot-count=22000', '--set', 'members[m3].systemd.Service.LimitNOFILE=8'];
+  const failure = await refused(t, admin, 'apply', '--yes', ...assignments);
+  t.log(failure);
+  t.is(await readPlan(), plan);
+  const named = failure.match(/m\d(?= still has snapshot-count 22000$)/gm);
+  t.deepEqual(named, await findMembersWith(site, 'ETCD_SNAPSHOT_COUNT=22000'));
+  t.true((await applyAsListed(t, site, 'after a rollback of --set')).includes('- ETCD_SNAPSHOT_COUNT=22000'));
+
+  await edit('LimitNOFILE: 9000', 'LimitNOFILE: 8');
+  const ofHandEdit = await refused(t, admin, 'apply', '--live', '--yes');
+  t.regex(ofHandEdit, /the plan still has cluster\.systemd\.Service\.LimitNOFILE: 8$/m);
+  t.regex((await admin.quorate('plan', '--live')).stdout, /LimitNOFILE=8 +was 9000; restarts m\d, m\d, m\d/);
+  await writeFile(file, plan);
+  await admin.done('apply', '--yes');
+  t.deepEqual(await applyAsListed(t, site, 'after an edit was rolled back and undone'), []);
+  t.notRegex((await admin.quorate('status')).stderr, /lacks changed settings/);
+});

@@ -1,9 +1,11 @@
 import { checkMissingMembers } from '../edits/pending/missing-member.js';
-import { bothEngines } from '../support/engines.js';
+import { testEngine } from '../support/engines.js';
 import { onServersWith } from './servers.js';
 
 const { serial: test } = onServersWith('etcd', 'etcdctl');
 
-for (const engine of bothEngines)
-  test(`${engine}: a revocation reaches or names a host that the plan lacks`, (t) =>
-    checkMissingMembers(t, 'servers', engine));
+// Only etcd needs a restart of its hosts to end watches. edits/pending/ has both engines on this machine.
+const engine = testEngine('etcd');
+
+test(`${engine}: a revocation reaches or names a host that the plan lacks`, (t) =>
+  checkMissingMembers(t, 'servers', engine));

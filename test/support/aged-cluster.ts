@@ -4,6 +4,8 @@ import type { ExecutionContext } from 'ava';
 import { mapConcurrent } from '../../wizard/util/concurrent.js';
 import { succeed } from './filled-clusters.js';
 import { appliedCluster, type ClusterOptions, rootClient, type TestCluster } from './local-cluster.js';
+import { execute } from './programs.js';
+import { etcdPath } from './required-tools.js';
 
 /** etcd 3.6 saves a Raft snapshot after 10,000 entries, and keeps the last 5,000. */
 const writeCount = 10_500;
@@ -24,4 +26,14 @@ export async function startAgedCluster(t: ExecutionContext, options: ClusterOpti
   await succeed(t, cluster.run(['snapshot', 'restore', snapshot, '--yes']));
   await writePastSnapshot(t, cluster);
   return cluster;
+}
+
+/**
+ * The numbers of the attempts at a route into an idle cluster. From 3.6 on, a starting member of etcd can hang until the next write.
+ * That depends on a race, so these versions get several attempts.
+ */
+export async function roundsOnIdleCluster(count: number): Promise<number[]> {
+  const { stdout } = await execute(etcdPath, ['--version']);
+  const length = /^etcd Version: 3\.[45]\./.test(stdout) ? 1 : count;
+  return Array.from({ length }, (_, at) => at + 1);
 }

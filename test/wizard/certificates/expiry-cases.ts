@@ -75,6 +75,12 @@ const issueLongAgo = (dir: string, name: string, folder: string) =>
 
 export const fileCase = (name: string): ExpiryCase => ({ name, age: ({ dir }) => ageFile(dir, name) });
 
+export const crlCase: ExpiryCase = {
+  name: 'revocation list',
+  advisory: true,
+  age: ({ dir }) => updateCrl({ plan: planOf(dir), dir, now: daysAgo(18), days: 20 }, async () => undefined, true),
+};
+
 /** For a DIR from `applyLongAgo` with the user app, whose certificates were renewed since. */
 export const dirCases: readonly ExpiryCase[] = [
   { name: 'app (previous)', advisory: true, upkeep: /warning: the previous certificate of app expires/ },
@@ -85,11 +91,7 @@ export const dirCases: readonly ExpiryCase[] = [
     age: ({ dir }) => issueLongAgo(dir, 'web', 'elsewhere'),
     upkeep: /error: certificates: the server certificate of web expires/,
   },
-  {
-    name: 'revocation list',
-    advisory: true,
-    age: ({ dir }) => updateCrl({ plan: planOf(dir), dir, now: daysAgo(18), days: 20 }, async () => undefined, true),
-  },
+  crlCase,
 ];
 
 export const caCase: ExpiryCase = {

@@ -1,10 +1,10 @@
-// A starting member of etcd 3.6 can hang until the next write. That depends on a race, so each route is repeated.
+// A starting member of etcd 3.6 can hang until the next write.
 
 import { rm } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import { withMember } from '../../../../wizard/plan/edit-text.js';
 import { stopMember } from '../../../../wizard/runtime/local/member-process.js';
-import { startAgedCluster, writePastSnapshot } from '../../../support/aged-cluster.js';
+import { roundsOnIdleCluster, startAgedCluster, writePastSnapshot } from '../../../support/aged-cluster.js';
 import { testEngine } from '../../../support/engines.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { succeed } from '../../../support/filled-clusters.js';
@@ -13,7 +13,6 @@ import { requires } from '../../../support/required-tools.js';
 
 const engine = testEngine('etcd');
 const { serial } = requires('etcd', 'etcdctl');
-const rounds = [1, 2, 3, 4, 5];
 
 async function startIdleCluster(t: ExecutionContext, count: number) {
   const cluster = await startAgedCluster(t, { engine, count });
@@ -35,7 +34,7 @@ async function startIdleCluster(t: ExecutionContext, count: number) {
 for (const route of ['member add', 'apply'])
   serial(`${route} adds members to an idle cluster: ${engine}`, async (t) => {
     const { cluster, run, expectVoter } = await startIdleCluster(t, 2);
-    for (const round of rounds) {
+    for (const round of await roundsOnIdleCluster(5)) {
       const name = `new${round}`;
       const [clientPort, peerPort] = [await freePort(), await freePort()];
       if (route === 'apply') {
@@ -50,7 +49,7 @@ for (const route of ['member add', 'apply'])
 for (const route of ['member replace m3', 'recover'])
   serial(`${route} replaces a lost member of an idle cluster: ${engine}`, async (t) => {
     const { run, loseMember, expectVoter } = await startIdleCluster(t, 3);
-    for (const _ of rounds) {
+    for (const _ of await roundsOnIdleCluster(5)) {
       await loseMember('m3');
       await run(...route.split(' '), '--yes');
       await expectVoter();
@@ -59,7 +58,7 @@ for (const route of ['member replace m3', 'recover'])
 
 serial(`an idle cluster recovers from a lost majority: ${engine}`, async (t) => {
   const { cluster, run, loseMember, expectVoter } = await startIdleCluster(t, 3);
-  for (const _ of rounds) {
+  for (const _ of await roundsOnIdleCluster(5)) {
     await loseMember('m2');
     await loseMember('m3');
     await run('recover', '--yes');
