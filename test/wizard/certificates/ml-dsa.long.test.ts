@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { mlDsaKeyTypes, supportsMlDsa } from '#pki';
+import { supportsMlDsa } from '#pki';
 import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
 import { copyOut } from '../../support/kit-copies.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
@@ -62,12 +62,12 @@ async function checkCluster(t: ExecutionContext, cluster: TestCluster, keyType: 
   t.notRegex((await cluster.run(['doctor'])).stdout, /^error/m);
 }
 
-for (const keyType of mlDsaKeyTypes)
-  tools.serial(`three members with ${keyType} serve OpenSSL and Go, and reject a revoked user`, async (t) => {
-    const cluster = await appliedCluster(t, { count: 3, keyType });
-    await done(t, cluster, 'up', '--detach');
-    await checkCluster(t, cluster, keyType);
-  });
+// The next test checks the same with ml-dsa-65.
+tools.serial('three members with ml-dsa-87 serve OpenSSL and Go, and reject a revoked user', async (t) => {
+  const cluster = await appliedCluster(t, { count: 3, keyType: 'ml-dsa-87' });
+  await done(t, cluster, 'up', '--detach');
+  await checkCluster(t, cluster, 'ml-dsa-87');
+});
 
 tools.serial('a running cluster rotates from P-384 to ML-DSA', async (t) => {
   const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p384' });

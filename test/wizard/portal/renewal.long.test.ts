@@ -12,7 +12,18 @@ import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { writeState } from '../../support/state.js';
 import { eventually } from '../../support/wait.js';
-import { done, fileOf, isRejected, joined, type Kit, renews, snapshotOf, untilRenewed, writes } from './kits.js';
+import {
+  done,
+  fileOf,
+  isRejected,
+  joined,
+  jsonOf,
+  type Kit,
+  renews,
+  snapshotOf,
+  untilRenewed,
+  writes,
+} from './kits.js';
 import { runningPortal } from './portal.js';
 
 const engine = testEngine();
@@ -43,7 +54,10 @@ serial(`${engine}: one renewal takes an invited user through a CA rotation`, asy
     await joined(t, portal, 'late'),
   ];
   useOldScript(old, portal.url);
-  t.is((await cluster.run(['cert', 'rotate-ca'])).code, 2);
+  const { code, stderr } = await cluster.run(['cert', 'rotate-ca']);
+  t.is(code, 2);
+  t.regex(stderr, / send the new client kits in users\/ to: root, app$/m);
+  t.regex(stderr, / invited users have to renew .*: ann, bob, old, late$/m);
   t.true(await writes(ann));
   t.is((await lockoutsOf(cluster)).length, 4);
   t.true(await renews(ann));
@@ -60,7 +74,11 @@ serial(`${engine}: one renewal takes an invited user through a CA rotation`, asy
   t.false((await shell(`cd ${old.folder} && ${remedy}`)).failed);
   t.is((await lockoutsOf(cluster)).length, 1);
 
-  await done(t, cluster, 'cert', 'rotate-ca', '--finish');
+  const { lockedOut } = await jsonOf<{ lockedOut: { name: string }[] }>(t, cluster, 'cert', 'rotate-ca', '--finish');
+  t.deepEqual(
+    lockedOut.map(({ name }) => name),
+    ['late'],
+  );
   for (const kit of [ann, bob, old]) t.true(await writes(kit), kit.name);
   t.true(await isRejected(late));
   await untilRenewed(late);

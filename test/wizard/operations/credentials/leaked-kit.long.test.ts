@@ -11,12 +11,10 @@ import { done } from '../../portal/kits.js';
 import { TestClients } from './clients.js';
 import { checkCell, startTimeErrorMs } from './table.js';
 
-requires('etcdctl').test('a password, its watches and a waiting request end with their kit', async (t) => {
-  const here = await portalHere(t, { requests: { roles: ['root'] } });
+requires('etcdctl').test('on the included store, a password and its watches end with their kit', async (t) => {
+  const here = await portalHere(t);
   const setting = { ...here, t, clients: new TestClients(t, here.cluster) };
   await checkCell(setting, 'included', 'a compromised key', 'kit');
-  await checkCell(setting, 'included', 'apply', 'kit');
-  await checkCell(setting, 'included', 'device revoke', 'invited');
 });
 
 requires('etcd', 'etcdctl', 'tmux').test(

@@ -1,12 +1,11 @@
+// portal/renewal.long.test.ts has the rotation that keeps the keys.
+
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { testEngine } from '../../../support/engines.js';
 import { canWrite, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
 import { quorate, runHere } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { runningPortal, type TestPortal } from '../../portal/portal.js';
-
-const engine = testEngine();
 
 const tools = requires('etcd', 'etcdctl');
 const rotateCa = ['cert', 'rotate-ca'];
@@ -21,20 +20,6 @@ async function enrol(t: ExecutionContext, portal: TestPortal, name: string, fold
 
 const lockedOut = ({ stdout }: { readonly stdout: string }): string[] =>
   JSON.parse(stdout).lockedOut.map(({ name }: { readonly name: string }) => name);
-
-tools.serial(`an invited user who renews keeps access, and --finish names one who has not: ${engine}`, async (t) => {
-  const portal = await runningPortal(t, { engine });
-  const { cluster, home } = portal;
-  const [ann, bob] = [await enrol(t, portal, 'ann'), await enrol(t, portal, 'bob')];
-  const { stderr } = await exits(t, cluster, 2, ...rotateCa);
-  t.regex(stderr, / send the new client kits in users\/ to: root, app$/m);
-  t.regex(stderr, / invited users have to renew .*: ann, bob$/m);
-  const renewed = await runHere(['user', 'renew', join(home, 'ann')]);
-  t.is(renewed.code, 0, renewed.stderr);
-  t.deepEqual([await canWrite(cluster, ann), await canWrite(cluster, bob)], [true, true]);
-  t.deepEqual(lockedOut(await exits(t, cluster, 0, ...rotateCa, '--finish', '--json')), ['bob']);
-  t.deepEqual([await canWrite(cluster, ann), await canWrite(cluster, bob)], [true, false]);
-});
 
 tools.serial('with --new-keys, invited users keep access until --finish, and enrol again', async (t) => {
   const portal = await runningPortal(t);
