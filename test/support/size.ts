@@ -1,4 +1,4 @@
-// The length of random searches: QUORATE_TEST_SIZE is `small` or `large`. Every search runs at both sizes.
+// The extent of searches, simulations and loads: QUORATE_TEST_SIZE is `small` or `large`. Every test runs at both sizes.
 
 const size = process.env.QUORATE_TEST_SIZE || 'small';
 if (size !== 'small' && size !== 'large') throw new Error(`QUORATE_TEST_SIZE is small or large, not ${size}`);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { SignJWT } from 'jose';
 import { authMethods, kvMethods, leaseMethods } from '../../../cluster/wire/services.js';
+import { sized } from '../../support/size.js';
 import { until } from '../../support/wait.js';
 import type { Client, Outcome } from '../client.js';
 import type { LimitCase } from '../limit-case.js';
@@ -106,6 +107,7 @@ export const cacheCases: readonly LimitCase[] = [
   {
     subject: 'simple tokens',
     limit: 65_536,
+    factors: [sized(1.125, 2)],
     flags: ['--bcrypt-cost=4', '--auth-token-ttl=3600'],
     prepare: enableAuth,
     async cross({ client }, count) {

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { frame, preface } from '../../support/raw-http2.js';
+import { sized } from '../../support/size.js';
 import type { Outcome } from '../client.js';
 import type { LimitCase } from '../limit-case.js';
 import { atOnce, inBatches, kibibyte, sendAndWait, spread, watchThroughGateway } from '../loads.js';
@@ -59,7 +60,8 @@ export const connectionCases: readonly LimitCase[] = [
     subject: 'TLS handshake',
     variant: 'slow clients that connect at once',
     limit: 1024,
-    factors: [10],
+    // Only the larger number fills the limit on any machine. The next case checks the log at both sizes.
+    ...sized({ factors: [3] }, { factors: [10], log: /too many connections in their handshake/ }),
     tls: true,
     async cross(scene, count) {
       const outcomes = await atOnce(count, async () => (await scene.connect()).get('k'));
@@ -67,7 +69,6 @@ export const connectionCases: readonly LimitCase[] = [
       const retried = await inBatches(count - answered.length, 500, () => connectAndRead(scene));
       return [...answered, ...retried];
     },
-    log: /too many connections in their handshake/,
   },
   {
     subject: 'TLS handshake',

@@ -10,11 +10,14 @@ import { startProgram } from '../../support/programs.js';
 import { main, quorate } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
+import { sized } from '../../support/size.js';
 import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
 import { writes } from './kits.js';
 
 const days = 370;
+/** Between two renewals. With the larger step, each certificate has expired, but is within its grace period. */
+const stepDays = sized(25, 5);
 
 requires('faketime', 'curl', 'openssl', 'etcdctl').test(
   'a user who joined once still connects after a year of changes',
@@ -78,6 +81,7 @@ requires('faketime', 'curl', 'openssl', 'etcdctl').test(
     };
     const isAway = (day: number): boolean => day > 100 && day <= 121;
     for (let day = 5; day <= days; day += 5) {
+      if (day % stepDays !== 0 && !(day in changes) && day !== 5 && day !== days) continue;
       setDay(day);
       // libfaketime compares whole seconds, so its cache lasts up to two.
       await delay(2_100);

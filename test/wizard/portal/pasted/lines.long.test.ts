@@ -1,4 +1,5 @@
 // The lines that Quorate prints for using a cluster. Each runs twice, in every shell and under every condition.
+// Only the large size has every pair of a shell and a condition.
 // Suggested quorate commands are checked in test/wizard/errors/, and the lines for hosts in test/servers/.
 
 import assert from 'node:assert';
@@ -16,6 +17,7 @@ import { plannedCluster } from '../../../support/local-cluster.js';
 import { asRoot } from '../../../support/required-tools.js';
 import { shared } from '../../../support/shared-fixture.js';
 import { inKit } from '../../../support/shell.js';
+import { sized } from '../../../support/size.js';
 import { portalHere } from '../here.js';
 import { done, joinWith, jsonOf } from '../kits.js';
 import type { Invitation } from '../portal.js';
@@ -52,7 +54,7 @@ const worldOf = shared(async (t) => {
   const invite = (name: string) => jsonOf<Invitation>(t, cluster, 'invite', name, '--role', 'writer');
   const invitations: Invitation[] = [];
   // For the two lines of an invitation.
-  while (invitations.length < 2 * conditions.length * unixShells.length)
+  while (invitations.length < 2 * conditions.flatMap((_, at) => shellsFor(0, at)).length)
     invitations.push(await invite(`user${invitations.length}`));
   const { link, code } = await invite('ann');
   const portalKit = await joinWith(t, here, link, code);
@@ -211,10 +213,16 @@ async function checkRow(t: ExecutionContext, row: Row, condition: (typeof condit
 
 const { serial } = asRoot(...requiredPrograms, 'etcdctl-3.3');
 
-for (const [title, row] of Object.entries(rows))
-  for (const condition of conditions)
+/** Under the later conditions, the rows use the shells in turn. */
+function shellsFor(row: number, condition: number): readonly Shell[] {
+  const inTurn = unixShells.filter((_, at) => condition === 0 || at === (row + condition) % unixShells.length);
+  return sized(inTurn, unixShells);
+}
+
+for (const [rowAt, [title, row]] of Object.entries(rows).entries())
+  for (const [conditionAt, condition] of conditions.entries())
     serial(`${title}, with ${condition}`, async (t) => {
-      for (const shell of unixShells) await checkRow(t, row, condition, shell);
+      for (const shell of shellsFor(rowAt, conditionAt)) await checkRow(t, row, condition, shell);
       if (row.hasPowerShell) await checkRow(t, row, condition, 'pwsh');
     });
 

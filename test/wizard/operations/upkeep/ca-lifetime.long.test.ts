@@ -11,14 +11,16 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { quorate } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
+import { sized } from '../../../support/size.js';
 
-const years = 12;
+/** The larger one is the default lifetime of a CA. */
+const caYears = sized(3, 10);
 const noticeDays = 30;
 /** The timer runs daily, which can only make warnings earlier. */
 const [stepDays, quietStepDays] = [14, 56];
 
 requires('faketime', 'openssl').test(
-  'in twelve years, nothing in use expires without 30 days of warnings',
+  'until the CA ends, nothing in use expires without 30 days of warnings',
   async (t) => {
     const home = temporaryFolder(t);
     const [dir, clockFile] = [join(home, 'quorate'), join(home, 'clock')];
@@ -37,7 +39,7 @@ requires('faketime', 'openssl').test(
     setDay(0);
     t.teardown(async () => void (await stopAllMembers(dir)));
     for (const words of [
-      ['init', '--yes'],
+      ['init', '--yes', '--set', `pki.caDays=${caYears * 365}`],
       ['up', '--detach'],
     ])
       t.is((await run(...words)).code, 0);
@@ -76,11 +78,11 @@ requires('faketime', 'openssl').test(
       runs.push({ day, stderr });
       t.is(code, day < caEnd - 90 ? 0 : 1, `day ${day}: ${stderr}`);
     }
-    t.true(copies >= 10);
+    t.true(copies >= caYears);
     expectWarnings('the CA certificate demo CA', caEnd);
     t.regex((await run('status')).stderr, /hint: quorate cert rotate-ca/);
 
-    for (const year of [years - 1, years]) {
+    for (const year of [caYears + 1, caYears + 2]) {
       setDay(year * 366);
       t.regex((await run('upkeep')).stderr, /the CA certificate demo CA expired .*\nhint: quorate cert rotate-ca/);
       t.is((await run('cert', 'renew', '--check')).code, 1);
