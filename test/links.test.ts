@@ -61,3 +61,17 @@ test('the source files and folders that pages name exist', (t) => {
     });
   t.deepEqual(missing, []);
 });
+
+test('the journeys that test/README.md lists exist', (t) => {
+  const rows = readFileSync(join(top, 'test/README.md'), 'utf8').match(/^\|.*/gm) ?? [];
+  const named = rows.join('').match(/(?<=`)[\w/-]+(?=`)/g) ?? [];
+  t.true(named.length > 10);
+  const exists = (name: string): boolean =>
+    ['', 'servers', 'wizard', 'wizard/operations'].some((folder) =>
+      ['', '.integration', '.long'].some((suite) => existsSync(join(top, 'test', folder, `${name}${suite}.test.ts`))),
+    );
+  t.deepEqual(
+    named.filter((name) => !exists(name)),
+    [],
+  );
+});
