@@ -19,14 +19,17 @@ import {
   anyExtendedKeyUsage,
   clientAuth,
   extendedUsages,
+  extensionName,
   findExtension,
   keyUsages,
   serverAuth,
   type UsageBit,
 } from '../x509/extensions.js';
-import { type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
+import { attributesOf, type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
 import { keyProblems, publicKeyDer } from '../x509/keys.js';
-import { restrictsSubjects } from '../x509/name-constraints.js';
+import { nameConstraintViolations, restrictsSubjects } from '../x509/name-constraints.js';
+import type { SubjectName } from '../x509/names.js';
+import { policyListProblems, policyValidationProblems } from './certificate-policies.js';
 
 interface ForeignAuthority {
   /** The signing certificate, then its issuers up to the root, in any order. */
@@ -49,21 +52,23 @@ export function validateAuthorityChain({ certificates, key, now }: ForeignAuthor
   const publicKey = publicKeyOf(certificate);
   const reasons = publicKey === undefined ? [`${nameOf(certificate)} has an unreadable key`] : keyProblems(publicKey);
   if (!keyMatchesCertificate(key, certificate)) reasons.push(`the key is not that of ${nameOf(certificate)}`);
-  for (const [below, each] of [certificate, ...(issuers ?? [])].entries()) {
-    reasons.push(...reasonsAgainst(each, below, now).map((reason) => `${nameOf(each)}: ${reason}`));
+  const chain = [certificate, ...(issuers ?? [])];
+  for (const [below, each] of chain.entries()) {
+    const own = reasonsAgainst(each, below, chain.slice(below + 1), now);
+    reasons.push(...own.map((reason) => `${nameOf(each)}: ${reason}`));
   }
   if (issuers === undefined) {
     const last = endOfChain(certificate, others);
     reasons.push(`${nameOf(last)} has no complete chain to a root; its issuer is ${last.issuer}`);
   }
   if (issuers !== undefined && reasons.length === 0) return { certificate, issuers };
-  const askAgain = 'ask for a valid certificate with CA:TRUE and keyCertSign';
+  const askAgain = 'ask for a valid certificate with CA:TRUE and keyCertSign; it needs no other extensions';
   const hints = [
     !certificate.isAuthority && askAgain,
     !keyMatchesCertificate(key, certificate) &&
       'use the certificate that was issued for this key or its signing request',
     issuers === undefined && '--root needs the certificates of that issuer and of all CAs above it, in one file',
-    ...[certificate, ...(issuers ?? [])].flatMap((each) => goSupportFindings(each, '')).map(({ hint }) => hint),
+    ...chain.flatMap((each) => goSupportFindings(each, '')).map(({ hint }) => hint),
   ];
   const hint = hints.filter(Boolean).join('; ') || askAgain;
   throw new PkiError('authority-refused', `this CA cannot be used: ${reasons.join('; ')}`, { reasons, hint });
@@ -81,8 +86,9 @@ const nameOf = ({ commonName, serial }: Certificate): string => (commonName === 
 /**
  * Returns the reasons why one certificate of a CA's chain is unusable.
  * @param below - The number of CAs between this certificate and a leaf.
+ * @param above - Its issuers, with the root last.
  */
-function reasonsAgainst(certificate: Certificate, below: number, now: Date): string[] {
+function reasonsAgainst(certificate: Certificate, below: number, above: readonly Certificate[], now: Date): string[] {
   // Skip `weak-key` for the signing CA, because `keyProblems` has already applied stricter rules to its key.
   const strength = strengthFindings(certificate, nameOf(certificate));
   const reasons = strength.filter(({ code }) => below > 0 || code !== 'weak-key').map(({ message }) => message);
@@ -98,11 +104,34 @@ function reasonsAgainst(certificate: Certificate, below: number, now: Date): str
       reasons.push(
         'its name constraints require a directory name, which the subjects of members and users do not have',
       );
-    return [...reasons, ...fieldReasons(certificateFieldsOf(certificate))];
+    const fields = certificateFieldsOf(certificate);
+    // Verifiers ignore the policy constraints of a root. The longest chain also has the portal's CA and a leaf.
+    const ofPolicies = above.length === 0 ? [] : policyValidationProblems(fields, below + 2);
+    return [...reasons, ...fieldReasons(fields), ...ofPolicies, ...issuerReasons(certificate, above)];
   } catch (error) {
     if (!(error instanceof DerError)) throw error;
     return [...reasons, `it is not DER: ${error.message}`];
   }
+}
+
+const emailAddress = '1.2.840.113549.1.9.1';
+
+/** Returns the reasons why a CA's certificate does not fit the CAs above it. */
+function issuerReasons(certificate: Certificate, above: readonly Certificate[]): string[] {
+  const [parent] = above;
+  if (parent === undefined) return [];
+  const { subject, issuer } = certificateFieldsOf(certificate);
+  // Name constraints apply to the names of lower CAs too, including an email address in the subject.
+  const addresses = attributesOf(subject)
+    .filter(({ oid }) => oid === emailAddress)
+    .map(({ content }): SubjectName => ({ kind: 'email', value: content.toString('latin1') }));
+  const reasons = above.flatMap((each) => nameConstraintViolations(each, [...certificate.names, ...addresses], ''));
+  // OpenSSL normalises names before it compares them, whereas Go compares their bytes.
+  if (!issuer.equals(certificateFieldsOf(parent).subject))
+    reasons.push(
+      `the name of its issuer is encoded differently than in the certificate of ${nameOf(parent)}, so Go clients such as etcdctl find no chain`,
+    );
+  return reasons;
 }
 
 /**
@@ -119,12 +148,13 @@ function fieldReasons(fields: CertificateFields): string[] {
   if (!mayUse(fields, 'keyCertSign')) reasons.push('it is not allowed to sign certificates (keyCertSign is missing)');
   const allowed = extendedUsages(fields);
   const wanted = [serverAuth, clientAuth];
-  if (allowed && !allowed.includes(anyExtendedKeyUsage) && !wanted.every((each) => allowed.includes(each))) {
-    reasons.push('its extended key usage does not allow serverAuth and clientAuth');
+  if (allowed && !wanted.every((each) => allowed.includes(each))) {
+    const note = allowed.includes(anyExtendedKeyUsage) ? ' (OpenSSL does not accept anyExtendedKeyUsage for them)' : '';
+    reasons.push(`its extended key usage does not allow serverAuth and clientAuth${note}`);
   }
   const unknown = (fields.extensions ?? []).filter(({ critical, oid }) => critical && !known.includes(oid));
-  for (const { oid } of unknown) reasons.push(`it has an unsupported critical extension: ${oid}`);
-  return reasons;
+  for (const { oid } of unknown) reasons.push(`it has an unsupported critical extension: ${extensionName(oid)}`);
+  return [...reasons, ...policyListProblems(fields)];
 }
 
 /** Whether a CA has name constraints. Verifiers then reject certificates with other names. */

@@ -2,11 +2,9 @@
 
 import { createPublicKey } from 'node:crypto';
 import { derTags, tryParseDer } from '../x509/der.js';
-import type { CertificateFields } from '../x509/fields.js';
+import { type Attribute, attributesOf, type CertificateFields } from '../x509/fields.js';
 import { minRsaExponent } from '../x509/keys.js';
 import {
-  type Attribute,
-  attributesOf,
   isAfter,
   isAuthority,
   isEmptyName,

@@ -1,6 +1,6 @@
 // The types and helper functions that all lint rules share.
 
-import { DerError, derTags, readChildren, readOid, readValue, tryParseDer } from '../x509/der.js';
+import { derTags, readChildren, readValue, tryParseDer } from '../x509/der.js';
 import {
   basicConstraints,
   type ExtensionHolder,
@@ -83,28 +83,6 @@ export const isCritical = (subject: ExtensionHolder, name: ExtensionName): boole
 
 /** Whether issuer and subject are the same name. */
 export const isSelfIssued = ({ issuer, subject }: CertificateFields): boolean => issuer.equals(subject);
-
-/** An attribute of a distinguished name. */
-export interface Attribute {
-  readonly oid: string;
-  readonly tag: number;
-  readonly content: Buffer;
-}
-
-/**
- * Parses a distinguished name in DER into its attributes.
- * @throws {@link DerError} if the name is malformed.
- */
-export const attributesOf = (name: Buffer): Attribute[] =>
-  readChildren(readValue(name), derTags.sequence, 'a name').flatMap((part) => {
-    const fields = readChildren(part, derTags.set, 'a part of a name');
-    if (fields.length === 0) throw new DerError('a part of a name is empty');
-    return fields.map((field) => {
-      const [oid, value, ...rest] = readChildren(field, derTags.sequence, 'a field of a name');
-      if (value === undefined || rest.length > 0) throw new DerError('a field of a name is not a type and a value');
-      return { oid: readOid(oid, "a name field's type"), tag: value.tag, content: value.content };
-    });
-  });
 
 /** Whether a name is an empty sequence. */
 export const isEmptyName = (name: Buffer): boolean => name.length === 2;

@@ -10,11 +10,7 @@ import {
   weakSignatureAlgorithms,
 } from '../x509/signature-algorithms.js';
 import { errorFinding, type Finding } from './finding.js';
-
-interface Obstacle {
-  readonly what: string;
-  readonly remedy: string;
-}
+import { type Obstacle, parserObstacle } from './go-parser.js';
 
 function signatureObstacle({ algorithm: { oid, whole } }: CertificateFields): Obstacle | undefined {
   // Weak algorithms have their own finding.
@@ -48,7 +44,7 @@ export function goSupportFindings(certificate: Certificate, path: string): Findi
     const ofSignature = signatureObstacle(fields);
     // A root's signature algorithm does not matter, because nothing verifies that signature.
     if (ofSignature !== undefined && !isSignedBy(certificate, certificate)) return ofSignature;
-    return serialObstacle(fields) ?? curveObstacle(fields);
+    return serialObstacle(fields) ?? curveObstacle(fields) ?? parserObstacle(fields);
   });
   if (obstacle === undefined) return [];
   const message = `Go clients such as etcdctl can't verify ${certificate.commonName}, which has ${obstacle.what}`;

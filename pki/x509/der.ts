@@ -130,6 +130,17 @@ export function readOid(value: DerValue | undefined, what: string): string {
   return [root, head - root * 40, ...rest].join('.');
 }
 
+/** Whether an object identifier has a number that needs more than 31 bits. Unlike `readOid`, it accepts any size. */
+export function hasLargeArc({ content }: DerValue): boolean {
+  let arc = 0;
+  for (const octet of content) {
+    arc = arc * 128 + (octet & 0x7f);
+    if (arc >= 2 ** 31) return true;
+    if (octet < 0x80) arc = 0;
+  }
+  return false;
+}
+
 // Decodes the string types of names in certificates.
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });

@@ -69,6 +69,28 @@ export function readAlgorithm(value: DerValue | undefined): AlgorithmField {
 export const readName = (value: DerValue | undefined, what: string): Buffer =>
   expectTag(value, derTags.sequence, what).whole;
 
+/** An attribute of a distinguished name. */
+export interface Attribute {
+  readonly oid: string;
+  readonly tag: number;
+  readonly content: Buffer;
+}
+
+/**
+ * Parses a distinguished name in DER into its attributes.
+ * @throws {@link DerError} if the name is malformed.
+ */
+export const attributesOf = (name: Buffer): Attribute[] =>
+  readChildren(readValue(name), derTags.sequence, 'a name').flatMap((part) => {
+    const fields = readChildren(part, derTags.set, 'a part of a name');
+    if (fields.length === 0) throw new DerError('a part of a name is empty');
+    return fields.map((field) => {
+      const [oid, value, ...rest] = readChildren(field, derTags.sequence, 'a field of a name');
+      if (value === undefined || rest.length > 0) throw new DerError('a field of a name is not a type and a value');
+      return { oid: readOid(oid, "a name field's type"), tag: value.tag, content: value.content };
+    });
+  });
+
 /** Formats the octets of a serial number as Node does (hexadecimal, without the sign octet), but in lower case. */
 export const serialOf = (octets: Buffer): string => octets.toString('hex').replace(/^00(?=[89a-f])/, '');
 

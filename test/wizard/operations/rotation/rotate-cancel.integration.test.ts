@@ -54,10 +54,11 @@ test('a rotation does not start with a CA that members would reject, or if it is
   const trusted = readFileSync(cluster.at('members/m1/etc/quorate/ca.crt'));
   const pki = new CompanyPki(cluster.at('..'));
   const next = pki.issue('next');
-  // RFC 5280 allows this usage, but OpenSSL does not accept it for TLS.
-  writeFileSync(pki.path('ca.ext'), 'basicConstraints=critical,CA:TRUE\nextendedKeyUsage=anyExtendedKeyUsage\n');
+  // Permits 127.0.0.0/8 with a `maximum`. Only a handshake finds that OpenSSL does not support that field.
+  const constraints = 'DER:3011a00f300d87087f000000ff000000810101';
+  writeFileSync(pki.path('ca.ext'), `basicConstraints=critical,CA:TRUE\nnameConstraints=${constraints}\n`);
   pki.openssl('x509 -req -in next.csr -CA root.crt -CAkey root.key -days 1825 -extfile ca.ext -out next.crt');
-  t.regex((await exits(t, cluster, 1, ...rotateCa, ...next)).stderr, /members could not use the new CA.*purpose/);
+  t.regex((await exits(t, cluster, 1, ...rotateCa, ...next)).stderr, /members could not use the new CA.*maximum/);
 
   const pane = openPane(t, `${process.execPath} ${main} cert rotate-ca --dir ${cluster.dir}`);
   await pane.shows(/Replace the CA\?/);
