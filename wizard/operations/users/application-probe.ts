@@ -9,6 +9,7 @@ import { type ApplicationSettings, parseApplicationSettings } from '../../artifa
 import { fetchPage, type TlsCredentials } from '../../client/pages.js';
 import { type EffectivePermissions, readRolePermissions } from '../../client/permissions.js';
 import { kitFolder } from '../../dir/layout.js';
+import { command } from '../../errors/hints.js';
 import { type ApplicationUser, applications, hasApplication } from '../../plan/applications.js';
 import { prefixEnd } from '../../plan/permissions.js';
 import { clientUrl, type User } from '../../plan/plan.js';
@@ -97,13 +98,27 @@ function gatewayFailure(user: ApplicationUser, action: string, { status, body }:
   );
 }
 
+const olderPatroni = 'Patroni before 3.3.9, 4.0.8 and 4.1.1';
+
+/**
+ * Checks a response to a login that has succeeded, or has found auth disabled. Older Patroni recognizes the latter only
+ * in the field `error`, which etcd 3.6 and late releases of 3.5 lack, and otherwise waits forever.
+ */
+export function checkLoginOfOlderPatroni({ status, body }: GatewayResponse): Outcome {
+  if (status === 200 || /"error"\s*:/.test(body)) return confirmed;
+  return unverified(`${olderPatroni} can use this kit only once auth is enabled, with ${command('bootstrap')}`);
+}
+
 async function tryAtGateway(attempt: Attempt, at: ProbedMember): Promise<Outcome> {
   const { user, tls, username, password } = attempt;
   const login = await post(at, tls, 'auth/authenticate', { name: username, password });
   if (login.status !== 200 && !login.body.includes('authentication is not enabled'))
     return gatewayFailure(user, 'sign in', login);
   const [, token] = /"token":\s*"([^"]+)"/.exec(login.body) ?? [];
-  if (user.application === 'patroni') return tryAsPatroni(attempt, at, token);
+  if (user.application === 'patroni') {
+    const outcome = await tryAsPatroni(attempt, at, token);
+    return outcome === confirmed ? checkLoginOfOlderPatroni(login) : outcome;
+  }
   // The keys of other clients are unknown, but every user may read their own roles.
   const roles = await post(at, tls, 'auth/user/get', { name: user.name }, token);
   return roles.status === 200 ? confirmed : gatewayFailure(user, 'read its roles', roles);
@@ -124,9 +139,7 @@ async function tryAsPatroni(attempt: Attempt, at: ProbedMember, token: string | 
   const members = await post(at, tls, 'cluster/member/list', {});
   if (members.status === 200) return confirmed;
   if (!members.body.includes('user name is empty')) return gatewayFailure(user, 'list the members', members);
-  return unverified(
-    'only signed-in clients get the member list, so Patroni before 3.3.9, 4.0.8 and 4.1.1 needs "use_proxies: true"',
-  );
+  return unverified(`only signed-in clients get the member list, so ${olderPatroni} needs "use_proxies: true"`);
 }
 
 /**

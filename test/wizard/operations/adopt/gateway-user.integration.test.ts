@@ -3,14 +3,17 @@ import { etcdctlFor, kitIn } from '../../../support/etcdctl.js';
 import { execute } from '../../../support/programs.js';
 import { adopted, test } from './adopted.js';
 
-/** Reads a key as Python's clients do: without an Accept header. */
-async function readsWithoutPassword(kit: string, endpoint = ''): Promise<boolean> {
+/** Posts a request as Python's clients do: without an Accept header. */
+async function postAsPg(kit: string, url: string, body: object): Promise<object> {
   const pair = join(kit, 'pg-gateway');
   const tls = ['--cacert', join(kit, 'ca.crt'), '--cert', `${pair}.crt`, '--key', `${pair}.key`];
-  const request = ['-H', 'Accept:', '-d', '{"key":"L2s="}', `${endpoint}/v3/kv/range`];
+  const request = ['-H', 'Accept:', '-d', JSON.stringify(body), url];
   const { stdout } = await execute('curl', ['-s', '--noproxy', '*', ...tls, ...request]);
-  return 'header' in JSON.parse(stdout);
+  return JSON.parse(stdout);
 }
+
+const readsWithoutPassword = async (kit: string, endpoint = ''): Promise<boolean> =>
+  'header' in (await postAsPg(kit, `${endpoint}/v3/kv/range`, { key: 'L2s=' }));
 
 test("no gateway certificate is issued while the members' name has a role", async (t) => {
   const { run } = await adopted(t, { identity: 'member' });
@@ -24,6 +27,15 @@ test("no gateway certificate is issued while the members' name has a role", asyn
     t.regex(await run(1, ...line.split(' ')), /permissions of the user app.*user remove app/s);
   await run(0, 'user', 'remove', 'app', '--yes');
   await run(0, 'user', 'add', 'pg', '--for', 'patroni');
+});
+
+test('user add warns if an older Patroni does not recognize that auth is disabled', async (t) => {
+  const { cluster, dir, run } = await adopted(t, {});
+  const output = await run(0, 'user', 'add', 'pg', '--for', 'patroni');
+  const response = await postAsPg(join(dir, 'users/pg'), `${cluster.endpoints[0]}/v3/auth/authenticate`, {
+    name: 'pg',
+  });
+  t.regex(output, 'error' in response ? /\(verified at / : /not verified.*only once auth is enabled/);
 });
 
 test("the members' name gets no role beside a gateway certificate, and a role from etcdctl is reported", async (t) => {
