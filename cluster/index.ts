@@ -23,6 +23,7 @@ export {
   type ConnectionFailure,
   connectionFailureOf,
   connectionFailuresOf,
+  hasServerResponded,
   isHandshakeFailure,
 } from './client/failure.js';
 export { withTimeout } from './deadline.js';

@@ -24,7 +24,8 @@ export interface AttemptOptions {
 // 6761) is sent instead; the certificate is still checked against the address.
 const nameForAddresses = 'address.invalid';
 
-function credentialsFor(endpoint: Endpoint, tls: ClientTls): ChannelCredentials {
+/** @param onPresented - Called when a server has presented a certificate of a trusted CA. */
+function credentialsFor(endpoint: Endpoint, tls: ClientTls, onPresented: () => void): ChannelCredentials {
   if (!endpoint.secure) return credentials.createInsecure();
   const { ca, cert, key } = tls;
   if ((cert === undefined) !== (key === undefined))
@@ -32,7 +33,10 @@ function credentialsFor(endpoint: Endpoint, tls: ClientTls): ChannelCredentials 
   // Like Go, and so etcdctl: every CA in the file is a trust anchor, also an issuing CA without its root.
   const context = createSecureContext({ ca, cert, key, allowPartialTrustChain: true });
   return credentials.createFromSecureContext(context, {
-    checkServerIdentity: (_, certificate) => checkServerIdentity(endpoint.host, certificate),
+    checkServerIdentity(_, certificate) {
+      onPresented();
+      return checkServerIdentity(endpoint.host, certificate);
+    },
   });
 }
 
@@ -58,9 +62,9 @@ const optionsFor = (endpoint: Endpoint): ChannelOptions => ({
 
 const target = ({ host, port }: Endpoint): string => (isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`);
 
-function createClient(endpoint: Endpoint, tls: ClientTls, socket: string | undefined): Client {
+function createClient(endpoint: Endpoint, security: ChannelCredentials, socket: string | undefined): Client {
   const create = (address: string, options: ChannelOptions = {}): Client =>
-    new Client(address, credentialsFor(endpoint, tls), { ...optionsFor(endpoint), ...options });
+    new Client(address, security, { ...optionsFor(endpoint), ...options });
   if (socket !== undefined) return create(`unix:${socket}`);
   const proxy = proxyForEndpoint(endpoint, process.env);
   if (proxy === undefined) return create(target(endpoint));
@@ -85,12 +89,20 @@ export class Channel {
   readonly endpoint: Endpoint;
   readonly #client: Client;
   readonly #onCall: TransportOptions['onCall'];
+  readonly #isDirect: boolean;
   #hasUnansweredCall = false;
+  /** Whether the server has presented its certificate since a request was last sent. */
+  #hasPresented = false;
 
   constructor(endpoint: Endpoint, tls: ClientTls, { sockets, onCall }: TransportOptions = {}) {
     this.#onCall = onCall;
     this.endpoint = endpoint;
-    this.#client = createClient(endpoint, tls, sockets?.get(endpoint.text));
+    const security = credentialsFor(endpoint, tls, () => {
+      this.#hasPresented = true;
+    });
+    const socket = sockets?.get(endpoint.text);
+    this.#isDirect = socket === undefined && proxyForEndpoint(endpoint, process.env) === undefined;
+    this.#client = createClient(endpoint, security, socket);
   }
 
   /** Whether any call has ended without a response, which leaves the state of the connection unknown. */
@@ -100,7 +112,13 @@ export class Channel {
 
   #noteFailure(error: ClusterError): ClusterError {
     if (unansweredCodes.has(error.code)) this.#hasUnansweredCall = true;
+    if (error.details.sent !== false) this.#hasPresented = false;
     return error;
+  }
+
+  #failure(error: ServiceError, timeoutMs: number): ClusterError {
+    const remote = { isDirect: this.#isDirect, hasPresented: this.#hasPresented };
+    return this.#noteFailure(fromGrpcError(error, this.endpoint, timeoutMs, remote));
   }
 
   /** @throws {@link ClusterError} */
@@ -125,7 +143,8 @@ export class Channel {
         (error, response) => {
           signal?.removeEventListener('abort', abort);
           if (signal?.aborted) return reject(this.#noteFailure(brokenOff(this.endpoint, signal)));
-          if (error !== null) return reject(this.#noteFailure(fromGrpcError(error, this.endpoint, timeoutMs)));
+          if (error !== null) return reject(this.#failure(error, timeoutMs));
+          this.#hasPresented = false;
           resolve(response as Response);
         },
       );
@@ -168,13 +187,14 @@ export class Channel {
       for (let isFirst = true; ; isFirst = false) {
         const timer = isFirst || !method.requestStream ? setTimeout(giveUp, timeoutMs) : undefined;
         const next = await messages.next().finally(() => clearTimeout(timer));
+        this.#hasPresented = false;
         if (next.done) return;
         yield next.value;
       }
     } catch (error) {
       if (signal?.aborted) throw this.#noteFailure(brokenOff(this.endpoint, signal));
       if (late) throw this.#noteFailure(silent(this.endpoint, timeoutMs));
-      throw isServiceError(error) ? this.#noteFailure(fromGrpcError(error, this.endpoint, timeoutMs)) : error;
+      throw isServiceError(error) ? this.#failure(error, timeoutMs) : error;
     } finally {
       signal?.removeEventListener('abort', abort);
       call.cancel();

@@ -4,6 +4,7 @@ import { authMethods } from '../wire/services.js';
 import type { CallOptions, Channel, ClientTls, TransportOptions } from './channel.js';
 import { type ChannelPool, type HeldChannel, ownChannel } from './channel-pool.js';
 import { parseEndpoint } from './endpoint.js';
+import { hasServerResponded } from './failure.js';
 
 /** Whether the request may be sent twice. */
 type Repeatable = 'repeatable' | 'once';
@@ -29,15 +30,17 @@ const mayTryNext = (error: ClusterError, repeatable: Repeatable): boolean =>
     : error.code === 'not-supported-for-learner' ||
       (error.code === 'connection-failed' && error.details.sent === false);
 
-function noneAnswered(errors: readonly ClusterError[]): ClusterError {
+function noneConnected(errors: readonly ClusterError[]): ClusterError {
   const [first] = errors;
   if (first !== undefined && errors.length === 1) return first;
-  const hint = first?.hint;
-  return new ClusterError(
-    'connection-failed',
-    `no endpoint answered: ${errors.map(({ message }) => message).join('; ')}`,
-    { endpoints: errors.map(({ details }) => details), hint, cause: first },
-  );
+  const responding = errors.find(hasServerResponded);
+  const hint = (responding ?? first)?.hint;
+  const what = responding === undefined ? 'no endpoint answered' : 'every connection failed';
+  return new ClusterError('connection-failed', `${what}: ${errors.map(({ message }) => message).join('; ')}`, {
+    endpoints: errors.map(({ details }) => details),
+    hint,
+    cause: first,
+  });
 }
 
 /** @internal A password to sign in with once a server asks for it. */
@@ -163,7 +166,7 @@ export class FailoverCaller {
         errors.push(error);
       }
     }
-    throw errors.find(({ code }) => code !== 'connection-failed') ?? noneAnswered(errors);
+    throw errors.find(({ code }) => code !== 'connection-failed') ?? noneConnected(errors);
   }
 
   /** Starts the next call with another endpoint, so that one that hangs is not tried first every time. */

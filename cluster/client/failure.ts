@@ -21,6 +21,14 @@ const handshakeFailures = [
 /** Why a connection failed. `closed` is without a TLS alert, so it may or may not be a rejection. */
 export type ConnectionFailure = NetworkFailure | (typeof handshakeFailures)[number];
 
+interface EndpointDetails {
+  readonly failure?: ConnectionFailure;
+  readonly responded?: boolean;
+}
+
+const detailsByEndpoint = ({ details }: ClusterError): readonly EndpointDetails[] =>
+  (details.endpoints ?? [details]) as readonly EndpointDetails[];
+
 /**
  * Of several endpoints, the first counts.
  * @returns undefined unless the error is `connection-failed`
@@ -30,12 +38,18 @@ export const connectionFailureOf = (error: unknown): ConnectionFailure | undefin
 /** The failure at each endpoint that was tried. */
 export function connectionFailuresOf(error: unknown): readonly ConnectionFailure[] {
   if (!hasCode(error, 'connection-failed')) return [];
-  const endpoints = (error.details.endpoints ?? [error.details]) as readonly { readonly failure?: ConnectionFailure }[];
-  return endpoints.map(({ failure = 'other' }) => failure);
+  return detailsByEndpoint(error).map(({ failure = 'other' }) => failure);
 }
 
 export const isHandshakeFailure = (failure: ConnectionFailure | undefined): boolean =>
   handshakeFailures.some((each) => each === failure);
+
+/**
+ * Whether a server took part in a failed request: it returned an error, or one side rejected the other's certificate or
+ * protocol. Such a server must not be called unreachable, down or not running. Of several endpoints, any counts.
+ */
+export const hasServerResponded = (error: unknown): boolean =>
+  error instanceof ClusterError && detailsByEndpoint(error).some(({ responded }) => responded === true);
 
 interface Reason {
   readonly failure: ConnectionFailure;
@@ -123,21 +137,49 @@ const hungUp: Reason = {
   hint: "it may have rejected the client certificate; the reason is in the server's log",
 };
 
+/** OpenSSL's other alerts, and its other objections to a server's certificate. */
+const otherTlsError = /SSL routines|certificate|subtree violation|constraint|critical extension|too weak/;
+
 const lastError = /Last error: (?:Error: )?(.*?)(?:\. Resolution note|$)/s;
 
 /** grpc-js's texts for requests that were never sent. */
 const notSent = (details: string): boolean => /^(No connection established|Name resolution failed)/.test(details);
 const neverConnected = (details: string): boolean => /waiting for/i.test(details);
 
+/** What is known about the other end of a connection that has carried no request yet. */
+export interface RemoteEnd {
+  /** Whether the connection uses neither a tunnel nor a proxy. */
+  readonly isDirect?: boolean;
+  /** Whether the server has presented a certificate of a trusted CA. */
+  readonly hasPresented?: boolean;
+}
+
+interface ConnectionProgress extends RemoteEnd {
+  /** Whether the request may have reached the server. */
+  readonly sent: boolean;
+}
+
+/**
+ * Whether the server responded before the connection failed. A member may reject a client by closing the connection,
+ * but so does a tunnel or a proxy whose member is down. Behind those, only its certificate shows that it is running.
+ */
+function respondedInHandshake(failure: ConnectionFailure, details: string, progress: ConnectionProgress): boolean {
+  const { sent, isDirect = false, hasPresented = false } = progress;
+  if (failure === 'closed') return !sent && (isDirect || hasPresented);
+  if (failure === 'other') return otherTlsError.test(details) || (!sent && hasPresented);
+  return isHandshakeFailure(failure);
+}
+
 function connectionFailed(
   endpoint: Endpoint,
   details: string,
-  sent: boolean,
+  progress: ConnectionProgress,
   cause: unknown,
   otherwise: ConnectionFailure = 'other',
 ): ClusterError {
   const candidates = endpoint.secure ? [hungUp, ...reasons] : reasons;
   const known = candidates.find(({ pattern }) => pattern.test(details));
+  const failure = known?.failure ?? otherwise;
   const said = known?.reason ?? (lastError.exec(details)?.[1] ?? details).trim();
   const proxy = proxyForEndpoint(endpoint, process.env);
   const reason = proxy === undefined ? said : `by the proxy ${proxy.url} (${proxy.variable}): ${said}`;
@@ -147,9 +189,10 @@ function connectionFailed(
       : `to reach it directly: export ${process.env.NO_PROXY ? 'NO_PROXY' : 'no_proxy'}=${endpoint.host}`;
   return new ClusterError('connection-failed', `${endpoint.text}: ${reason}`, {
     endpoint: endpoint.text,
-    failure: known?.failure ?? otherwise,
+    failure,
     reason,
-    sent,
+    sent: progress.sent,
+    responded: respondedInHandshake(failure, details, progress),
     details,
     hint,
     cause,
@@ -170,6 +213,9 @@ const plainCodes: ReadonlyMap<number, ClusterErrorCode> = new Map([
   [grpc.UNIMPLEMENTED, 'unimplemented'],
 ]);
 
+/** grpc-js's texts for calls that it has cancelled, or whose stream was reset. */
+const endedLocally = /^(Call cancelled|Cancelled on client|Received RST_STREAM)/;
+
 /** For much larger requests, which gRPC refuses before etcd can. */
 const tooLarge = /received message larger than max/i;
 
@@ -177,23 +223,37 @@ const tooLarge = /received message larger than max/i;
  * Converts the error of a call. For connection-failed, `details.sent` is false when the request cannot have reached the
  * server, so that it is safe to send it to another one.
  */
-export function fromGrpcError(error: ServiceError, endpoint: Endpoint, timeoutMs: number): ClusterError {
+export function fromGrpcError(
+  error: ServiceError,
+  endpoint: Endpoint,
+  timeoutMs: number,
+  remote: RemoteEnd,
+): ClusterError {
   const { code, details } = error;
   const known = errorCodeFromMessage(details);
-  const where = { endpoint: endpoint.text, grpcCode: code };
+  const where = { endpoint: endpoint.text, grpcCode: code, responded: true };
   if (tooLarge.test(details)) return new ClusterError('request-too-large', details, { ...where, cause: error });
   if (known !== undefined) return new ClusterError(known, details, { ...where, cause: error });
   // A stopping server may reset its streams just before it closes the connection, and an overloaded etcd was
   // seen to end one without trailers.
   if (/Call ended without gRPC status|Received HTTP status code 200/.test(details))
-    return connectionFailed(endpoint, details, true, error);
+    return connectionFailed(endpoint, details, { sent: true }, error);
   switch (code) {
     case grpc.UNAVAILABLE:
-      return connectionFailed(endpoint, details, !notSent(details), error);
+      // An error that a later version of etcd has added.
+      if (details.startsWith('etcdserver: ')) break;
+      return connectionFailed(endpoint, details, { ...remote, sent: !notSent(details) }, error);
     case grpc.DEADLINE_EXCEEDED:
       if (!neverConnected(details)) return noResponseError(endpoint, `within ${timeoutMs / 1000} s`, error);
-      return connectionFailed(endpoint, `no connection within ${timeoutMs / 1000} s`, false, error, 'timeout');
+      return connectionFailed(
+        endpoint,
+        `no connection within ${timeoutMs / 1000} s`,
+        { sent: false },
+        error,
+        'timeout',
+      );
   }
   const plain = plainCodes.get(code) ?? 'remote';
-  return new ClusterError(plain, `${endpoint.text}: ${details}`, { ...where, details, cause: error });
+  const responded = !endedLocally.test(details);
+  return new ClusterError(plain, `${endpoint.text}: ${details}`, { ...where, responded, details, cause: error });
 }

@@ -1,8 +1,9 @@
 // Changes users, roles and permissions in the store to match the caller's target state.
 
-import { ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
+import { ClusterError, type ClusterErrorCode, type EtcdClient, hasServerResponded } from '#cluster';
 import { toStoredPermission } from '../client/permissions.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
+import { resumeAfterFailureHint } from '../errors/store-hints.js';
 import { beginWork } from '../errors/work.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import type { AccessPhase, AccessStep } from './steps.js';
@@ -100,7 +101,9 @@ const connectionLostCodes: readonly ClusterErrorCode[] = [
 export function interruptedRunError(error: unknown, when: string, signal: AbortSignal): unknown {
   if (signal.aborted) return new WizardError('cancelled', when, { hint: resumeHint });
   if (!(error instanceof ClusterError) || !connectionLostCodes.includes(error.code)) return error;
-  const hint = 'start the members, then run the same command again to continue';
+  // A member that reports a timeout or the lack of a leader is waiting for the others to start.
+  const isRejected = error.code === 'connection-failed' && hasServerResponded(error);
+  const hint = resumeAfterFailureHint(isRejected, 'start the members');
   return new WizardError('not-running', `${when}: ${error.message}`, { hint, cause: error });
 }
 

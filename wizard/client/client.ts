@@ -125,7 +125,11 @@ export async function servesKubernetes(client: EtcdClient, signal: AbortSignal):
   return kvs.length > 0;
 }
 
-export const isUnreachable = (error: unknown): error is ClusterError =>
+/**
+ * Whether the store can't serve this client for now, so that a command may continue with DIR alone. The members may be
+ * running nonetheless: `hasServerResponded` decides how to describe them.
+ */
+export const isUnavailable = (error: unknown): error is ClusterError =>
   error instanceof ClusterError &&
   ['connection-failed', 'timeout', 'no-leader', 'cancelled'].includes(error.code) &&
   !connectionFailuresOf(error).includes('client-rejected');

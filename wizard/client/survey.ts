@@ -1,7 +1,14 @@
 // Asks members for their status and their member list. Every command that needs to know who responds, serves or leads
 // builds on these responses, so that all commands wait equally long, and mean the same by those words.
 
-import { type CallOptions, ClusterError, type EtcdClient, type MemberInfo, type MemberStatus } from '#cluster';
+import {
+  type CallOptions,
+  ClusterError,
+  type EtcdClient,
+  hasServerResponded,
+  type MemberInfo,
+  type MemberStatus,
+} from '#cluster';
 import type { Session } from '../dir/session.js';
 import { clientUrl, type Member, type Plan } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -45,9 +52,14 @@ export interface SurveyOptions {
   readonly timeoutMs?: number;
 }
 
+/** Whether the member has returned its status. */
 export const hasResponded = <Response extends object>(
   response: Response,
 ): response is Extract<Response, EndpointStatus> => 'status' in response;
+
+/** Whether the member is known to be running: it has returned its status, or it has rejected the request. */
+export const isReachable = (response: EndpointStatus | { readonly error: Error }): boolean =>
+  'status' in response || hasServerResponded(response.error);
 
 /** Whether the member responds and has a leader. */
 export const serves = <Response extends EndpointStatus | { readonly error: Error }>(

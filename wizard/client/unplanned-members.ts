@@ -39,7 +39,7 @@ async function locate(site: SurveySite, entry: MemberInfo): Promise<UnplannedMem
     return { name: peerUrls.join(), unreachable: 'the cluster lists this member, but it has not started' };
   const response = await surveyListedMember(site, entry);
   if (response !== undefined) return { name, member: response.member };
-  return { name, unreachable: `the plan lacks this member, and it does not respond at ${clientUrls.join(', ')}` };
+  return { name, unreachable: `the plan lacks this member, and its status can't be read at ${clientUrls.join(', ')}` };
 }
 
 /**

@@ -124,10 +124,12 @@ export const severityLabels = { error: 'error', warning: 'warning', info: 'note'
 const ownReasons = {
   unreachable: "the member is down, or this machine can't connect to it",
   'handshake-failed': 'the port is open, but the TLS settings of client and member do not match',
+  'request-failed': 'the member is running, but its state is unknown',
   'not-checked': 'a problem there would go unnoticed',
   'separate-ca':
     "clients need that CA as --cacert; etcd's JSON gateway only works if --trusted-ca-file contains it too",
   'store-unreachable': 'members, users and roles were not checked',
+  'store-unreadable': 'members, users and roles were not checked',
   'not-let-in': 'only root can read users, roles and hashes: these were not checked',
   'no-leader': 'without a leader, writes and linearizable reads fail',
   'member-broken': 'this member serves no clients, and the cluster is down unless a majority does',

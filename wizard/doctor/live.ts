@@ -1,9 +1,9 @@
 // Checks a running cluster with requests, with or without a plan.
 
-import { ClusterError, type EtcdClient, findEtcdctlProxy, withTimeout } from '#cluster';
+import { ClusterError, type EtcdClient, findEtcdctlProxy, hasServerResponded, withTimeout } from '#cluster';
 import { servesKubernetes } from '../client/client.js';
 import type { TlsCredentials } from '../client/pages.js';
-import { surveyTimeoutMs } from '../client/survey.js';
+import { isReachable, surveyTimeoutMs } from '../client/survey.js';
 import type { Session } from '../dir/session.js';
 import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
@@ -69,17 +69,26 @@ export async function examineLive(
       ...(plan === undefined ? endpointFindings(seen) : versionFindings(plan, seen)),
     ];
     // Further requests would fail for the same reason.
-    if (failed.filter(({ severity }) => severity === 'error').length === client.endpoints.length)
+    if (failed.filter(({ severity }) => severity === 'error').length === client.endpoints.length) {
+      const why = failures.some(isReachable) ? 'the status request failed' : 'no connection';
       return {
         seen,
-        found: [...found, doctorSkippedFinding('the cluster', 'members, users and roles', 'no connection')],
+        found: [...found, doctorSkippedFinding('the cluster', 'members, users and roles', why)],
       };
+    }
     const members = asFarAsAllowed(around.signal, late, async () => {
       const usesTls = tls.ca !== undefined || tls.cert !== undefined;
       const serializable = seen.some(({ status }) => status.leader === 0n);
       const listed = await client.memberList({ signal: late, serializable });
       return [
-        ...membershipFindings(listed, seen, plan, usesTls, client.endpoints.length),
+        ...membershipFindings(
+          listed,
+          seen,
+          plan,
+          usesTls,
+          client.endpoints.length,
+          failures.filter(isReachable).length,
+        ),
         ...uncontactedMemberFindings(listed, seen, client.endpoints),
       ];
     });
@@ -155,6 +164,7 @@ async function asFarAsAllowed(
       return [doctorWarningFinding('not-let-in', 'the cluster', cause.message, storeErrorHint(cause))];
     const what = late.aborted ? `no response within ${limitMs / 1000} s` : cause.message;
     const hint = storeErrorHint(cause) ?? command('status');
-    return [doctorErrorFinding('store-unreachable', 'the cluster', what, hint)];
+    const code = hasServerResponded(cause) ? 'store-unreadable' : 'store-unreachable';
+    return [doctorErrorFinding(code, 'the cluster', what, hint)];
   }
 }

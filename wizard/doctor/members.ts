@@ -1,11 +1,4 @@
-import {
-  ClusterError,
-  connectionFailureOf,
-  type EtcdClient,
-  formatHexId,
-  isHandshakeFailure,
-  type MemberInfo,
-} from '#cluster';
+import { ClusterError, type EtcdClient, formatHexId, hasServerResponded, type MemberInfo } from '#cluster';
 import { quoteShellPrintable } from '#templates';
 import { alarmKinds } from '../client/maintenance.js';
 import {
@@ -68,11 +61,12 @@ export async function measureStatuses(
 /** A rejected request proves that the member is reachable: since etcd 3.5 the status needs a user, or the role root. */
 export function statusFailureFinding({ endpoint, error: cause }: FailedRequest): DoctorFinding {
   if (isAuthError(cause)) return doctorWarningFinding('not-let-in', endpoint, reasonOf(cause), storeErrorHint(cause));
-  if (isHandshakeFailure(connectionFailureOf(cause))) {
+  if (!hasServerResponded(cause)) return doctorErrorFinding('unreachable', endpoint, reasonOf(cause));
+  if (cause.code === 'connection-failed') {
     const hint = cause.hint ?? "check --cacert, --cert and --key; the reason is in the member's log";
     return doctorErrorFinding('handshake-failed', endpoint, String(cause.details.reason), hint);
   }
-  return doctorErrorFinding('unreachable', endpoint, reasonOf(cause));
+  return doctorErrorFinding('request-failed', endpoint, reasonOf(cause), storeErrorHint(cause));
 }
 
 /** Names the members of the cluster that `otherEndpoints` left out. */
@@ -182,6 +176,7 @@ function versionFindings(seen: readonly MemberStatusResponse[]): DoctorFinding[]
 /**
  * @param plan - undefined for a cluster without one
  * @param asked - number of endpoints; a plan names those of all members
+ * @param rejecting - number of endpoints that responded with an error, whose members may vote all the same
  */
 export function membershipFindings(
   members: readonly MemberInfo[],
@@ -189,10 +184,11 @@ export function membershipFindings(
   plan: Plan | undefined,
   usesTls: boolean,
   asked = seen.length,
+  rejecting = 0,
 ): DoctorFinding[] {
   const voters = members.filter(({ learner }) => !learner);
   const answering = new Set(seen.map(({ status }) => status.header.memberId));
-  const responding = voters.filter(({ id }) => answering.has(id)).length;
+  const responding = voters.filter(({ id }) => answering.has(id)).length + rejecting;
   const needed = quorumSize(voters.length);
   const found: DoctorFinding[] = [];
   const lacksVoters = responding < needed && seen.length > 0 && (plan !== undefined || seen.length < asked);

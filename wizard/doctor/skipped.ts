@@ -26,6 +26,7 @@ const preventedBy: Readonly<Partial<Record<DoctorCode, Pick<SkippedCheck, 'check
   'not-let-in': { check: 'what only root may read', why: 'not signed in as root' },
   'settings-incomplete': { check: 'some settings', why: 'they are not in these files' },
   'store-unreachable': { check: 'members, users and roles', why: 'no response' },
+  'store-unreadable': { check: 'members, users and roles', why: 'the request failed' },
   unreachable: { check: 'certificate and TLS settings', why: 'no connection' },
   'values-unknown': { check: 'some settings', why: 'only known at startup' },
   'version-unsupported': { check: 'whether it starts', why: 'its version is too old' },

@@ -24,6 +24,10 @@ export function storeErrorHint({ name, code, hint }: CodedError): string | undef
   return name === 'ClusterError' ? completeStoreHint(hint) : hint;
 }
 
+/** The hint for a command that has lost the store, and continues if it is run again. */
+export const resumeAfterFailureHint = (isRunning: boolean, start: string): string =>
+  `${isRunning ? `find the cause with ${command('doctor')}` : start}, then run the same command again to continue`;
+
 // By name, because importing the class would load the client.
 export const isStoreError = (error: unknown): error is ClusterError =>
   error instanceof Error && error.name === 'ClusterError';
@@ -32,6 +36,6 @@ export const isStoreError = (error: unknown): error is ClusterError =>
 export const addStoreHint = (error: unknown): unknown =>
   isStoreError(error) ? Object.assign(error, { hint: storeErrorHint(error) }) : error;
 
-/** Whether the store responded, but rejected the user. */
+/** Whether the store responded, but rejected the user. etcd 3.5 reports `user-not-found` for an unknown common name. */
 export const isAuthError = ({ code }: { readonly code: string }): boolean =>
-  ['user-empty', 'auth-failed', 'permission-denied', 'invalid-auth-token'].includes(code);
+  ['user-empty', 'user-not-found', 'auth-failed', 'permission-denied', 'invalid-auth-token'].includes(code);

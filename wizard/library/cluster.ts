@@ -28,6 +28,7 @@ import { grantAccess, revokeAccess } from '../operations/users/grant.js';
 import { parseApplication } from '../operations/users/new-user.js';
 import { findDoubtfulPrefixes } from '../operations/users/prefixes.js';
 import { removeUser } from '../operations/users/remove.js';
+import type { StoreFailure } from '../operations/users/state.js';
 import { parsePlan, parsePlanText } from '../plan/parse.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { clientUrl } from '../plan/plan.js';
@@ -76,9 +77,9 @@ async function applyAll(workspace: Workspace): ReturnType<Cluster['apply']> {
   return { applied: planned.changes.filter(isAutomatic), left, ...reportOf(workspace, await compare()) };
 }
 
-const notRunning = (what: string, reason: string): WizardError =>
-  new WizardError('not-running', `${what}: ${reason}`, {
-    hint: 'start the cluster with apply(), then repeat this call',
+const notRunning = (what: string, { unreachable, isRunning }: StoreFailure): WizardError =>
+  new WizardError('not-running', `${what}: ${unreachable}`, {
+    hint: `${isRunning ? 'find the cause with status()' : 'start the cluster with apply()'}, then repeat this call`,
   });
 
 function permissionsOf({ report }: Session, options: PrefixOptions): readonly PlanPermission[] {
@@ -129,8 +130,7 @@ async function createUser(
   const request = { name, roles, permissions, application, until, isPermanent: options.until === noEndDate };
   const added = await addUsers(workspace, request);
   const { plan } = added.workspace;
-  if (added.after.unreachable !== undefined)
-    throw notRunning(`${name} is not in the store yet`, added.after.unreachable);
+  if (added.after.unreachable !== undefined) throw notRunning(`${name} is not in the store yet`, added.after);
   requireNoRefutation(report, await verifyAddedUsers(added));
   if (until !== undefined) await explainGrantExpiry(added.workspace, name);
   const kit = kitFiles(name);
@@ -142,7 +142,7 @@ async function createUser(
 async function dropUser(workspace: Workspace, name: string): Promise<AccessReport> {
   const { report } = workspace;
   const { difference, store, complete, verifications, uploadFailure, watchesEnded } = await removeUser(workspace, name);
-  if (typeof store !== 'string') throw notRunning(`${name} is still in the store`, store.unreachable);
+  if (typeof store !== 'string') throw notRunning(`${name} is still in the store`, store);
   if (!complete) report.warn(portalUnreachableWarning());
   if (store === 'removed' && !watchesEnded) report.warn(`open watches of ${name} continue until the members restart`);
   if (uploadFailure !== undefined) throw uploadFailure;

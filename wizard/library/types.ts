@@ -58,7 +58,8 @@ export interface ClusterStatus {
   readonly members: readonly {
     readonly name: string;
     readonly endpoint: string;
-    readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'unreachable';
+    /** `error` means that the member has responded, but not with its status, as after a failed TLS handshake. */
+    readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'error' | 'unreachable';
   }[];
   readonly findings: readonly {
     readonly code: string;

@@ -15,6 +15,7 @@ import {
   certificateLabel,
   formatDaysLeft,
   isRenewalDue,
+  isWell,
   type MemberReport,
   type StatusReport,
 } from '../operations/health/report.js';
@@ -28,8 +29,7 @@ interface StatusAccess {
   readonly source: string;
 }
 
-const badgeOf = ({ state }: MemberReport): string =>
-  state === 'leader' ? 'good' : state === 'unreachable' || state === 'no leader' ? 'bad' : '';
+const badgeOf = ({ state }: MemberReport): string => (state === 'leader' ? 'good' : isWell({ state }) ? '' : 'bad');
 
 function memberCard(member: MemberReport): Markup {
   const { name, state, endpoint, reason, version, term, index, appliedIndex, revision, dbSize, id } = member;

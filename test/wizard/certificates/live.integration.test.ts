@@ -163,7 +163,7 @@ test('the probe reports endpoints that lack TLS, stay silent or close the connec
     t,
     createPlainServer((socket) => socket.destroy()),
   );
-  t.deepEqual(await look(setting, rude), ['unreachable']);
+  t.deepEqual(await look(setting, rude), ['refused']);
   const mute = await listening(
     t,
     createPlainServer(() => {}),

@@ -72,7 +72,7 @@ export async function withDecisionContext<Result>(
  */
 export function pendingInvitations({ store }: PortalView, now: Date): readonly InvitationWithId[] {
   if (store === undefined)
-    throw new WizardError('not-running', 'the cluster does not answer', { hint: `${command('status')} shows why` });
+    throw new WizardError('not-running', "the store can't be read", { hint: `${command('status')} shows why` });
   return store.invitations.filter((each) => isPending(each, now));
 }
 

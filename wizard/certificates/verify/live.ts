@@ -18,6 +18,7 @@ import {
   requestHealth,
   tlsHandshake,
 } from '../../client/handshake.js';
+import { currentTransport } from '../../client/transport.js';
 import { command } from '../../errors/hints.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
 import { urlHost } from '../../plan/address.js';
@@ -69,7 +70,10 @@ export async function inspectEndpoint(target: TlsProbeTarget, options: LiveOptio
   const { signal } = options;
   const path = endpointText(endpoint);
   const first = await tlsHandshake({ endpoint, credentials, signal });
-  if (first.chain.length === 0) return { findings: [unreachable(path, first.error)], skipped: [] };
+  if (first.chain.length === 0) {
+    const isDirect = (await currentTransport().socketFor(endpoint.host, endpoint.port)) === undefined;
+    return { findings: [failedHandshake(path, first.error, isDirect)], skipped: [] };
+  }
   const served = parseServedChain(
     first.chain.map(({ raw }) => raw),
     path,
@@ -113,11 +117,16 @@ function skippedRequests(
   ];
 }
 
-function unreachable(path: string, error: HandshakeResult['error']): Finding {
+/** @param isDirect - False for a tunnel, which also closes the connection if the server is down. */
+function failedHandshake(path: string, error: HandshakeResult['error'], isDirect: boolean): Finding {
   if (/wrong version number|packet length too long|http request/i.test(error?.message ?? '')) {
     const hint = 'start it with certificates and https:// URLs';
     return finding('error', path, 'no-tls', 'the server does not use TLS', hint);
   }
+  if (/SSL alert number/.test(error?.message ?? ''))
+    return finding('error', path, 'refused', `rejects the handshake: ${reasonOf(error)}`, "the server's log says why");
+  if (isDirect && error?.code === 'ECONNRESET')
+    return finding('error', path, 'refused', reasonOf(error), "check that it uses TLS; the server's log may say more");
   return finding('error', path, 'unreachable', reasonOf(error), `check that it is running: ${command('status')}`);
 }
 

@@ -3,6 +3,7 @@
 import type { PlannedApply } from '../../operations/apply/changes.js';
 import type { Change } from '../../operations/edits/change.js';
 import { isAutomatic } from '../../operations/edits/change.js';
+import { isAnyReachable } from '../../operations/member-state/live.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Verification } from '../../probes/verification.js';
 import { pluralize } from '../../util/format.js';
@@ -14,8 +15,10 @@ const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-
 /** The maximum width of the subject column, so that one long subject does not widen every line. */
 const maxSubjectWidth = 32;
 
-function describeState({ cluster, members }: Plan, { live: { serving, list }, added, changes }: PlannedApply): string {
-  if (serving.length === 0) return `${cluster.name} (no member responds)`;
+function describeState({ cluster, members }: Plan, { live, added, changes }: PlannedApply): string {
+  const { serving, list } = live;
+  if (!isAnyReachable(live)) return `${cluster.name} (no member responds)`;
+  if (serving.length === 0) return `${cluster.name} (not healthy)`;
   // Omit the count: only the plan's members were queried, and a rejected plan may not match the cluster.
   if (changes.some(({ outcome }) => outcome === 'refused')) return cluster.name;
   const size = list?.length ?? members.length - added.length;

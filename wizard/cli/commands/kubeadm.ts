@@ -28,7 +28,7 @@ export async function kubeadmCommand(
   const isFirst = (await controlPlaneCopies.read(dir)) === undefined;
   const { plan, access, files, configuration } = await addControlPlane(context, version);
   const {
-    after: { unreachable },
+    after: { unreachable, isRunning },
     steps,
     difference,
   } = access;
@@ -36,7 +36,8 @@ export async function kubeadmCommand(
   if (plan.controlPlane === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
   else await uploadToControlPlane(openWorkspace(context, plan), plan.controlPlane.hosts);
   if (json === true) return terminal.json({ user: apiServerUser, store, files, configuration, difference });
-  const missing = `${apiServerUser} is not in the store yet: start the cluster, then run this again`;
+  const remedy = isRunning ? `find the cause with ${command('doctor')}` : 'start the cluster';
+  const missing = `${apiServerUser} is not in the store yet: ${remedy}, then run this again`;
   for (const line of unreachable === undefined ? steps : [`${missing} (${unreachable})`]) terminal.say(line);
   reportDifference(terminal, difference);
   terminal.bytes(configuration);

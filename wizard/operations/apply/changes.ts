@@ -22,7 +22,7 @@ import { findLockouts } from '../edits/lockouts.js';
 import { findMissingMembers, findRefusedEdits } from '../edits/refusals.js';
 import { findAddedMembers } from '../member-state/added.js';
 import type { LiveMembers } from '../member-state/live.js';
-import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
+import { describeImpairment, observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
 import { type AccessChangeList, listAccessChanges } from './access.js';
 import { manualMembers } from './member-phase/manual.js';
 import type { ListOptions } from './member-phase/phase.js';
@@ -165,15 +165,17 @@ async function checkApplicable({ dir, runtime }: Workspace, live: LiveMembers): 
   await runtime.driver.checkSettings?.(dir);
 }
 
-function findSilentMembers({ plan }: Workspace, { serving }: LiveMembers): WizardError[] {
-  const silent = plan.members.filter(({ name }) => !serving.some(({ member }) => member.name === name));
-  if (silent.length === 0) return [];
-  const names = silent.map(({ name }) => name).join(', ');
-  return [
-    new WizardError('unhealthy', `members do not respond, or have no leader: ${names}`, {
-      hint: [{ command: ['doctor'] }],
-    }),
+function findSilentMembers({ plan }: Workspace, live: LiveMembers): WizardError[] {
+  const names = plan.members.flatMap(({ name }) =>
+    live.serving.some(({ member }) => member.name === name) ? [] : name,
+  );
+  const silent = names.filter((name) => describeImpairment(live, name) === undefined);
+  const problems = [
+    ...(silent.length === 0 ? [] : [`members do not respond, or have no leader: ${silent.join(', ')}`]),
+    ...names.filter((name) => !silent.includes(name)).map((name) => `${name} ${describeImpairment(live, name)}`),
   ];
+  if (problems.length === 0) return [];
+  return [new WizardError('unhealthy', problems.join('; '), { hint: [{ command: ['doctor'] }] })];
 }
 
 export const describeNotInEffect = (changes: readonly Change[], apply = command('apply --live')): string =>

@@ -46,7 +46,8 @@ async function endMissingUsers(workspace: Workspace, names: readonly string[], f
   const { store } = ended;
   await printRevokedUsers(workspace, ended, 'not in the plan any more');
   if (store === undefined) report.say(`to delete them from the store too: ${command('access apply --prune')}`);
-  else if ('failure' in store) report.say(`once the cluster responds, ${command('apply')} deletes them from the store`);
+  else if ('failure' in store)
+    report.say(`once the store is available, ${command('apply')} deletes them from the store`);
   else if (store.deleted.size > 0)
     report.say(`deleted from the store: ${formatNames([...store.deleted.keys()].sort())}`);
   reportWhatStillWorks(workspace, ended);

@@ -24,7 +24,7 @@ export function reportWhatStillWorks({ report, dir }: Session, ended: EndedCrede
       report.say(`replaced the password of ${user}; the new one is in ${join(dir, kitFiles(user).password)}`);
     else
       report.warn(
-        `the store still has the old password of ${user}: ${failure}; once the cluster responds: ${command('apply')}`,
+        `the store still has the old password of ${user}: ${failure}; once the store is available: ${command('apply')}`,
       );
   }
   for (const [user, credentials] of groupByUser(stillWorks.filter((each) => !isOpenConnection(each)))) {

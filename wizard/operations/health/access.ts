@@ -37,7 +37,8 @@ function storeProblems({ plan, cluster, examination }: Health): DoctorFinding[] 
   // The full examination waits longer for users and roles, and reports its own failure.
   if (examination !== undefined) return found;
   const what = `users and roles could not be read: ${access.unknown}`;
-  return [...found, doctorInfoFinding('store-unreachable', 'the cluster', what, [{ command: ['doctor'] }])];
+  const code = report.members.every(({ state }) => state === 'unreachable') ? 'store-unreachable' : 'store-unreadable';
+  return [...found, doctorInfoFinding(code, 'the cluster', what, [{ command: ['doctor'] }])];
 }
 
 const endDateProblems = ({ unenforcedEndDates: gap }: Health): DoctorFinding[] =>

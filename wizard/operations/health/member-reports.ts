@@ -3,12 +3,12 @@
 import type { MemberStatus } from '#cluster';
 import { connectionFailureOf, type EtcdClient, formatHexId } from '#cluster';
 import { alarmKinds } from '../../client/maintenance.js';
-import { isLeader, requestStatus } from '../../client/survey.js';
+import { isLeader, isReachable, requestStatus } from '../../client/survey.js';
 import { upCommandLine } from '../../runtime/hints.js';
 import type { Workspace } from '../../workspace.js';
 import { compareMemberViews } from './agreement.js';
 import type { MemberReport } from './report.js';
-import { isServing, isWell } from './report.js';
+import { hasStatus, isServing, isWell } from './report.js';
 
 function stateOf(status: MemberStatus): MemberReport['state'] {
   if (status.learner) return 'learner';
@@ -19,8 +19,8 @@ function stateOf(status: MemberStatus): MemberReport['state'] {
 /**
  * Whether the member's port refused the connection. Through an SSH tunnel, that shows as a closed or reset connection.
  */
-const isRefused = ({ connectionFailure }: MemberReport): boolean =>
-  connectionFailure === 'refused' || connectionFailure === 'closed';
+const isRefused = ({ state, connectionFailure }: MemberReport): boolean =>
+  state === 'unreachable' && (connectionFailure === 'refused' || connectionFailure === 'closed');
 
 type MemberIdentity = Pick<MemberReport, 'name' | 'endpoint' | 'pid'>;
 
@@ -32,7 +32,8 @@ export function toMemberReport(
     const connectionFailure = connectionFailureOf(response.error);
     const waits = pid !== undefined && connectionFailure === 'refused';
     const reason = waits ? 'running, but not serving: a majority of the members must be up' : response.error.message;
-    return { name, endpoint, pid, state: 'unreachable', reason, ...(connectionFailure && { connectionFailure }) };
+    const state = isReachable(response) ? 'error' : 'unreachable';
+    return { name, endpoint, pid, state, reason, ...(connectionFailure && { connectionFailure }) };
   }
   const { status } = response;
   const { version, term, index, appliedIndex, dbSize, header } = status;
@@ -64,10 +65,12 @@ export async function withFaults(workspace: Workspace, members: readonly MemberR
   const lost = (await runtime.driver.findLostData?.(workspace, withHostUp)) ?? [];
   const faults = new Map([...(await runtime.driver.diagnose(dir, ill)), ...lost].map((fault) => [fault.name, fault]));
   const explained = members.map(async (member): Promise<MemberReport> => {
+    // The member's own error is more specific than a guess from its process and its log.
+    if (member.state === 'error' && member.pid !== undefined) return member;
     const fault = faults.get(member.name);
     if (fault !== undefined)
       return { ...member, reason: fault.why, next: fault.next, ...(fault.command && { command: fault.command }) };
-    if (member.state !== 'unreachable' || !stopped.includes(member.name)) return member;
+    if (hasStatus(member) || !stopped.includes(member.name)) return member;
     return { ...member, ...(await runtime.driver.stopReason?.(dir, member.name)), next: upCommandLine() };
   });
   return Promise.all(explained);

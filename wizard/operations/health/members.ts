@@ -15,7 +15,7 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { unplannedMembersHint } from '../member-state/unplanned.js';
 import { type Health, ifReadable } from './health.js';
 import type { MemberReport } from './report.js';
-import { isServing } from './report.js';
+import { hasStatus, isServing } from './report.js';
 
 const recover: Hint = [{ command: ['recover'] }];
 const start: readonly NextStep[] = [{ command: ['up', '--detach'] }];
@@ -29,7 +29,10 @@ function memberProblem(member: MemberReport, repair: Hint): DoctorFinding | unde
   // The default command is `recover`, which diagnoses the same faults and asks before it acts.
   if (next !== undefined) return { ...doctorErrorFinding('member-broken', where, reason, next), command };
   if (state === 'unreachable') return doctorErrorFinding('unreachable', where, 'does not respond', repair);
-
+  if (state === 'error') {
+    const code = member.connectionFailure === undefined ? 'request-failed' : 'handshake-failed';
+    return doctorErrorFinding(code, where, reason, repair);
+  }
   return member.isDiverged ? doctorErrorFinding('members-diverged', where, reason, repair) : undefined;
 }
 
@@ -86,7 +89,7 @@ function runningProblems(health: Health): DoctorFinding[] {
   if (members.length > 0 && areStopped(members))
     return [doctorInfoFinding('store-unreachable', 'the cluster', 'no member is running', start)];
   // A member that has not joined is not expected to respond.
-  const joined = members.filter(({ name, state }) => state !== 'unreachable' || !absentMembers.includes(name));
+  const joined = members.filter((member) => hasStatus(member) || !absentMembers.includes(member.name));
   const hasStopped = joined.some(({ ended }) => ended !== undefined);
   const repair = hasStopped ? [...start, { text: 'if that is not enough', command: ['recover'] }] : recover;
   const isDownWithoutSsh = isFilesOnly(plan) && joined.some(({ state }) => state === 'unreachable');

@@ -91,7 +91,14 @@ function withRenewalFirst(found: readonly DoctorFinding[], { inventory }: Health
   });
 }
 
-const causedByClock: readonly DoctorCode[] = ['not-yet-valid', 'clock-differs', 'store-unreachable', 'unreachable'];
+const causedByClock: readonly DoctorCode[] = [
+  'not-yet-valid',
+  'clock-differs',
+  'store-unreachable',
+  'store-unreadable',
+  'unreachable',
+  'handshake-failed',
+];
 
 /**
  * If this machine's clock is before the start of the CA's validity, every certificate seems not yet valid. This

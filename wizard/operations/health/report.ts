@@ -13,7 +13,8 @@ export interface MemberReport {
   readonly endpoint: string;
   /** The process id, for a member that `up` started on this machine. */
   readonly pid: number | undefined;
-  readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'unreachable';
+  /** `error` means that the member has responded, but not with its status, as after a failed TLS handshake. */
+  readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'error' | 'unreachable';
   /** What is wrong with the member. */
   readonly reason?: string;
   readonly connectionFailure?: ConnectionFailure;
@@ -111,7 +112,11 @@ export const isRenewalDue = ({ kind = 'file', standing, notBefore, notAfter }: C
   notAfter !== undefined &&
   (standing === 'due' || now >= dueTime(kind, parseValidity({ notBefore, notAfter })));
 
-export const isWell = ({ state }: MemberReport): boolean => state !== 'unreachable' && state !== 'no leader';
+export const hasStatus = ({ state }: Pick<MemberReport, 'state'>): boolean =>
+  state !== 'unreachable' && state !== 'error';
+
+export const isWell = (member: Pick<MemberReport, 'state'>): boolean =>
+  hasStatus(member) && member.state !== 'no leader';
 
 export const isServing = ({ state }: MemberReport): boolean => state === 'leader' || state === 'follower';
 

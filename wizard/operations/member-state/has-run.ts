@@ -1,6 +1,6 @@
 import { isRunRecorded } from '../../dir/has-run.js';
 import type { Workspace } from '../../workspace.js';
-import type { LiveMembers } from './live.js';
+import { isAnyReachable, type LiveMembers } from './live.js';
 
 /** Whether DIR records that the cluster has run, in which case a lack of responses means an outage. */
 export const hasRun = async ({ dir, runtime }: Workspace): Promise<boolean> =>
@@ -10,8 +10,8 @@ export const hasRun = async ({ dir, runtime }: Workspace): Promise<boolean> =>
  * Whether the members belong on hosts, and nothing shows that they were installed there. They may run nonetheless, on
  * hosts that this machine has never reached.
  */
-export async function awaitsInstallation(workspace: Workspace, { serving }: LiveMembers): Promise<boolean> {
+export async function awaitsInstallation(workspace: Workspace, live: LiveMembers): Promise<boolean> {
   const { plan, dir, runtime } = workspace;
-  if (serving.length > 0 || !['systemd', 'static-pod'].includes(plan.cluster.run)) return false;
+  if (isAnyReachable(live) || !['systemd', 'static-pod'].includes(plan.cluster.run)) return false;
   return (await runtime.driver.foreignMembers(dir)).length === 0 && !(await hasRun(workspace));
 }

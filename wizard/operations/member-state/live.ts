@@ -4,6 +4,7 @@ import type { MemberInfo } from '#cluster';
 import {
   clusterListOf,
   hasResponded,
+  isReachable,
   type MemberResponse,
   type RespondingMember,
   serves,
@@ -23,6 +24,8 @@ type MemberOutcome = MemberResponse | { readonly member: Member; readonly error:
 export interface LiveMembers {
   /** The members that respond and have a leader. */
   readonly serving: readonly RespondingMember[];
+  /** The members that are running, but have no leader or have responded with an error. */
+  readonly impaired?: readonly MemberOutcome[];
   /** The cluster's member list; undefined if no voter serves. */
   readonly list: readonly MemberInfo[] | undefined;
 }
@@ -60,11 +63,19 @@ export async function observeLiveMembers(workspace: Workspace): Promise<Observed
     Promise.all([askAtPreviousAddress(workspace, member), askAt(workspace, member)]),
   );
   const serving = answers.flatMap((both) => both.filter((each) => each !== undefined).find(serves) ?? []);
-  return {
-    serving,
-    list: clusterListOf(serving),
-    responses: answers.map(([previous, planned]) => (previous && hasResponded(previous) ? previous : planned)),
-  };
+  const responses = answers.map(([previous, planned]) => (previous && hasResponded(previous) ? previous : planned));
+  const isServing = ({ member }: MemberOutcome): boolean => serving.some((each) => each.member.name === member.name);
+  const impaired = responses.filter((each) => isReachable(each) && !isServing(each));
+  return { serving, impaired, list: clusterListOf(serving), responses };
+}
+
+export const isAnyReachable = ({ serving, impaired = [] }: LiveMembers): boolean =>
+  serving.length + impaired.length > 0;
+
+/** Says what is wrong with a member that is running but not serving. Undefined for any other member. */
+export function describeImpairment({ impaired = [] }: LiveMembers, name: string): string | undefined {
+  const response = impaired.find(({ member }) => member.name === name);
+  return response && ('error' in response ? `responds with an error (${response.error.message})` : 'has no leader');
 }
 
 /** The plan with only the voters that respond, to send requests to. */

@@ -32,9 +32,13 @@ function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
 }
 
 const unresponsiveError = (): WizardError =>
-  new WizardError('unhealthy', 'no majority of the members responds, so a restart might interrupt the cluster', {
-    hint: [{ text: 'if the machine is busy, try again later; otherwise', command: ['recover'] }],
-  });
+  new WizardError(
+    'unhealthy',
+    'no majority of the members is known to serve, so a restart might interrupt the cluster',
+    {
+      hint: [{ text: 'if the machine is busy, try again later; otherwise', command: ['recover'] }],
+    },
+  );
 
 /** Returns the error that explains why the rollout does not restart this member. */
 function obstacleOf(name: string, { facts, deferred, observed }: PlannedRollout): WizardError {
@@ -114,7 +118,8 @@ export async function orderForRestart(workspace: Workspace, members: readonly Me
   const afterStarts = observed.map((each) => ({ ...each, isServing: each.isServing || isNamed(each.name) }));
   const needed = hasQuorum(observed) ? members.find(({ name }) => !canRestart(afterStarts, name)) : undefined;
   if (needed !== undefined) throw quorumAtRiskError(needed.name, afterStarts);
-  if (!hasQuorum(observed)) workspace.report.warn('no majority of the members responds, so the leader is unknown');
+  if (!hasQuorum(observed))
+    workspace.report.warn('no majority of the members is known to serve, so the leader is unknown');
   announcePause(workspace, observed);
   const rankOf = ({ name }: Member): number => {
     const { isServing = false, isLeader = false } = observed.find((each) => each.name === name) ?? {};

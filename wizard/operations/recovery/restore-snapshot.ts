@@ -70,7 +70,7 @@ async function checkMemberList(workspace: Workspace): Promise<void> {
   if (wasCompared || runtime.layout.hasMemberFiles) return;
   const names = plan.members.map(({ name }) => name).join(', ');
   report.warn(
-    `no member responds, so the member list was not checked. Only ${names} will be restored: add any other member to the plan first, or stop it`,
+    `the member list can't be read, so it was not checked. Only ${names} will be restored: add any other member to the plan first, or stop it`,
   );
 }
 

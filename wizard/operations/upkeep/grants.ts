@@ -1,7 +1,7 @@
 import { withTimeout } from '#cluster';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants, isOverdue } from '../../access/history/grants.js';
-import { isUnreachable, withRootClient } from '../../client/client.js';
+import { isUnavailable, withRootClient } from '../../client/client.js';
 import { observeOpenConnections, openConnectionWarnings } from '../credentials/connections.js';
 import { updateGrants } from '../credentials/grants.js';
 import type { UpkeepTask } from './task.js';
@@ -24,7 +24,7 @@ export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) 
   } catch (error) {
     // Other tasks report a cluster that is down, so this task fails for that only if a grant is overdue.
     if (
-      !isUnreachable(error) ||
+      !isUnavailable(error) ||
       activeGrants(await openHistoryFile(dir).read()).some((grant) => isOverdue(grant, job.now))
     )
       throw error;

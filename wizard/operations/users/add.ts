@@ -19,7 +19,7 @@ import { decideNewUsers, type UserRequest } from './new-user.js';
 import { chooseLogin } from './password-login.js';
 import { requireUser } from './refusals.js';
 import { revokeAccessOfReusedNames } from './reused-names.js';
-import { readStateOfUsers } from './state.js';
+import { describeStoreFailure, readStateOfUsers, type StoreFailure } from './state.js';
 
 /** A user who is in the plan and has a certificate. */
 export interface AddedUser {
@@ -86,7 +86,7 @@ export async function verifyAddedUsers({ workspace, after, added }: AddedUsers):
   const untried: Verification[] = [];
   for (const { user } of added) {
     const statement = { claim: 'kit-works', subject: user.name } as const;
-    if (after.unreachable !== undefined) untried.push({ ...statement, ...unverified('the cluster does not respond') });
+    if (after.unreachable !== undefined) untried.push({ ...statement, ...unverified(describeStoreFailure(after)) });
     else if (user.key === undefined) probes.push(applicationProbe(workspace.dir, user));
     else {
       untried.push({ ...statement, ...unverified('only the user has its key') });
@@ -106,8 +106,12 @@ async function refuseRevokedKit(dir: string, name: string): Promise<void> {
 }
 
 /** The next step for a user who is not in the store yet. */
-export const notInStoreHint = (name: string, plan: Plan, reason: string): string =>
-  `${name} is not in the store yet: ${runtimeFor(plan).texts.addToStore(reason)}`;
+export function notInStoreHint(name: string, plan: Plan, { unreachable = '', isRunning }: StoreFailure): string {
+  const step = isRunning
+    ? `find the cause with ${command('doctor')}, then run ${command('access apply')} (${unreachable})`
+    : runtimeFor(plan).texts.addToStore(unreachable);
+  return `${name} is not in the store yet: ${step}`;
+}
 
 /** The warning for a user whose roles have no effect. */
 export const authDisabledWarning = (name: string): string =>

@@ -89,7 +89,7 @@ async function post(
 }
 
 function gatewayFailure(user: ApplicationUser, action: string, { status, body }: GatewayResponse): Outcome {
-  if (status === undefined) return unverified(`the HTTP gateway does not respond: ${body}`);
+  if (status === undefined) return unverified(`the request to the HTTP gateway failed: ${body}`);
   if (status >= 500) return unverified(`the HTTP gateway responds with status ${status}`);
   if (status !== 404) return wrongSettings(user, `fails to ${action} (HTTP status ${status})`);
   return refuted(

@@ -1,5 +1,5 @@
 import assert from 'node:assert';
-import { ClusterError, type EtcdClient, type LeaseInfo, withTimeout } from '#cluster';
+import { ClusterError, type EtcdClient, hasServerResponded, type LeaseInfo, withTimeout } from '#cluster';
 import type { Ledger } from '#pki';
 import type { AccessDifference } from '../../access/access-difference.js';
 import { openHistoryFile } from '../../access/history/file.js';
@@ -10,7 +10,7 @@ import { readRoster } from '../../access/records/roster.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import type { RevocationResult } from '../../certificates/revoking.js';
-import { isUnreachable, withRootClient } from '../../client/client.js';
+import { isUnavailable, withRootClient } from '../../client/client.js';
 import { readRolePermissions } from '../../client/permissions.js';
 import { withDirLedger } from '../../dir/authority.js';
 import { kitFolder } from '../../dir/layout.js';
@@ -43,7 +43,7 @@ const timeoutMs = 10_000;
 
 export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly revoked: readonly string[];
-  readonly store: 'removed' | 'not-there' | { readonly unreachable: string };
+  readonly store: 'removed' | 'not-there' | { readonly unreachable: string; readonly isRunning: boolean };
   readonly stillWorks: readonly Credential[];
   /** False if the portal may have issued certificates that DIR does not know yet. */
   readonly complete: boolean;
@@ -91,7 +91,7 @@ export function requireRemovableName(name: string): void {
 /** Falls back to DIR's state on any error, so that certificates are revoked whatever is wrong with the store. */
 const readStateForRemoval = (workspace: Workspace, name: string): Promise<AccessState> =>
   readStateOfUsers(workspace, [name]).catch((error: Error) =>
-    workspace.signal.aborted ? Promise.reject(error) : readOfflineState(workspace, error.message),
+    workspace.signal.aborted ? Promise.reject(error) : readOfflineState(workspace, error),
   );
 
 /** Throws like {@link removeUser} if the name is unknown, so that a caller can check it before asking to confirm. */
@@ -229,6 +229,7 @@ async function searchLeases(
 /** Summarizes what happened to the user in the store. It rethrows the failure unless the store was unreachable. */
 function storeOutcome(deletion: StoreDeletion): UserRemoval['store'] {
   if ('deleted' in deletion) return deletion.deleted.size > 0 ? 'removed' : 'not-there';
-  if (isUnreachable(deletion.failure)) return { unreachable: deletion.failure.message };
+  if (isUnavailable(deletion.failure))
+    return { unreachable: deletion.failure.message, isRunning: hasServerResponded(deletion.failure) };
   throw deletion.failure;
 }

@@ -1,6 +1,7 @@
 // Reads the state that a command for users or roles needs before it decides.
 
 import { join } from 'node:path';
+import { hasServerResponded } from '#cluster';
 import { pathExists } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { planFacts } from '../../access/desired/facts.js';
@@ -12,7 +13,7 @@ import { accessLog } from '../../access/history/log.js';
 import { readAccessFacts } from '../../access/sync.js';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { readWrittenRoles } from '../../artifacts/written-access.js';
-import { isUnreachable, withRootClient } from '../../client/client.js';
+import { isUnavailable, withRootClient } from '../../client/client.js';
 import { arePermissionsEqual, toEffectivePermissions } from '../../client/permissions.js';
 import { hasAdminFiles } from '../../dir/admin-files.js';
 import { isAdopted } from '../../dir/adoption.js';
@@ -32,6 +33,8 @@ export interface AccessState {
   readonly authIsOn: boolean;
   /** Why the store could not be read. */
   readonly unreachable: string | undefined;
+  /** Whether the store could not be read although a member responded. */
+  readonly isRunning?: boolean;
   /** The roles as DIR has last recorded them, if the store could not be read. */
   readonly recordedRoles?: UsersAndRoles['roles'];
 }
@@ -61,12 +64,21 @@ async function readRecordedRoles(plan: Plan, dir: string, history: AccessHistory
 }
 
 /** Builds the access state from DIR alone, for when the store can't be read. */
-export async function readOfflineState({ plan, dir, now }: Workspace, unreachable: string): Promise<AccessState> {
+export async function readOfflineState({ plan, dir, now }: Workspace, cause: Error): Promise<AccessState> {
   const history = await openHistoryFile(dir).read();
   const known = { ...(await readAuthorities(plan, dir, history, now())), ...(await planWithoutExtensions(plan, dir)) };
   const facts = { ...known, store: { roles: new Map(), users: new Map() }, records: undefined, now: now() };
   const recordedRoles = await readRecordedRoles(plan, dir, history);
-  return { plan, facts, history, scope: [], authIsOn: false, unreachable, recordedRoles };
+  return {
+    plan,
+    facts,
+    history,
+    scope: [],
+    authIsOn: false,
+    unreachable: cause.message,
+    isRunning: hasServerResponded(cause),
+    recordedRoles,
+  };
 }
 
 /** The timeout of the first request, long enough for an election. Later requests use the client's own timeout. */
@@ -80,7 +92,7 @@ const connectTimeoutMs = 15_000;
 export async function readAccessState(workspace: Workspace, scope?: readonly string[]): Promise<AccessState> {
   const { plan, dir, signal, now } = workspace;
   if (!(await hasAdminFiles(dir)) && !(await pathExists(join(dir, membersFolder))))
-    return readOfflineState(workspace, 'the plan has not been applied');
+    return readOfflineState(workspace, new Error('the plan has not been applied'));
   try {
     return await withRootClient(plan, dir, async (client) => {
       const { enabled } = await client.auth.status({ signal, timeoutMs: connectTimeoutMs });
@@ -97,8 +109,8 @@ export async function readAccessState(workspace: Workspace, scope?: readonly str
       };
     });
   } catch (error) {
-    if (signal.aborted || !isUnreachable(error)) throw error;
-    return readOfflineState(workspace, error.message);
+    if (signal.aborted || !isUnavailable(error)) throw error;
+    return readOfflineState(workspace, error);
   }
 }
 
@@ -136,14 +148,22 @@ export function rolesInEffect({ facts, unreachable }: AccessState, name: string)
 export const holdersOf = ({ store }: AccessFacts, role: string): readonly string[] =>
   [...store.users].flatMap(([user, roles]) => (roles.includes(role) ? user : []));
 
-export const notRunningError = (what: string, reason: string): WizardError =>
-  new WizardError('not-running', `${what}: ${reason}`, {
-    hint: `start the cluster, then run the same command again; ${command('status')} says how`,
+/** Why the store could not be read. */
+export type StoreFailure = Pick<AccessState, 'unreachable' | 'isRunning'>;
+
+export const describeStoreFailure = ({ isRunning }: StoreFailure): string =>
+  isRunning ? "the store can't be read" : 'the cluster does not respond';
+
+export const storeFailureError = (what: string, { unreachable, isRunning }: StoreFailure): WizardError =>
+  new WizardError('not-running', `${what}: ${unreachable}`, {
+    hint: isRunning
+      ? `${command('doctor')} finds the cause; then run the same command again`
+      : `start the cluster, then run the same command again; ${command('status')} says how`,
   });
 
 /** Throws `not-running` if the store could not be read. */
-export function requireStore({ unreachable }: AccessState): void {
-  if (unreachable !== undefined) throw notRunningError('the cluster does not respond', unreachable);
+export function requireStore(state: AccessState): void {
+  if (state.unreachable !== undefined) throw storeFailureError(describeStoreFailure(state), state);
 }
 
 /**

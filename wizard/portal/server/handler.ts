@@ -58,7 +58,7 @@ const statusOf = (error: unknown): number => {
 function wordsOf(error: unknown, status: number): string {
   if (error instanceof WizardError || error instanceof PkiError)
     return `${error.message}${error.hint === undefined ? '' : `: ${error.hint}`}`;
-  if (status === 503) return 'the cluster does not answer now: try again in a moment';
+  if (status === 503) return 'the cluster is not available now: try again in a moment';
   return status === 400
     ? 'the request is not valid'
     : 'the portal has failed: ask its administrator to look at its log';

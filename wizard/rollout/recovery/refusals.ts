@@ -71,7 +71,7 @@ export function refusalError(
     case 'unplanned':
       return new WizardError(
         'plan-differs',
-        `the cluster has members that the plan lacks, and that do not respond: ${names}`,
+        `the cluster has members that the plan lacks, and that do not serve: ${names}`,
         { hint: [{ command: ['member', 'remove', ...subjects.slice(0, 1)] }, { text: 'then run this command again' }] },
       );
     case 'two-clusters':

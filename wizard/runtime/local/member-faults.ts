@@ -127,7 +127,7 @@ async function hungFault(plan: Plan, dir: string, member: Member): Promise<Membe
   const pid = await readMemberPid(dir, member.name);
   const started = pid === undefined ? undefined : startTimeOf(pid);
   if (started === undefined || Date.now() - started.getTime() < startsWithinMs) return undefined;
-  return stalledFault(plan, dir, member, 'it is running but does not respond, while a majority does');
+  return stalledFault(plan, dir, member, 'it is running but does not serve, while a majority does');
 }
 
 /**

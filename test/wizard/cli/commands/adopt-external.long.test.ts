@@ -219,7 +219,7 @@ withTools.serial('a restore is refused while the cluster has members that joined
   await other.stop();
   t.regex(
     await other.done(`snapshot restore ${dir}/saved.db`),
-    /warning: no member responds.*Only node1 will be restored/,
+    /warning: the member list can't be read.*Only node1 will be restored/,
   );
 });
 

@@ -103,7 +103,7 @@ test('restart and down stop no member while running members are slow to respond'
   t.like(await cluster.run(['down', 'm1', 'm2']), { code: 1 });
   for (const pid of slow.filter(isAlive)) process.kill(pid, 'SIGCONT');
   t.is(code, 1, stderr);
-  t.regex(stderr, /no majority of the members responds/);
+  t.regex(stderr, /no majority of the members is known to serve/);
   t.deepEqual(pidsOf(cluster), before);
 });
 

@@ -41,7 +41,7 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
   const [start, end] = periodOf(given, context.now());
   const plan = await readPlan(context);
   const { history: all, isComplete } = await synchronizeHistory(plan, dir);
-  if (!isComplete) terminal.warn('neither the cluster nor the portal responds: recent portal events may be missing');
+  if (!isComplete) terminal.warn('neither the store nor the portal can be read: recent portal events may be missing');
   if (all.length === 0)
     terminal.say(`nothing is recorded yet; while the cluster runs, ${command('apply')} records the present roles`);
   else await warnOfUnrecordedChanges(context, plan, all);

@@ -179,7 +179,7 @@ export async function findLockouts(plan: Plan, { dir, now }: Place): Promise<Loc
     unknown: [
       ...(portal.complete
         ? []
-        : ['any user of the portal who has not renewed: neither the store nor the portal responds']),
+        : ['any user of the portal who has not renewed: neither the store nor the portal can be read']),
       'any client that still uses a kit from before the rotation',
       ...(hasApiServer(plan) ? ['any Kubernetes API server that was not restarted with the new files'] : []),
     ],

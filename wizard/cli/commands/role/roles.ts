@@ -77,7 +77,11 @@ export async function roleAddCommand(context: Context, given: Options<'role add'
   if (result.after.unreachable !== undefined && isFilesOnly(result.workspace.plan) && given.json !== true) {
     printResult(context.terminal, {
       headline: `added the role ${quoteIfNeeded(given.name)} to the plan`,
-      notes: [`no member responds, so the store lacks it; once the cluster runs: ${command('bootstrap')}`],
+      notes: [
+        result.after.isRunning
+          ? `the store lacks it (${result.after.unreachable}); once it can be read: ${command('bootstrap')}`
+          : `no member responds, so the store lacks it; once the cluster runs: ${command('bootstrap')}`,
+      ],
     });
   } else await verifyAndPrint(context, given, requireInStore(result));
   context.terminal.next('to give it to a new user', command('user add NAME --role', given.name));

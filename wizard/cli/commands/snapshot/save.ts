@@ -3,7 +3,7 @@ import type { EtcdClient } from '#cluster';
 import { type SnapshotStatus, snapshotStatus as statusOf } from '#cluster/snapshots';
 import { responseTimeoutMs } from '../../../client/health.js';
 import { chooseSnapshotSource, saveSnapshot, snapshotName } from '../../../client/snapshot-save.js';
-import { respondingMembers } from '../../../client/survey.js';
+import { hasResponded, isReachable, requestStatus } from '../../../client/survey.js';
 import { tryConnect } from '../../../client/transport.js';
 import { usageError } from '../../../errors/usage.js';
 import type { HostInstallation } from '../../../operations/upkeep/on-host/installation.js';
@@ -24,9 +24,10 @@ export async function snapshotSaveCommand(context: Context, given: Options<'snap
     installation?.cluster ?? (given.endpoints === undefined ? (await readPlan(context)).cluster.name : 'etcd');
   const target = { path: resolve(given.file ?? snapshotName(cluster, now())), force: given.force === true, signal };
   terminal.holdMessages();
+  const obstacle = installation && (await findObstacle(context, installation));
   const { endpoint, status } =
-    installation !== undefined && !(await serves(context, installation))
-      ? await saveStopped(context, installation, target)
+    installation !== undefined && obstacle !== undefined
+      ? await saveFromDisk(context, installation, target, obstacle)
       : await withClient(context, given, (client) => saveRunning(context, client, given.endpoint, target));
   if (given.json === true) terminal.json({ file: target.path, endpoint, ...statusJson(status) });
   else terminal.resultForScripts(target.path);
@@ -39,17 +40,22 @@ export async function snapshotSaveCommand(context: Context, given: Options<'snap
 
 type Target = Parameters<typeof saveSnapshotFromDataDir>[1];
 
-async function serves(context: Context, installation: HostInstallation): Promise<boolean> {
+/** Says why the member on this host can't send a snapshot. Undefined if it can. */
+async function findObstacle(context: Context, installation: HostInstallation): Promise<string | undefined> {
   const url = new URL(installation.endpoint);
-  if ((await tryConnect({ host: hostOfUrl(url), port: httpsPortOf(url) }, responseTimeoutMs)) !== 'open') return false;
+  if ((await tryConnect({ host: hostOfUrl(url), port: httpsPortOf(url) }, responseTimeoutMs)) !== 'open')
+    return 'is stopped';
   // An open port is not enough: etcd accepts connections while it waits for a quorum, but does not respond.
   const { client } = await openStore(context, hostConnectionOptions(installation));
-  return (await respondingMembers(client, context.signal).finally(() => client.close())).length > 0;
+  const { signal } = context;
+  const response = await requestStatus(client, installation.endpoint, { signal }).finally(() => client.close());
+  if (hasResponded(response)) return undefined;
+  return isReachable(response) ? `responds with an error (${response.error.message})` : 'is stopped';
 }
 
-async function saveStopped({ terminal }: Context, installation: HostInstallation, target: Target) {
+async function saveFromDisk({ terminal }: Context, installation: HostInstallation, target: Target, obstacle: string) {
   const status = await saveSnapshotFromDataDir(installation, target);
-  terminal.warn(`${installation.member} is stopped, so the latest writes may be missing`);
+  terminal.warn(`${installation.member} ${obstacle}, so the latest writes may be missing`);
   return { endpoint: installation.dataFolder, status };
 }
 

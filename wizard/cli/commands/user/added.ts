@@ -77,7 +77,7 @@ function notesOn({ workspace: { plan }, after }: AddedUsers, { user, others }: A
   const [until] = Object.values(user.until ?? {});
   if (after.unreachable !== undefined) {
     if (until !== undefined) notes.push(`the access lasts ${formatGrantExpiry(until)}`);
-    notes.push(notInStoreHint(user.name, plan, after.unreachable));
+    notes.push(notInStoreHint(user.name, plan, after));
   }
   if (user.password && user.application === undefined && plan.cluster.engine === 'etcd')
     notes.push(`over HTTP, etcd needs another certificate: ${command('user add', user.name, '--for', 'http')}`);

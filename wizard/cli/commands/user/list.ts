@@ -34,7 +34,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
   const report = await reportUsers(workspace, view.history, observed);
   if (report.unknown !== undefined)
     terminal.say(
-      'the cluster does not answer: these are the intended roles, and recent changes made through the portal are not shown',
+      "the store can't be read: these are the intended roles, and recent changes made through the portal are not shown",
     );
   // The latest invitation of each user.
   const invitations = new Map(

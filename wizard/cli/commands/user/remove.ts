@@ -7,6 +7,7 @@ import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { withDirLedger } from '../../../dir/authority.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command, renderHint } from '../../../errors/hints.js';
+import { resumeAfterFailureHint } from '../../../errors/store-hints.js';
 import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
 import { certificatesSharedWithMembers, validUserCertificates } from '../../../operations/credentials/certificates.js';
 import { type Credential, isOpenConnection } from '../../../operations/credentials/list.js';
@@ -57,7 +58,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   const asking = uploadFailure === undefined ? given : { ...given, yes: true };
   if (stillWorks.some(isOpenConnection)) await offerToCloseConnections(context, asking, removal.plan, [name]);
   if (typeof store !== 'string') {
-    const hint = 'start the cluster, then run the same command again to continue';
+    const hint = resumeAfterFailureHint(store.isRunning, 'start the cluster');
     throw new WizardError('not-running', `${name} is still in the store: ${store.unreachable}`, { hint });
   }
   if (uploadFailure !== undefined) throw uploadFailure;

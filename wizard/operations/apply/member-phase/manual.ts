@@ -20,7 +20,7 @@ import type { Change } from '../../edits/change.js';
 import { manualChange, refusedChange } from '../../edits/change.js';
 import { describeChangedSettings } from '../../member-state/changed-settings.js';
 import { awaitsInstallation } from '../../member-state/has-run.js';
-import type { LiveMembers } from '../../member-state/live.js';
+import { describeImpairment, type LiveMembers } from '../../member-state/live.js';
 import { changesSettings, hasStartedBeforeChange } from '../../member-state/settings-record.js';
 import type { MemberObservation, MemberPhase } from './phase.js';
 import { stepsOfMember } from './phase.js';
@@ -72,7 +72,10 @@ async function taskOfSilentMember(workspace: Workspace, member: Member, observed
   const { plan, runtime } = workspace;
   const { live, steps } = observed;
   const deliver = deliveryHint(workspace, member);
-  const state = (await awaitsInstallation(workspace, live)) ? 'not installed yet, or unreachable' : 'does not respond';
+  const silence = (await awaitsInstallation(workspace, live))
+    ? 'not installed yet, or unreachable'
+    : 'does not respond';
+  const state = describeImpairment(live, member.name) ?? silence;
   if (!isFilesOnly(plan)) return task(member, state, deliver);
   const move = await describeMove(workspace, member, live);
   const ifInstalled = `${state}; if it is installed, it`;
