@@ -296,6 +296,27 @@ export class EtcdClient implements AsyncDisposable {
     await this.#calls.anywhere(maintenanceMethods.alarm, request, 'repeatable', options);
   }
 
+  /** The cluster's active alarms. Unlike a member's status, this request passes through the Raft log. */
+  async alarms(options?: CallOptions): Promise<readonly RaisedAlarm[]> {
+    const request = { action: etcdserverpb.AlarmRequest.AlarmAction.GET };
+    const { alarms } = await this.#calls.anywhere(maintenanceMethods.alarm, request, 'repeatable', options);
+    return alarms.map(({ memberID, alarm }) => ({
+      member: memberId(int64ToBigInt(memberID)),
+      kind: alarm === etcdserverpb.AlarmType.CORRUPT ? 'CORRUPT' : 'NOSPACE',
+    }));
+  }
+
+  /** Makes etcd convert its data for the previous minor version, such as `3.5`. */
+  async enableDowngrade(version: string, options?: CallOptions): Promise<void> {
+    const request = { action: etcdserverpb.DowngradeRequest.DowngradeAction.ENABLE, version };
+    await this.#calls.anywhere(maintenanceMethods.downgrade, request, 'repeatable', options);
+  }
+
+  async cancelDowngrade(options?: CallOptions): Promise<void> {
+    const request = { action: etcdserverpb.DowngradeRequest.DowngradeAction.CANCEL };
+    await this.#calls.anywhere(maintenanceMethods.downgrade, request, 'repeatable', options);
+  }
+
   /** Checksum of one member's keys and their history up to a revision, which is equal on all members. */
   async hashKeys(endpoint: string, at?: Revision, options?: CallOptions): Promise<HashKvResult> {
     const response = await this.#calls.at(endpoint, maintenanceMethods.hashKV, { revision: at ?? 0 }, options);

@@ -11,7 +11,10 @@ export interface Backup {
   readonly savedAt: number;
 }
 
-export const backupFolder = (plan: Plan, dir: string): string => resolve(dir, backupSettings(plan).folder ?? 'backups');
+export const defaultBackupFolder = (dir: string): string => resolve(dir, 'backups');
+
+export const backupFolder = (plan: Plan, dir: string): string =>
+  resolve(dir, backupSettings(plan).folder ?? defaultBackupFolder(dir));
 
 /** The backups of this cluster, the latest first, without those that a wrong clock has dated in the future. */
 export const savedBackups = async (plan: Plan, dir: string, now: Date): Promise<readonly Backup[]> =>

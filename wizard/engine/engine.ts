@@ -23,13 +23,6 @@ export interface RestoreProgress {
   readonly progress: (done: number, whole: number) => void;
 }
 
-export interface VersionChange {
-  readonly from: string;
-  readonly to: string;
-  /** The versions that the cluster's members report now. */
-  readonly running: readonly string[];
-}
-
 /** What differs between the included store and etcd. */
 export interface Engine {
   readonly name: EngineName;
@@ -87,10 +80,6 @@ export interface Engine {
   release(request: ReleaseRequest): Promise<Release | undefined>;
   /** Builds `defaultImage`; undefined if the kubelet pulls it. */
   image(request: ReleaseRequest): Promise<Release | undefined>;
-  /** Why members with data can't make this version change. */
-  checkUpgrade(change: VersionChange): readonly Finding[];
-  /** Warnings to show before this version change. */
-  upgradeWarnings(change: VersionChange): readonly string[];
   /** Why `version` can't start on restored data with this storage version. */
   checkRestoredData(storageVersion: string, version: string): readonly Finding[];
   /** Which of these settings of the plan this version would accept without effect. */

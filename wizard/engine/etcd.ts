@@ -13,12 +13,10 @@ import { findIgnoredSettings } from './etcd-settings.js';
 import { findEtcdTool } from './etcd-tools.js';
 import {
   checkRestoredData,
-  checkUpgrade,
   checkVersion,
   defaultEtcdVersion,
   installHint,
   unrecordedEtcdVersion,
-  upgradeWarnings,
   versionWarnings,
 } from './etcd-versions.js';
 
@@ -64,8 +62,6 @@ export const etcdEngine: Engine = {
     return (await import('../packaging/etcd.js')).etcdRelease(source, request);
   },
   image: async () => undefined,
-  checkUpgrade,
-  upgradeWarnings,
   checkRestoredData,
   findIgnoredSettings,
   checkVersion,

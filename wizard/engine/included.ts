@@ -45,8 +45,6 @@ export const includedEngine: Engine = {
   release: async (request) => (await loadPackaging(request)).includedRelease(request),
   image: async (request) => (await loadPackaging(request)).includedImage(request),
   // Every version opens the data of earlier ones, and works in one cluster with them.
-  checkUpgrade: () => [],
-  upgradeWarnings: () => [],
   checkRestoredData: () => [],
   findIgnoredSettings: () => [],
   checkVersion: () => [],

@@ -1,12 +1,16 @@
 // The steps of a rollout as text.
 
 import { formatRelease } from '../packaging/release.js';
-import type { RolloutStep } from '../runtime/driver.js';
+import type { MinorChange, RolloutStep } from '../runtime/driver.js';
 import { pluralize } from '../util/format.js';
 import type { DeferredStep, Rollout } from './planner.js';
 
 export const stepTexts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inProgress: string]>> = {
   'stage-release': ['upload and test release', 'uploading the release to'],
+  'save-snapshot': ['save a snapshot', 'saving a snapshot of'],
+  'save-raft-snapshot': ['save a Raft snapshot, by appending empty log entries', 'waiting for Raft snapshots of'],
+  'check-v2-store': ['check for keys of the v2 API', 'checking the v2 store of'],
+  'enable-downgrade': ["enable etcd's downgrade, which converts the data", 'converting the data of'],
   'switch-release': ['switch to release', 'switching the release of'],
   upload: ['upload', 'uploading files to'],
   'upload-data': ['upload the restored snapshot', 'uploading the restored data to'],
@@ -32,6 +36,10 @@ export function describeStep(step: RolloutStep): string {
     ? `${text} ${formatRelease(step.to)}`
     : `switch release ${formatRelease(step.from)} -> ${formatRelease(step.to)}`;
 }
+
+/** `save a snapshot; check for keys of the v2 API` */
+export const describePreparations = ({ preparations }: MinorChange): string =>
+  preparations.map((kind) => stepTexts[kind][0]).join('; ');
 
 const namesOf = (steps: readonly RolloutStep[]): string => [...new Set(steps.map(({ member }) => member))].join(', ');
 

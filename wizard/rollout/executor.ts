@@ -24,6 +24,7 @@ import type { Workspace } from '../workspace.js';
 import { progressText } from './describe.js';
 import { observeCluster } from './observe.js';
 import { canRestart, hasQuorum, type ObservedState, type Rollout } from './planner.js';
+import { cancelDowngrade, preparations } from './preparation.js';
 import { rollbackError } from './rollback-error.js';
 
 /** The client is recreated after this time, because the route to members may be known only once they listen. */
@@ -106,6 +107,11 @@ export class RolloutExecutor {
     const names = phase.map(({ member }) => member);
     const members = names.map((name) => this.#planned(name));
     switch (phase[0]?.kind) {
+      case 'save-snapshot':
+      case 'save-raft-snapshot':
+      case 'check-v2-store':
+      case 'enable-downgrade':
+        return this.#prepare(phase[0], names);
       case 'update-peer-url':
         await this.#checkQuorum(names);
         return this.#withClient((client) => updatePeerUrls(client, members, waitOptions(workspace)));
@@ -135,6 +141,12 @@ export class RolloutExecutor {
       default:
         return this.#driver.perform(phase as readonly HostStep[]);
     }
+  }
+
+  #prepare({ kind, version }: Extract<RolloutStep, { version: string }>, names: readonly string[]): Promise<void> {
+    const members = [...this.#addresses.values()].filter(({ name }) => names.includes(name));
+    const site = { workspace: this.#workspace, driver: this.#driver, members, version };
+    return this.#withClient((client) => preparations[kind]({ ...site, client }));
   }
 
   #observe = async (): Promise<ObservedState> =>
@@ -207,6 +219,7 @@ export class RolloutExecutor {
     const { signal } = this.#workspace;
     signal.throwIfAborted();
     if (!(error instanceof WizardError)) throw error;
+    if (this.done.some(({ kind }) => kind === 'enable-downgrade')) await this.#withClient(cancelDowngrade);
     const observed = await this.#observe();
     const misconfigured = await this.#withBadSettings(names);
     const isServing = (name: string): boolean => observed.some((each) => each.name === name && each.isServing);

@@ -4,7 +4,7 @@ import { hasAdminFiles } from '../dir/admin-files.js';
 import { withLock } from '../dir/lock.js';
 import { WizardError } from '../errors/errors.js';
 import { beginWork } from '../errors/work.js';
-import type { ChangeScope, MemberFacts, RolloutDriver, RolloutRequest } from '../runtime/driver.js';
+import type { ChangeScope, MemberFacts, MinorChange, RolloutDriver, RolloutRequest } from '../runtime/driver.js';
 import { withSshPool } from '../runtime/ssh/ssh-pool.js';
 import type { Workspace } from '../workspace.js';
 import { deferredLines } from './describe.js';
@@ -18,6 +18,7 @@ import {
   planRollout,
   type Rollout,
 } from './planner.js';
+import { withPreparations } from './preparation.js';
 import { recordSettingsInEffect } from './settings-in-effect.js';
 import { mayHaveUnseenQuorum } from './unseen-quorum.js';
 
@@ -25,6 +26,8 @@ export interface PlannedRollout extends Rollout {
   readonly facts: readonly MemberFacts[];
   /** The members before the rollout. If it starts none, they are not asked, and none counts as serving. */
   readonly observed: ObservedState;
+  /** The change of etcd's minor version that the phases prepare. */
+  readonly minorChange?: MinorChange | undefined;
 }
 
 export interface RolloutOptions {
@@ -62,10 +65,10 @@ const uploadsOf = ({ phases }: Rollout): Rollout['phases'] => phases.filter(([st
  */
 async function preflight(
   driver: RolloutDriver,
-  { isDeployment, restart }: RolloutRequest,
+  { isDeployment, restart, allowsDowngrade }: RolloutRequest,
   { phases, facts, observed }: PlannedRollout,
   versions: readonly string[],
-): Promise<WizardError | undefined> {
+): Promise<{ readonly refusal?: WizardError; readonly minorChange?: MinorChange | undefined }> {
   const starts = phases.flat().filter(startsMember);
   const isChanged = (name: string): boolean =>
     starts.some((step) => step.member === name && step.scope !== 'certificates');
@@ -74,11 +77,12 @@ async function preflight(
   );
   const started = [...new Set(starts.map(({ member }) => member))];
   const joining = observed.filter(({ role }) => role === 'joining').map(({ name }) => name);
+  const withQuorum = allowsDowngrade === true && observed.every(({ isServing }) => isServing) ? 'all' : 'upgrades';
+  const prepares = hasQuorum(observed) ? withQuorum : 'none';
   try {
-    await driver.preflight({ names, started, joining, versions });
-    return undefined;
+    return { minorChange: await driver.preflight({ names, started, joining, versions, prepares }) };
   } catch (error) {
-    if (error instanceof WizardError && names.length === 0 && restart === undefined) return error;
+    if (error instanceof WizardError && names.length === 0 && restart === undefined) return { refusal: error };
     throw error;
   }
 }
@@ -120,9 +124,10 @@ async function planAndExecute(
     .some(({ kind }) => kind === 'restart');
   const isInDoubt = restarts && canAsk && !hasQuorum(members);
   const mayHaveQuorum = isInDoubt && (await mayHaveUnseenQuorum(workspace, addresses, members));
-  const rollout = { ...planRollout(desired, members, scopes, mayHaveQuorum), facts, observed: members };
+  const planned = { ...planRollout(desired, members, scopes, mayHaveQuorum), facts, observed: members };
 
-  const refusal = await preflight(driver, request, rollout, versions);
+  const { refusal, minorChange } = await preflight(driver, request, planned, versions);
+  const rollout = { ...planned, ...(minorChange && { minorChange, phases: withPreparations(planned, minorChange) }) };
   if (refusal !== undefined && options.dryRun === true) throw refusal;
   await options.review?.(rollout);
   if (options.dryRun === true) return rollout;

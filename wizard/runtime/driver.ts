@@ -1,6 +1,7 @@
 // The interface between a rollout and the place where members run.
 
 import type { LogPatch } from '#cluster/snapshots';
+import type { Preparation } from '../engine/etcd-upgrades.js';
 import type { WizardError } from '../errors/errors.js';
 import type { ReleaseName, ReleaseOptions } from '../packaging/release.js';
 import type { Member } from '../plan/plan.js';
@@ -28,6 +29,8 @@ export interface RolloutRequest {
   readonly initialCluster?: string;
   /** For a dry run: compares the hosts with the plan's settings, even if DIR does not have them yet. */
   readonly usesPlannedFiles?: boolean;
+  /** Whether members may go back to the previous minor version of etcd. The caller has to ask the user. */
+  readonly allowsDowngrade?: boolean | undefined;
   /** Whether to accept hosts that trust a different CA, which is then replaced. */
   readonly replaceCa?: boolean;
   /**
@@ -144,22 +147,41 @@ export type HostAction =
         | 'take-over';
     };
 
-export type RolloutAction = HostAction | { readonly kind: 'update-peer-url' | 'verify' | 'promote' };
+export type RolloutAction =
+  | HostAction
+  | { readonly kind: 'update-peer-url' | 'verify' | 'promote' }
+  /** `version` is the version of etcd that the member is prepared for. */
+  | { readonly kind: Preparation; readonly version: string };
 
 export type RolloutStep = RolloutAction & { readonly member: string; readonly scope: ChangeScope };
 
 export type HostStep = RolloutStep & HostAction;
 
+/** A change of etcd's minor version that a rollout has to prepare. */
+export interface MinorChange {
+  readonly from: string;
+  readonly to: string;
+  readonly preparations: readonly Preparation[];
+  /** Whether it is a downgrade of a cluster whose data has the newer format. */
+  readonly convertsData: boolean;
+  /** The running members that have the minor version of `from`. */
+  readonly members: readonly string[];
+}
+
+/** The changes of etcd's minor version that a caller prepares. An upgrade needs a quorum, and a downgrade all members. */
+export type PreparedChanges = 'none' | 'upgrades' | 'all';
+
 /** What preflight needs to know about the running cluster. */
 export interface PreflightContext {
   /** The members to check in full, because they get new settings, data or releases. */
   readonly names: readonly string[];
-  /** All members that will be started or restarted, for `requireStartable`. */
+  /** All members that will be started or restarted, for `checkStarts`. */
   readonly started: readonly string[];
   /** Members that were added to the cluster and have never run. */
   readonly joining: readonly string[];
   /** The versions that members report. */
   readonly versions: readonly string[];
+  readonly prepares: PreparedChanges;
 }
 
 /** Access to the data of the members that the driver has inspected. */
@@ -183,9 +205,12 @@ export interface RolloutDriver {
   isNewCluster(): Promise<boolean>;
   /**
    * Checks that the members can run, without changing anything.
+   * @returns The change of version that the caller has to prepare, if any.
    * @throws {@link WizardError} `host-unfit`, `port-in-use` or `member-failed` if a check fails.
    */
-  preflight(context: PreflightContext): Promise<void>;
+  preflight(context: PreflightContext): Promise<MinorChange | undefined>;
+  /** Whether the member's last Raft snapshot has keys of etcd's v2 API. False for a member that was not requested. */
+  hasV2Keys?(member: string): Promise<boolean>;
   /** Called before the first step that changes a member. */
   begin(): Promise<void>;
   /** Performs steps of one kind, for different members, concurrently. */

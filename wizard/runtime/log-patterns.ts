@@ -132,8 +132,9 @@ function etcdExitReason([fatal = '', ...trace]: readonly string[]): ExitReason {
  */
 function fatalText(line: string): string {
   try {
-    const { msg, error }: Record<string, unknown> = JSON.parse(line);
-    return typeof error === 'string' ? `${msg}: ${error}` : String(msg);
+    const { msg, error, panic }: Record<string, unknown> = JSON.parse(line);
+    const cause = error ?? panic;
+    return typeof cause === 'string' ? `${msg}: ${cause}` : String(msg);
   } catch {
     return line.replace(/^panic: |^.*? C \| ([\w/]+: )?/, '');
   }

@@ -1,14 +1,23 @@
 // The checks that precede every stop, replacement or addition of a member, on this machine and on hosts: its program
 // runs, that version fits the cluster's data, and its disk is mounted. The drivers only gather the facts.
 
-import { type RunningVersions, readRunningVersions } from '../client/etcd-versions.js';
+import { type RunningVersions, readRunningVersions, servesV2Api } from '../client/etcd-versions.js';
 import type { Session } from '../dir/session.js';
-import type { Engine, VersionChange } from '../engine/engine.js';
-import { engineFor } from '../engine/engines.js';
+import {
+  checkUpgrade,
+  findRejectedSettings,
+  minorOf,
+  preparationReminders,
+  preparationsFor,
+  upgradeCautions,
+  type VersionChange,
+} from '../engine/etcd-upgrades.js';
 import { WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
-import type { Member, Plan } from '../plan/plan.js';
+import { effectiveSettings, type Member, type Plan } from '../plan/plan.js';
+import { mapConcurrent } from '../util/concurrent.js';
+import type { MinorChange, PreparedChanges } from './driver.js';
 
 /** The program that a member starts with next. */
 export interface Program {
@@ -25,11 +34,16 @@ export interface StartFacts {
   readonly program: Program | undefined;
   /** The mount point of its data folder, if that disk is not mounted. */
   readonly unmountedDisk: string | undefined;
+  /** Set if the member is stopped, and its data was not prepared for the program's version. */
+  readonly unprepared?: Remedy | undefined;
 }
 
 export interface StartFinding extends Finding {
   readonly member: string;
+  readonly host: string;
 }
+
+const about = ({ name, host }: Member, finding: Finding): StartFinding => ({ ...finding, member: name, host });
 
 export interface Remedy {
   readonly what: string;
@@ -54,68 +68,123 @@ function versionChangeOf({ member, program }: StartFacts, versions: RunningVersi
   return { from, to, running: all.flatMap(({ etcdserver, etcdcluster }) => [etcdserver, etcdcluster]) };
 }
 
-function findProgramObstacles(engine: Engine, facts: StartFacts, versions: RunningVersions): readonly Finding[] {
-  const { program } = facts;
+/** The change of minor version among these that the caller prepares. */
+function findMinorChange(
+  changes: readonly VersionChange[],
+  versions: RunningVersions,
+  prepares: PreparedChanges,
+): MinorChange | undefined {
+  const isPrepared = (change: VersionChange): boolean => {
+    const preparations = preparationsFor(change);
+    if (prepares === 'all' && preparations.includes('enable-downgrade')) return true;
+    return prepares !== 'none' && preparations.length > 0 && checkUpgrade(change).length === 0;
+  };
+  const change = changes.find(isPrepared);
+  if (change === undefined) return undefined;
+  const { from, to } = change;
+  const members = [...versions].flatMap(([name, { etcdserver }]) =>
+    minorOf(etcdserver) === minorOf(from) ? name : [],
+  );
+  return { from, to, preparations: preparationsFor(change), convertsData: checkUpgrade(change).length > 0, members };
+}
+
+/** The versions that count as running once the change is prepared: enabling a downgrade lowers the cluster version. */
+export const versionsAfter = (prepared: MinorChange | undefined, running: readonly string[]): readonly string[] =>
+  prepared?.preparations.includes('enable-downgrade') === true ? [...running, prepared.to] : running;
+
+function findProgramObstacles(
+  facts: StartFacts,
+  versions: RunningVersions,
+  prepared: MinorChange | undefined,
+): readonly Finding[] {
+  const { program, unprepared } = facts;
   if (program === undefined) return [];
   if (!program.runs)
     return [
       { what: `${program.name} does not run`, hint: `repair or reinstall it, until ${program.name} --version works` },
     ];
   const change = versionChangeOf(facts, versions);
-  if (change === undefined) return [];
-  return engine.checkUpgrade(change).map(({ what, hint }) => ({
+  const refusals = change && checkUpgrade({ ...change, running: versionsAfter(prepared, change.running) });
+  if (!refusals?.length) return unprepared === undefined ? [] : [unprepared];
+  return refusals.map(({ what, hint }) => ({
     what: `it would start with ${program.name}, but ${what}`,
-    hint: `install etcd ${change.from} in its place, and run the same command again; or ${hint}`,
+    hint: `install etcd ${change?.from} in its place, and run the same command again; or ${hint}`,
   }));
 }
 
-/** Returns why these members would not start, and the warnings for their upgrades. Pure. */
+export interface StartVerdict {
+  /** Why members would not start. */
+  readonly findings: readonly StartFinding[];
+  readonly warnings: readonly string[];
+  /** The change of version that the caller has to prepare first. */
+  readonly change: MinorChange | undefined;
+}
+
+/** Pure. */
 export function judgeStarts(
-  engine: Engine,
   starts: readonly StartFacts[],
   versions: RunningVersions,
-): { readonly findings: readonly StartFinding[]; readonly warnings: readonly string[] } {
+  prepares: PreparedChanges,
+): StartVerdict {
+  const changes = starts.flatMap((facts) => versionChangeOf(facts, versions) ?? []);
+  const change = findMinorChange(changes, versions, prepares);
   const findings = starts.flatMap((facts) => {
     const { member, unmountedDisk } = facts;
     const ofDisk =
       unmountedDisk === undefined ? [] : [describeUnmountedDisk(unmountedDisk, 'run the same command again')];
-    return [...ofDisk, ...findProgramObstacles(engine, facts, versions)].map((each) => ({
-      ...each,
-      member: member.name,
-    }));
+    return [...ofDisk, ...findProgramObstacles(facts, versions, change)].map((each) => about(member, each));
   });
-  const changes = starts.flatMap((facts) => versionChangeOf(facts, versions) ?? []);
-  return { findings, warnings: [...new Set(changes.flatMap((change) => engine.upgradeWarnings(change)))] };
+  const reminders = prepares === 'none' ? changes.flatMap(preparationReminders) : [];
+  return { findings, warnings: [...new Set([...changes.flatMap(upgradeCautions), ...reminders])], change };
+}
+
+type StartSite = Pick<Session, 'dir' | 'signal' | 'report'> & { readonly plan: Plan };
+
+/** A member that serves the v2 API writes log entries for it at any time, such as for each request to /health. */
+async function findV2Servers({ dir, signal }: StartSite, running: readonly Member[]): Promise<StartFinding[]> {
+  const what = 'it still serves the v2 API, which etcd 3.6 lacks';
+  const hint = 'remove the setting enable-v2, and apply that with etcd 3.5 first';
+  const found = await mapConcurrent(running, async (member) =>
+    (await servesV2Api(member, dir, signal)) ? [about(member, { what, hint })] : [],
+  );
+  return found.flat();
 }
 
 /**
- * Checks that these members can start, and prints the warnings.
+ * Asks the running members for their versions, and judges these starts.
  * @param running - The cluster's members that may be running, with their present addresses.
- * @throws {@link WizardError} `host-unfit`, or `member-failed` for members on this machine, if a member would not start.
  */
-export async function requireStartable(
-  { plan, dir, signal, report }: Pick<Session, 'dir' | 'signal' | 'report'> & { readonly plan: Plan },
+export async function checkStarts(
+  site: StartSite,
   starts: readonly StartFacts[],
   running: readonly Member[],
-): Promise<void> {
-  const engine = engineFor(plan);
+  prepares: PreparedChanges,
+): Promise<StartVerdict> {
+  const { plan, dir, signal } = site;
   // Every version of the included store opens the data of the others.
-  const compares = engine.name === 'etcd' && starts.some(({ program }) => program?.version !== undefined);
-  const { findings, warnings } = judgeStarts(
-    engine,
-    starts,
-    await readRunningVersions(compares ? running : [], dir, signal),
+  const compares = plan.cluster.engine === 'etcd' && starts.some(({ program }) => program?.version !== undefined);
+  const verdict = judgeStarts(starts, await readRunningVersions(compares ? running : [], dir, signal), prepares);
+  const ofSettings = starts.flatMap(({ member, program }) =>
+    findRejectedSettings(effectiveSettings(plan, member), program?.version ?? '').map((each) => about(member, each)),
   );
-  if (findings.length > 0) throw unstartableError(plan, starts, findings);
+  const ofV2 = verdict.change?.preparations.includes('check-v2-store') ? await findV2Servers(site, running) : [];
+  return { ...verdict, findings: [...verdict.findings, ...ofSettings, ...ofV2] };
+}
+
+/**
+ * Prints the verdict's warnings.
+ * @throws {@link WizardError} `host-unfit`, or `member-failed` for members on this machine, if a member would not start.
+ */
+export function requireStartable({ plan, report }: StartSite, { findings, warnings }: StartVerdict): void {
+  if (findings.length > 0) throw unstartableError(plan, findings);
   for (const warning of warnings) report.warnOnce(warning);
 }
 
-function unstartableError(plan: Plan, starts: readonly StartFacts[], findings: readonly StartFinding[]): WizardError {
+function unstartableError(plan: Plan, findings: readonly StartFinding[]): WizardError {
   const isLocal = plan.cluster.run === 'local';
-  const hostOf = (name: string) => starts.find(({ member }) => member.name === name)?.member.host;
-  const lines = findings.map(({ member, what }) => `\n  ${member}${isLocal ? '' : ` on ${hostOf(member)}`}: ${what}`);
+  const lines = findings.map(({ member, host, what }) => `\n  ${member}${isLocal ? '' : ` on ${host}`}: ${what}`);
   return new WizardError(isLocal ? 'member-failed' : 'host-unfit', `these members would not start:${lines.join('')}`, {
-    failedChecks: findings,
+    failedChecks: findings.map(({ host, ...finding }) => finding),
     hint: [...new Set(findings.map(({ hint }) => hint))].join('\n'),
   });
 }

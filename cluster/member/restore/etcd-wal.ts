@@ -104,7 +104,7 @@ export const numberIn = (message: Buffer, wanted: number): bigint => {
   return 0n;
 };
 
-const bytesIn = (message: Buffer, wanted: number): Buffer => {
+export const bytesIn = (message: Buffer, wanted: number): Buffer => {
   for (const [field, value] of fields(message)) if (field === wanted && typeof value !== 'bigint') return value;
   return Buffer.alloc(0);
 };

@@ -93,6 +93,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
     keepAccess: given.keepAccess === true,
     auth: authOptions(context, plan, { yes: given.yes }),
     reviewRevocations: revocationPrompt(context, given),
+    allowsDowngrade: true,
     checkPreview: (preview) => checkPreview(context, given, preview),
     review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated, revoke: [] }),
     onPendingFiles(steps, revoke) {

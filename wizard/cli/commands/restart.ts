@@ -1,9 +1,11 @@
-import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { confirmRejectionsBeforeRestart } from '../../operations/credentials/connections.js';
 import { selectMembersByName } from '../../operations/deploy/deploy.js';
 import { orderForRestart, restartInTurn } from '../../operations/members/restart.js';
 import type { Member } from '../../plan/plan.js';
+import { describePreparations } from '../../rollout/describe.js';
+import type { MinorChange } from '../../runtime/driver.js';
 import { formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
@@ -20,10 +22,21 @@ export async function restartCommand(context: Context, given: Options<'restart'>
   await confirmRejectionsBeforeRestart(workspace);
   const manager = await workspace.runtime.driver.manager(dir);
   if (manager !== 'local' && manager !== 'ssh') return printManualSteps(context, given, workspace, members);
-  const restarted = await restartInTurn(workspace, members);
+  const restarted = await restartInTurn(workspace, members, (change) => reviewMinorChange(context, change));
   if (given.json === true) terminal.json({ restarted, left: [] });
   const state = restarted.length === 1 ? 'it is healthy' : 'they are healthy';
   return printResult(terminal, { headline: `restarted ${formatNames(restarted)}; ${state}` });
+}
+
+/** A script's restart continues with an upgrade. A downgrade needs `--yes`, because an older etcd in PATH may be an accident. */
+async function reviewMinorChange({ terminal, confirm }: Context, change: MinorChange): Promise<void> {
+  const { from, to, convertsData } = change;
+  terminal.say(`this restart changes etcd from ${from} to the installed ${to}. First: ${describePreparations(change)}`);
+  if (!(terminal.interactive || convertsData) || (await confirm('Continue?'))) return;
+  if (terminal.interactive) throw new WizardError('cancelled', 'no member was restarted');
+  throw new WizardError('member-failed', `the installed etcd ${to} is older than the members' ${from}`, {
+    hint: `install etcd ${from} in its place; or, to go back with all data: ${command('restart --yes')}`,
+  });
 }
 
 async function printManualSteps(

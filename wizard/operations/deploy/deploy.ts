@@ -31,6 +31,7 @@ import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js'
 import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
 import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
+import { remindOfPreparations } from './installer-steps.js';
 
 export interface DeployOptions extends Pick<RolloutOptions, 'dryRun'> {
   /** Called before anything is changed, with the planned rollout and the members that join after it. Throw to abort. */
@@ -41,6 +42,8 @@ export interface DeployOptions extends Pick<RolloutOptions, 'dryRun'> {
   readonly restore?: boolean;
   /** Whether to restart members even if nothing has changed. */
   readonly restart?: boolean;
+  /** Whether members may go back to the previous minor version of etcd. `review` has to ask the user. */
+  readonly allowsDowngrade?: boolean;
   /** Whether hosts that trust another CA get the CA of DIR. */
   readonly replaceCa?: boolean;
   /** Uploads certificates and revocation lists, and changes nothing else. */
@@ -79,6 +82,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
     restore,
     replaceCa,
     restart,
+    allowsDowngrade: options.allowsDowngrade,
     isDeployment: !onlyCertificates,
     usesPlannedFiles: dryRun && !onlyCertificates,
   } as const;
@@ -115,7 +119,8 @@ function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {
 }
 
 /** Lists the rollout's downgrades, in the form `0.2.0 -> 0.1.0`. */
-export function describeDowngrades({ phases }: PlannedRollout): readonly string[] {
+export function describeDowngrades({ phases, minorChange }: PlannedRollout): readonly string[] {
+  if (minorChange?.convertsData === true) return [`${minorChange.from} -> ${minorChange.to}`];
   const found = phases.flat().flatMap((step) => {
     if (step.kind !== 'switch-release' || !step.canRollBack) return [];
     const from = coerce(step.from?.version);
@@ -199,6 +204,7 @@ export async function writeInstallers(
     workspace.report.warn('--arch has no effect: the installers contain no release');
   for (const { what, hint } of release === undefined ? [] : workspace.engine.versionWarnings(release.version))
     workspace.report.warn(`${what}; ${hint}`);
+  if (release !== undefined) await remindOfPreparations(workspace, release.version);
   await ensureFolder(folder);
   const lineage = await advanceLineage(plan, dir);
   const paths: string[] = [];

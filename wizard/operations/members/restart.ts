@@ -6,7 +6,7 @@ import { type Member, quorumSize } from '../../plan/plan.js';
 import { observeCluster } from '../../rollout/observe.js';
 import { canRestart, hasQuorum, type ObservedState } from '../../rollout/planner.js';
 import { type PlannedRollout, rollOut, startsMember } from '../../rollout/rollout.js';
-import type { ChangeScope } from '../../runtime/driver.js';
+import type { ChangeScope, MinorChange } from '../../runtime/driver.js';
 import { votersForRestart } from '../../runtime/restart-quorum.js';
 import { formatNames, pluralize } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
@@ -92,9 +92,14 @@ async function requireRunningMajority({ plan, dir, runtime }: Workspace, members
 /**
  * Starts any of `members` that are stopped, and then restarts the others one at a time, the leader last. Nothing is
  * changed unless all of them can be restarted.
+ * @param reviewChange - Called first if the installed etcd has another minor version than the members. Throw to abort.
  * @returns The members' names, in the order in which they were started.
  */
-export async function restartInTurn(workspace: Workspace, members: readonly Member[]): Promise<readonly string[]> {
+export async function restartInTurn(
+  workspace: Workspace,
+  members: readonly Member[],
+  reviewChange: (change: MinorChange) => Promise<void>,
+): Promise<readonly string[]> {
   await requireRunningMajority(workspace, members);
   const startedBy = ({ phases }: PlannedRollout): readonly string[] =>
     phases.flat().flatMap((step) => (startsMember(step) ? step.member : []));
@@ -103,8 +108,9 @@ export async function restartInTurn(workspace: Workspace, members: readonly Memb
     if (omitted !== undefined) throw obstacleOf(omitted.name, rollout);
     refuseUnseenOutage(rollout);
     announcePause(workspace, rollout.observed);
+    if (rollout.minorChange !== undefined) await reviewChange(rollout.minorChange);
   };
-  const request = { members, scopes: new Set([scope]), restart: scope, startsStopped: true };
+  const request = { members, scopes: new Set([scope]), restart: scope, startsStopped: true, allowsDowngrade: true };
   return startedBy(await rollOut(workspace, request, { review }));
 }
 

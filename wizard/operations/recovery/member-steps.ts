@@ -80,7 +80,7 @@ export class MemberSteps {
     const staging = planFileUpdate(this.#factsOf(names), 'all')
       .flat()
       .filter((step) => step.kind === 'stage-release');
-    await this.#driver.preflight({ names, started: names, joining: names, versions: [] });
+    await this.#driver.preflight({ names, started: names, joining: names, versions: [], prepares: 'none' });
     await this.#driver.perform(staging);
   }
 

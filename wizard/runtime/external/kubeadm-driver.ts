@@ -94,7 +94,7 @@ export class KubeadmDriver implements RolloutDriver {
     return facts;
   }
 
-  async preflight(): Promise<void> {
+  async preflight(): Promise<undefined> {
     const { plan, dir } = this.#context;
     for (const [name, { version }] of this.#pods) {
       const restored = join(dir, restoredFolder, name);

@@ -9,6 +9,7 @@ import type {
   HostStep,
   MemberDataAccess,
   MemberFacts,
+  MinorChange,
   PreflightContext,
   RolloutDriver,
   RolloutRequest,
@@ -16,7 +17,7 @@ import type {
 } from '../driver.js';
 import { formatLogLines, hostRemedy, suggestsForeignData } from '../log-patterns.js';
 import { asHostError, unusableHostsError } from '../ssh/connect.js';
-import { requireStartable } from '../start-preflight.js';
+import { checkStarts, requireStartable, type StartVerdict } from '../start-preflight.js';
 import { allowTunnels } from './allow-tunnels.js';
 import { rejectConflicts } from './conflicts.js';
 import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
@@ -121,18 +122,33 @@ export class HostDriver implements RolloutDriver {
     return !(await isDeployed(this.#context.dir));
   }
 
-  async preflight({ names, started, joining, versions }: PreflightContext): Promise<void> {
+  async preflight(context: PreflightContext): Promise<MinorChange | undefined> {
+    const { names, joining, versions } = context;
     const { plan, dir, layout, report } = this.#context;
     const targets = names.map((name) => this.#target(name));
     const arriving = targets
       .filter(({ state }) => !state.isForeign && (!state.isRunning || state.isMoved))
       .map(({ member }) => member.name);
+    const verdict = await this.#checkStarts(context);
     const [checks, ofNetwork] = await Promise.all([
       mapConcurrent(targets, async ({ host, member, facts, release, toolsRelease: tools, state, hasRestoredData }) => {
         const probe = await probeHost(host);
         this.#probes.set(member.name, probe);
         const restored = hasRestoredData ? await inspectRestoredData(plan, dir, member) : undefined;
-        return { plan, layout, member, facts, probe, release, tools, restored, isAdopted: state.isForeign, versions };
+        const isAdopted = state.isForeign;
+        return {
+          plan,
+          layout,
+          member,
+          facts,
+          probe,
+          release,
+          tools,
+          restored,
+          isAdopted,
+          versions,
+          prepared: verdict.change,
+        };
       }),
       checkNetwork(this.#targets, arriving),
     ]);
@@ -145,7 +161,7 @@ export class HostDriver implements RolloutDriver {
       ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: check.member.name }))),
       ...(isExplained ? [] : ofNetwork),
     ]);
-    await this.#requireStartable(started, names);
+    requireStartable(this.#context, verdict);
     for (const warning of new Set(checks.flatMap(hostWarnings))) report.warnOnce(warning);
     const deployed = await deployedMembers(dir);
     // Members that are being taken over are exempt, because their data is still in its old folder.
@@ -163,9 +179,15 @@ export class HostDriver implements RolloutDriver {
         lost.map(({ member }) => member),
       );
     if (this.#request.isDeployment === true) await checkTakeOver(this.#context, this.#targets);
+    return verdict.change;
   }
 
-  async #requireStartable(started: readonly string[], changed: readonly string[]): Promise<void> {
+  async hasV2Keys(name: string): Promise<boolean> {
+    const target = this.#targets.find(({ member }) => member.name === name);
+    return target !== undefined && (await target.host.run('v2_keys')) !== '';
+  }
+
+  #checkStarts({ names: changed, started, prepares }: PreflightContext): Promise<StartVerdict> {
     const { plan, layout } = this.#context;
     const starts = started.map((name) => {
       const { member, facts, release, state, hasRestoredData: isRestored } = this.#target(name);
@@ -178,7 +200,7 @@ export class HostDriver implements RolloutDriver {
       // A requested member without a target has an unreachable host.
       return this.#request.members.some(({ name }) => name === member.name) ? [] : member;
     });
-    await requireStartable(this.#context, starts, running);
+    return checkStarts(this.#context, starts, running, prepares);
   }
 
   /**

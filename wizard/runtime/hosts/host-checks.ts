@@ -1,13 +1,15 @@
 // Whether a member can run on a host that is reached over SSH. Pure.
 
 import { engineFor } from '../../engine/engines.js';
+import { preparationsFor } from '../../engine/etcd-upgrades.js';
 import type { Finding } from '../../errors/finding.js';
 import { command } from '../../errors/hints.js';
 import type { Release } from '../../packaging/release.js';
 import { canonicalHost, hostOfUrl } from '../../plan/address.js';
 import { hasPeerNetwork, type Member, type Plan, peerHostOf, plannedEtcdPath } from '../../plan/plan.js';
+import type { MinorChange } from '../driver.js';
 import type { HostLayout } from '../host-layout.js';
-import type { Program, StartFacts } from '../start-preflight.js';
+import { type Program, type Remedy, type StartFacts, versionsAfter } from '../start-preflight.js';
 import { findViolations, type HostRequirement } from './conditions.js';
 import type { HostFacts, HostProbe } from './facts.js';
 import { addressRequirements, hostRequirements } from './requirements.js';
@@ -26,6 +28,8 @@ export interface HostCheckInput {
   readonly isAdopted: boolean;
   /** The versions that the cluster's members report. */
   readonly versions: readonly string[];
+  /** The change of version that is prepared before the member restarts. */
+  readonly prepared?: MinorChange | undefined;
   /** Set if a restore replaces the member's data. */
   readonly restored?: { readonly storageVersion: string } | undefined;
 }
@@ -33,10 +37,12 @@ export interface HostCheckInput {
 /**
  * Combines the host's reports with facts that it can't know: its clock offset, and the versions that the cluster runs.
  */
-function reportOf({ facts, probe, versions }: HostCheckInput): string {
+function reportOf({ facts, probe, versions, prepared }: HostCheckInput): string {
   const clock = `${probe.aheadMs > 0 ? 'ahead' : 'behind'} ${Math.round(Math.abs(probe.aheadMs) / 1000)}`;
-  const running = versions.map((version) => `running ${minorVersion(version)}`);
-  return [facts.report, probe.report, clock, ...running].join('\n');
+  const running = versionsAfter(prepared, versions).map((version) => `running ${minorVersion(version)}`);
+  return [facts.report, probe.report, clock, ...running, ...(prepared === undefined ? [] : ['prepared yes'])].join(
+    '\n',
+  );
 }
 
 /**
@@ -112,13 +118,24 @@ function installedProgram({ plan, facts, getsPlan }: StartInput): Program {
 function nextProgram(input: StartInput): Program | undefined {
   const { layout, facts, release, isAdopted } = input;
   // A drop-in may start any binary.
-  if (isAdopted || facts.obstacles.some(({ kind }) => kind === 'override')) return undefined;
-  if (release === undefined) return layout.script === 'systemd' ? installedProgram(input) : undefined;
-  // A release is tested after its upload, and `checkHost` compares it with existing data.
-  return facts.data.length > 0 ? undefined : { name: 'the release', runs: true, version: release.version || undefined };
+  if (facts.obstacles.some(({ kind }) => kind === 'override')) return undefined;
+  // A release is tested after its upload.
+  if (release !== undefined) return { name: 'the release', runs: true, version: release.version || undefined };
+  return layout.script === 'systemd' && !isAdopted ? installedProgram(input) : undefined;
 }
 
-/** The facts about a host for `requireStartable`. */
+/** Only a running member can save a Raft snapshot. One that an interrupted upgrade has switched has saved it. */
+function describeUnprepared({ member, facts }: StartInput, to: string | undefined): Remedy | undefined {
+  const from = facts.unitVersion ?? facts.release?.version;
+  if (facts.runs || facts.data.length === 0 || from === undefined || to === undefined) return undefined;
+  if (!preparationsFor({ from, to }).includes('save-raft-snapshot')) return undefined;
+  return {
+    what: `it is stopped, so its data can't be prepared for etcd ${to}`,
+    hint: `start it with etcd ${from} first: ${command('restart', member.name)}`,
+  };
+}
+
+/** The facts about a host for `checkStarts`. */
 export function startFactsOf(input: StartInput): StartFacts {
   const { member, facts, isRestored } = input;
   const program = nextProgram(input);
@@ -126,5 +143,6 @@ export function startFactsOf(input: StartInput): StartFacts {
     member,
     program: program && isRestored ? { ...program, version: undefined } : program,
     unmountedDisk: facts.unmountedDisk,
+    unprepared: isRestored ? undefined : describeUnprepared(input, program?.version),
   };
 }

@@ -31,6 +31,7 @@ type ScriptAction =
   | 'await_started'
   | 'await_portal'
   | 'lost_data'
+  | 'v2_keys'
   | 'package_facts'
   | 'confirm'
   | 'upload_files'

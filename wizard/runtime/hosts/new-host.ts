@@ -6,7 +6,7 @@ import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
 import { successfulResults } from '../../util/concurrent.js';
 import { connectAll, connectAllOrThrow } from '../ssh/connect.js';
-import { requireStartable } from '../start-preflight.js';
+import { checkStarts, requireStartable } from '../start-preflight.js';
 import { detectConflicts, rejectConflicts } from './conflicts.js';
 import type { HostFacts } from './facts.js';
 import { Host, type HostContext } from './host.js';
@@ -68,7 +68,8 @@ export async function prepareNewHost(context: HostContext, member: Member, optio
     ...(await checkNetwork([{ host, facts }, ...peers], [member.name])),
   ]);
   const running = peers.flatMap((peer) => (peer.facts.runs ? peer.host.member : []));
-  await requireStartable(context, [startFactsOf({ ...check, getsPlan: true, isRestored: false })], running);
+  const start = startFactsOf({ ...check, getsPlan: true, isRestored: false });
+  requireStartable(context, await checkStarts(context, [start], running, 'upgrades'));
 }
 
 /**

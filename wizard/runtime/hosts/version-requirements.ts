@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { flagToEnvName } from '#cluster/settings';
-import type { Engine } from '../../engine/engine.js';
 import { engineFor } from '../../engine/engines.js';
+import { checkUpgrade, preparationReminders, upgradeCautions } from '../../engine/etcd-upgrades.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Release } from '../../packaging/release.js';
 import { effectiveSettings, type Member, type Plan, plannedEtcdPath } from '../../plan/plan.js';
@@ -67,13 +67,15 @@ const generalWarning = (what: string): HostRequirement => ({ ...warnIf([], what)
 /** Shortens `3.5.33` to `3.5`. The report's key `running` lists the versions that the cluster runs in this form. */
 export const minorVersion = (version: string): string => version.split('.', 2).join('.');
 
-function upgradeRules(engine: Engine, from: string, to: string): HostRequirement[] {
+/** The report has the key `prepared` if a rollout prepares the change. An installer can't. */
+function upgradeRules(from: string, to: string): HostRequirement[] {
   const change = { from, to, running: [] };
-  const canUndo = engine.checkUpgrade({ ...change, running: [to] }).length === 0;
+  const canUndo = checkUpgrade({ ...change, running: [to] }).length === 0;
   const isFinished = canUndo ? [not(equals('running', minorVersion(to)))] : [];
   return [
-    ...refusals(engine.checkUpgrade(change), ...isFinished),
-    ...engine.upgradeWarnings(change).map(generalWarning),
+    ...refusals(checkUpgrade(change), ...isFinished),
+    ...upgradeCautions(change).map(generalWarning),
+    ...onlyIf([not(has('prepared'))], preparationReminders(change).map(generalWarning)),
   ];
 }
 
@@ -84,8 +86,8 @@ const binaryChangeRules = new Map<string, readonly HostRequirement[]>();
  * They are the same for every plan, and take thousands of comparisons, so they are cached.
  * @param fromKey - The key of the version that wrote the data.
  */
-function forAnyBinaryChange(engine: Engine, fromKey: string): readonly HostRequirement[] {
-  const toVersion: Rules = (to) => forAnyVersion(fromKey, (from) => upgradeRules(engine, from, to));
+function forAnyBinaryChange(fromKey: string): readonly HostRequirement[] {
+  const toVersion: Rules = (to) => forAnyVersion(fromKey, (from) => upgradeRules(from, to));
   const rules = binaryChangeRules.get(fromKey) ?? forAnyVersion('version', toVersion, etcdMinorVersions);
   binaryChangeRules.set(fromKey, rules);
   return rules;
@@ -96,7 +98,7 @@ function keptBinaryRequirements({ plan, data = 'own' }: VersionGoal, rules: Rule
   const engine = engineFor(plan);
   const path = plannedEtcdPath(plan);
   const canChange = engine.name === 'etcd' && plan.cluster.run === 'systemd' && data === 'own';
-  const ofChange = canChange ? onlyIf([has('data')], forAnyBinaryChange(engine, 'unit-version')) : [];
+  const ofChange = canChange ? onlyIf([has('data')], forAnyBinaryChange('unit-version')) : [];
   if (path === undefined) {
     const key = data === 'foreign' ? 'foreign-version' : 'version';
     const isAbsent = [not(has('program')), not(has(key))];
@@ -108,7 +110,7 @@ function keptBinaryRequirements({ plan, data = 'own' }: VersionGoal, rules: Rule
     refuseIf([not(has('program'))], `it has no etcd at ${path}`, hint),
     refuseIf([has('program'), not(has('version'))], `${path} does not report a version of etcd`, hint),
     ...forAnyVersion('version', rules),
-    ...(data === 'foreign' ? forAnyBinaryChange(engine, 'foreign-version') : ofChange),
+    ...(data === 'foreign' ? forAnyBinaryChange('foreign-version') : ofChange),
   ];
 }
 
@@ -131,16 +133,16 @@ export function versionRequirements(goal: VersionGoal): HostRequirement[] {
   if (release === undefined) return keptBinaryRequirements(goal, rules);
   const key = data === 'foreign' ? 'foreign-version' : 'version';
   const { version, archive } = release;
-  if (typeof data === 'object') return [...rules(version)];
+  if (typeof data === 'object' || engine.name !== 'etcd') return [...rules(version)];
   const keepsData = data === 'own' ? [has('data'), has('program')] : [];
   const ofChange = [
     ...onlyIf([has(key)], ignoredSettings(version, has)),
-    ...forAnyVersion(key, (from) => upgradeRules(engine, from, version)),
+    ...forAnyVersion(key, (from) => upgradeRules(from, version)),
     // An image whose tag is not a version can't be checked.
-    ...(archive === undefined ? [] : onlyIf([not(has(key))], upgradeRules(engine, '', version))),
+    ...(archive === undefined ? [] : onlyIf([not(has(key))], upgradeRules('', version))),
   ];
   // The installed unit runs another binary than the linked one if cluster.etcdPath was removed from the plan.
-  const ofUnit = forAnyVersion('unit-version', (from) => upgradeRules(engine, from, version));
+  const ofUnit = forAnyVersion('unit-version', (from) => upgradeRules(from, version));
   return [
     ...rules(version),
     ...onlyIf([...keepsData, not(has('unit-version')), not(equals(key, version))], ofChange),

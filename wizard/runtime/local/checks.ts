@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { dataFolder } from '../../dir/layout.js';
 import type { Session } from '../../dir/session.js';
 import type { DataState } from '../../engine/data-state.js';
+import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
@@ -14,6 +15,7 @@ import { refuseUnmovedData } from './adopted.js';
 import { ignoredSettingWarnings } from './ignored-settings.js';
 import { dataState } from './member-data.js';
 import { dataFault, tooFewMembersError } from './member-faults.js';
+import { findUnpreparedData } from './unprepared-data.js';
 
 export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   readonly plan: Plan;
@@ -45,7 +47,7 @@ export async function findStartupFaults(options: UpOptions, idle: readonly Membe
   const hasBegun = states.includes('there');
   if (options.newCluster === true) checkAllEmpty(options, states);
   else if (!hasBegun) await refuseUnmovedData(plan, dir);
-  const known = options.newCluster === true ? [] : await present(idle.map((each) => dataFault(plan, dir, each)));
+  const known = options.newCluster === true ? [] : await findDataFaults(options, idle);
   const ofData = leaving === undefined ? known : withLeaving(known, leaving, members.length);
   if (ofData.length === members.length && states.every((state) => state === 'missing')) throw allDataLostError(options);
   if (members.length - ofData.length < quorumSize(members.length)) throw tooFewMembersError(ofData, members.length);
@@ -56,6 +58,16 @@ export async function findStartupFaults(options: UpOptions, idle: readonly Membe
   if (!hasBegun || members.length - excluded.length - ofPorts.length < quorumSize(members.length))
     await checkPorts(rest);
   return [...excluded, ...ofPorts];
+}
+
+async function findDataFaults({ plan, dir }: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
+  const version = idle.length === 0 ? undefined : await engineFor(plan).localVersion();
+  const faultOf = async (member: Member): Promise<MemberFault | undefined> => {
+    const unprepared = await findUnpreparedData(plan, dir, member, version);
+    if (unprepared === undefined) return dataFault(plan, dir, member);
+    return { name: member.name, why: unprepared.what, next: unprepared.hint };
+  };
+  return present(idle.map(faultOf));
 }
 
 /** Adds the stopped members that `only` leaves out to the faults. Throws if the cluster can't start without them. */

@@ -15,6 +15,7 @@ import type {
   HostStep,
   MemberDataAccess,
   MemberFacts,
+  MinorChange,
   PreflightContext,
   RolloutDriver,
   RolloutRequest,
@@ -25,7 +26,7 @@ import { checkNewPorts, hasDifferentAddress } from './addresses.js';
 import { DataFolder } from './data-folder.js';
 import { refuseIgnoredSettings } from './ignored-settings.js';
 import { knownAddress, rememberMembers } from './known-members.js';
-import { buildLaunchCommand, localSettings } from './launch.js';
+import { buildLaunchCommand, localDataFolder, localSettings } from './launch.js';
 import { dataFault, inspectLocalData } from './member-faults.js';
 import { endLog } from './member-log.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
@@ -139,12 +140,13 @@ export class LocalDriver implements RolloutDriver {
     return false;
   }
 
-  async preflight({ names, started, joining }: PreflightContext): Promise<void> {
+  async preflight({ names, started, joining, prepares }: PreflightContext): Promise<MinorChange | undefined> {
     if (names.length > 0) await requirePeerDomainApplied(this.#plan, this.#dir);
-    await requireLocalStart(
+    const change = await requireLocalStart(
       this.#session,
       this.#plan,
       started.map((name) => this.#member(name)),
+      { prepares, joining },
     );
     if (names.length > 0) await refuseIgnoredSettings(this.#plan, this.#dir);
     for (const { member, present, host } of names.map((name) => this.#find(name))) {
@@ -155,6 +157,13 @@ export class LocalDriver implements RolloutDriver {
       const hint = `if dataDir was changed: ${command('down')}, move the data there, then ${command('up')}`;
       throw new WizardError('member-failed', `${member.name} can't be restarted: ${fault.why}`, { hint });
     }
+    return change;
+  }
+
+  async hasV2Keys(name: string): Promise<boolean> {
+    const member = this.#members.find((each) => each.name === name);
+    const { hasV2Keys } = await import('#cluster/snapshots');
+    return member !== undefined && hasV2Keys(localDataFolder(this.#plan, member, this.#dir));
   }
 
   async begin(): Promise<void> {}

@@ -3,24 +3,33 @@
 import { join } from 'node:path';
 import { pathExists } from '#pki';
 import { restoredFolder } from '../../dir/layout.js';
+import { readMemberPid } from '../../dir/pid-files.js';
 import type { Session } from '../../dir/session.js';
 import { engineFor } from '../../engine/engines.js';
 import { requireReadableData } from '../../engine/restored-data.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { requireStartable } from '../start-preflight.js';
+import type { MinorChange, PreflightContext } from '../driver.js';
+import { checkStarts, requireStartable } from '../start-preflight.js';
 import { planWithCurrentAddresses } from './addresses.js';
 import { ignoredSettingWarnings } from './ignored-settings.js';
 import { unmountedDiskOf } from './member-data.js';
+import { findUnpreparedData } from './unprepared-data.js';
 
 /**
  * Checks that these members can start with the engine that is installed now.
+ * @returns The change of version that has to be prepared first.
  * @throws {@link WizardError} `engine-missing`, `files-refused` or `member-failed` if they can't.
  */
-export async function requireLocalStart(session: Session, plan: Plan, members: readonly Member[]): Promise<void> {
+export async function requireLocalStart(
+  session: Session,
+  plan: Plan,
+  members: readonly Member[],
+  { prepares = 'upgrades', joining = [] }: Partial<Pick<PreflightContext, 'prepares' | 'joining'>> = {},
+): Promise<MinorChange | undefined> {
   const { dir, report } = session;
   const [first] = members;
-  if (first === undefined) return;
+  if (first === undefined) return undefined;
   const engine = engineFor(plan);
   const { file } = await engine.executable();
   const [runs, version] = await Promise.all([engine.runsLocally(), engine.localVersion()]);
@@ -28,11 +37,17 @@ export async function requireLocalStart(session: Session, plan: Plan, members: r
   const isRestore = await pathExists(staged);
   if (isRestore) await requireReadableData(engine, staged, version);
   const program = { name: file, runs, version: isRestore ? undefined : version };
+  const isUnprepared = async ({ name }: Member): Promise<boolean> =>
+    !joining.includes(name) && (prepares === 'none' || (await readMemberPid(dir, name)) === undefined);
   const starts = await mapConcurrent(members, async (member) => ({
     member,
     program,
     unmountedDisk: await unmountedDiskOf(plan, dir, member),
+    unprepared: (await isUnprepared(member)) ? await findUnpreparedData(plan, dir, member, program.version) : undefined,
   }));
-  await requireStartable({ ...session, plan }, starts, (await planWithCurrentAddresses(plan, dir)).members);
+  const site = { ...session, plan };
+  const verdict = await checkStarts(site, starts, (await planWithCurrentAddresses(plan, dir)).members, prepares);
+  requireStartable(site, verdict);
   for (const warning of await ignoredSettingWarnings(plan, members)) report.warnOnce(warning);
+  return verdict.change;
 }

@@ -124,7 +124,7 @@ function driverOf(plan: Plan): MemberDriver {
     foreignMembers: async (dir) => ((await isAdopted(dir)) ? stoppedMembers(dir) : []),
     diagnose: (dir, silent) => diagnoseUnresponsive(plan, dir, silent),
     async prepareMember(session, member) {
-      await (await import('./preflight.js')).requireLocalStart(session, plan, [member]);
+      await (await import('./preflight.js')).requireLocalStart(session, plan, [member], { joining: [member.name] });
       // Skip the check if a member with that name is running, because it may be using the ports itself.
       if ((await requireLocalPid(session.dir, member.name)) === undefined) await checkPorts([member]);
     },

@@ -267,7 +267,15 @@ test(warns, 'a stopped etcd', 'other-store stopped\n', /does not get its keys/);
 test(warns, 'a new etcd 3.4', '', /^etcd 3\.4\.23 gets no security fixes/, getsEtcd('3.4.23'));
 test(warns, "a host's own etcd 3.5.9", etcdAt('3.5.9'), /^etcd 3\.5\.9 lets a user .* 3\.5\.33 or later$/, keepsEtcd);
 test(warns, "nothing in a host's own etcd 3.5.33", etcdAt('3.5.33'), /^$/, keepsEtcd);
-test(warns, 'an upgrade to etcd 3.6', etcdAt('3.5.33'), /v2 API/, getsEtcd('3.6.14'));
+test(
+  warns,
+  'an unprepared upgrade to etcd 3.6',
+  etcdAt('3.5.33'),
+  /snapshot save; then .*snapshot-count: 1.*; then .*check v2store/,
+  getsEtcd('3.6.14'),
+);
+test(warns, 'an unprepared upgrade to etcd 3.7', etcdAt('3.6.14'), /on 3\.6 with snapshot-count: 1/, getsEtcd('3.7.1'));
+test(warns, 'nothing in a prepared upgrade', `${etcdAt('3.6.14')}prepared yes\n`, /^$/, getsEtcd('3.7.1'));
 
 const upgrade = test.macro<[string, string, RegExp]>({
   exec(t, present, version, expected) {
@@ -279,7 +287,7 @@ const upgrade = test.macro<[string, string, RegExp]>({
 
 test(upgrade, '3.4.23', '3.5.16', /^$/);
 test(upgrade, '3.5.16', '3.5.9', /^$/);
-test(upgrade, '3.4.23', '3.6.0', /can't be upgraded .*; first upgrade all members to 3\.5$/);
+test(upgrade, '3.4.23', '3.6.0', /can't be upgraded .*; first upgrade all members to 3\.5\.32 or a later 3\.5$/);
 test(upgrade, '3.6.0', '3.5.32', /can't be downgraded from etcd 3\.6\.0 to 3\.5\.32/);
 test(upgrade, '3.5.31', '3.6.0', /needs 3\.5\.32 or later/);
 test(upgrade, '3.5.32', '3.6.0', /^$/);

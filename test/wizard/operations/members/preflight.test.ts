@@ -1,7 +1,7 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
-import { enginesByName } from '../../../../wizard/engine/engines.js';
+import type { PreparedChanges } from '../../../../wizard/runtime/driver.js';
 import { findUnmountedDisk } from '../../../../wizard/runtime/local/mounts.js';
 import { judgeStarts } from '../../../../wizard/runtime/start-preflight.js';
 import { temporaryFolder } from '../../../support/folders.js';
@@ -9,27 +9,65 @@ import { onLinux } from '../../../support/required-tools.js';
 
 const member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 
-/** The version that m1 would start with, the running versions by member, the cluster's version, and the result. */
-const rows: readonly (readonly [string, Record<string, string>, string, RegExp])[] = [
+/**
+ * The version that m1 would start with, the running versions by member, the cluster's version, the result, and what the
+ * command may prepare.
+ */
+const rows: readonly (readonly [string, Record<string, string>, string, RegExp, PreparedChanges?])[] = [
   ['3.6.14', { m1: '3.6.14' }, '3.6.0', /^$/],
-  ['3.5.33', { m1: '3.6.14', m2: '3.6.14' }, '3.6.0', /^error: .*downgraded from etcd 3.6.14 to 3.5.33/],
-  // After `etcdctl downgrade enable 3.5`.
-  ['3.5.33', { m1: '3.6.14', m2: '3.6.14' }, '3.5.0', /^$/],
-  ['3.6.14', { m1: '3.5.30' }, '3.5.0', /^error: .*needs 3.5.32/],
-  ['3.6.14', { m1: '3.5.33' }, '3.5.0', /^warning: .*v2 API/],
+  ['3.6.17', { m1: '3.6.14' }, '3.6.0', /^$/],
+  ['3.5.16', { m1: '3.4.23' }, '3.4.0', /^warning: .*passwords.*\nm1: save-snapshot$/],
+  ['3.6.14', { m1: '3.5.33', m2: '3.5.32' }, '3.5.0', /^m1 m2: save-snapshot save-raft-snapshot check-v2-store$/],
+  ['3.7.1', { m1: '3.6.11', m2: '3.6.14' }, '3.6.0', /^m1 m2: save-snapshot save-raft-snapshot$/],
+  ['3.8.0', { m1: '3.7.1' }, '3.7.0', /^m1: save-snapshot save-raft-snapshot$/],
+  // An interrupted upgrade.
+  ['3.7.1', { m1: '3.6.14', m2: '3.7.1', m3: '3.6.14' }, '3.6.0', /^m1 m3: save-snapshot save-raft-snapshot$/],
   ['3.6.14', { m1: '3.6.14', m2: '3.5.30' }, '3.5.0', /^$/],
+  // Without a quorum.
+  [
+    '3.7.1',
+    { m1: '3.6.14' },
+    '3.6.0',
+    /^warning: before .* 3.7, save a snapshot.*; then .*on 3.6 with snap.*$/,
+    'none',
+  ],
+  ['3.6.14', { m1: '3.5.30' }, '3.5.0', /^error: .*needs 3.5.32 .* first upgrade all members to 3.5.32 or later$/],
+  ['3.7.1', { m1: '3.6.10' }, '3.6.0', /^error: .* first upgrade all members to 3.6.11 or later$/],
+  [
+    '3.6.14',
+    { m1: '3.4.23' },
+    '3.4.0',
+    /^error: .*previous minor.* first upgrade all members to 3.5.32 or a later 3.5$/,
+  ],
+  ['3.7.1', { m1: '3.5.33' }, '3.5.0', /^error: .* first upgrade all members to 3.6.11 or a later 3.6$/, 'all'],
+  ['3.7.1', { m1: '3.5.16' }, '3.5.0', /^error: .* first upgrade all members to 3.5.32 or later$/],
+  ['3.5.33', { m1: '3.6.14', m2: '3.6.14' }, '3.6.0', /^error: .*downgraded from etcd 3.6.14 to 3.5.33.*enable 3.5.*$/],
+  ['3.5.33', { m1: '3.6.14', m2: '3.6.14' }, '3.6.0', /^m1 m2: save-snapshot enable-downgrade, asks$/, 'all'],
+  ['3.6.14', { m1: '3.7.1' }, '3.7.0', /^m1: save-snapshot enable-downgrade, asks$/, 'all'],
+  ['3.5.33', { m1: '3.7.1' }, '3.7.0', /^error: .*first downgrade all members to 3.6$/, 'all'],
+  ['3.4.23', { m1: '3.5.33' }, '3.5.0', /^error: .*downgraded.*snapshot save, then quorate recover --backup.*$/, 'all'],
+  // After `etcdctl downgrade enable 3.5`, and to undo an unfinished upgrade.
+  ['3.5.33', { m1: '3.6.14', m2: '3.6.14' }, '3.5.0', /^m1 m2: save-snapshot enable-downgrade$/],
+  ['3.4.23', { m1: '3.5.33', m2: '3.4.23' }, '3.4.0', /^m1: save-snapshot$/],
+  ['3.5.33', { m1: '3.6.14' }, '3.5.0', /^$/, 'none'],
   // m1 is new or stopped.
   ['3.4.23', { m2: '3.5.33' }, '3.5.0', /^error: .*downgraded/],
+  ['3.7.1', { m2: '3.6.14' }, '3.6.0', /^m2: save-snapshot save-raft-snapshot$/],
   ['3.6.14', { m2: '3.5.30', m3: '3.6.14' }, '3.5.0', /^$/],
   ['3.4.23', {}, '', /^$/],
 ];
 
-for (const [version, running, etcdcluster, expected] of rows)
-  test(`starting etcd ${version} beside ${JSON.stringify(running)} at cluster version ${etcdcluster}`, (t) => {
+for (const [version, running, etcdcluster, expected, prepares = 'upgrades'] of rows)
+  test(`starting etcd ${version} beside ${JSON.stringify(running)} at ${etcdcluster}, preparing ${prepares}`, (t) => {
     const versions = new Map(Object.entries(running).map(([name, etcdserver]) => [name, { etcdserver, etcdcluster }]));
     const start = { member, program: { name: 'etcd', runs: true, version }, unmountedDisk: undefined };
-    const { findings, warnings } = judgeStarts(enginesByName.etcd, [start], versions);
-    const lines = [...findings.map(({ what }) => `error: ${what}`), ...warnings.map((text) => `warning: ${text}`)];
+    const { findings, warnings, change } = judgeStarts([start], versions, prepares);
+    const steps = change && `${change.members.join(' ')}: ${change.preparations.join(' ')}`;
+    const lines = [
+      ...findings.map(({ what, hint }) => `error: ${what}; ${hint}`),
+      ...warnings.map((text) => `warning: ${text}`),
+      ...(steps === undefined ? [] : [change?.convertsData ? `${steps}, asks` : steps]),
+    ];
     t.regex(lines.join('\n'), expected);
   });
 

@@ -64,7 +64,3 @@ test('restored data with the storage version 3.7 is refused for etcd 3.6', async
   });
   await t.notThrowsAsync(requireReadableData(etcdEngine, dataDir, '3.7.1'));
 });
-
-test('an upgrade to etcd 3.7 warns about log entries of 3.5', (t) => {
-  t.regex(etcdEngine.upgradeWarnings({ from: '3.6.14', to: '3.7.1', running: [] }).join(), /quorate restart with 3\.6/);
-});

@@ -18,7 +18,7 @@ import { findWorkByHand, type WorkByHand } from './by-hand.js';
 import { checkHostsFirst, unrenderedFiles } from './check-first.js';
 import { listSettingChanges, listUploads, releaseChange, type Upload } from './host-differences.js';
 import type { ChangeList, MemberPhase } from './phase.js';
-import { changeOfMembers, joinChange, stepsOfMember } from './phase.js';
+import { changeOfMembers, joinChange, listPreparations, stepsOfMember } from './phase.js';
 import { compareEtcdVersion } from './running-version.js';
 
 const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): string[] => [
@@ -92,7 +92,12 @@ async function previewRollout(
   ofDir: DirState,
   release: ReleaseOptions,
 ): Promise<ChangeList> {
-  const rollout = await deploy(workspace, { members: workspace.plan.members, release, dryRun: true });
+  const rollout = await deploy(workspace, {
+    members: workspace.plan.members,
+    release,
+    dryRun: true,
+    allowsDowngrade: true,
+  });
   const steps = [...rollout.phases.flat(), ...rollout.deferred.map(({ step }) => step)];
   const switched = steps.find((step) => step.kind === 'switch-release');
   const byHand = findWorkByHand(rollout.facts, ofDir.outdated);
@@ -113,6 +118,7 @@ async function previewRollout(
     ...listUploads(rollout.facts.flatMap((facts) => uploadsTo(workspace, facts, ofDir, byHand))),
     ...byHand.changes,
     ...staleProcesses(workspace, live, [...membersWith(steps, 'restart'), ...membersWith(steps, 'take-over')]),
+    ...listPreparations(rollout.minorChange),
     ...(switched === undefined ? [] : [releaseChange(switched.to, live, restarts)]),
     ...changeOfMembers(membersWith(steps, 'start'), 'stopped members', (names) => `starts ${names}`),
     ...changeOfMembers(membersWith(steps, 'update-peer-url'), 'peer URLs', (names) => `updates those of ${names}`),

@@ -24,7 +24,7 @@ import { prepareAddedMembers } from '../../start/join.js';
 import { startCluster } from '../../start/local.js';
 import { withMovesAhead } from '../moves.js';
 import type { MemberPhase } from './phase.js';
-import { changeOfMembers, describeRestarts, joinChange } from './phase.js';
+import { changeOfMembers, describeRestarts, joinChange, listPreparations } from './phase.js';
 
 async function refuseLostPeers({ plan, dir }: Workspace): Promise<void> {
   for (const member of plan.members) {
@@ -65,6 +65,17 @@ async function restartChanges(workspace: Workspace, live: LiveMembers, names: re
   );
 }
 
+/** Lists the upgrade that these restarts imply, if the etcd in PATH has changed. `check` reports any refusal. */
+async function listUpgrade(workspace: Workspace, names: readonly string[]): Promise<Change[]> {
+  const { plan } = workspace;
+  const members = plan.cluster.engine === 'etcd' ? plan.members.filter(({ name }) => names.includes(name)) : [];
+  const change = await requireLocalStart(workspace, plan, members).catch((error: unknown) => {
+    if (error instanceof WizardError) return undefined;
+    throw error;
+  });
+  return listPreparations(change);
+}
+
 const needsRestart = (host: HostState | undefined): boolean =>
   host?.isRunning === true && (host.isMoved || host.pendingRestart.length > 0);
 
@@ -85,6 +96,7 @@ export const localMembers: MemberPhase = {
     const changes = [
       ...obstacles.flat(),
       ...changeOfMembers(stopped, 'stopped members', (names) => `starts ${names}`),
+      ...(depth === 'full' ? await listUpgrade(workspace, outdated) : []),
       ...(await restartChanges(workspace, live, outdated)),
       ...added.map(joinChange),
     ];

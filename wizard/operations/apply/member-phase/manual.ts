@@ -25,7 +25,7 @@ import { changesSettings, hasStartedBeforeChange } from '../../member-state/sett
 import type { MemberObservation, MemberPhase } from './phase.js';
 import { stepsOfMember } from './phase.js';
 import { compareRunningSettings, type RunningSettings } from './running-settings.js';
-import { compareRunningVersion } from './running-version.js';
+import { compareRunningVersion, listManualPreparations } from './running-version.js';
 
 async function servesOtherCertificate(
   { dir, signal }: Workspace,
@@ -162,8 +162,9 @@ export const manualMembers: MemberPhase = {
       };
     }
     const tasks = await mapConcurrent(workspace.plan.members, (member) => findTasks(workspace, member, observed));
+    const running = observed.live.serving.map(({ status }) => status.version);
     return {
-      changes: tasks.flatMap(({ changes }) => changes),
+      changes: [...listManualPreparations(workspace.plan, running), ...tasks.flatMap(({ changes }) => changes)],
       unknown: [],
       unverified: tasks.flatMap((each) => each.unverified),
     };

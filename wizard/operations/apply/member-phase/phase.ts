@@ -8,6 +8,8 @@ import type { ReleaseOptions } from '../../../packaging/release.js';
 import type { Member, Plan } from '../../../plan/plan.js';
 import { quorumSize } from '../../../plan/plan.js';
 import type { Verification } from '../../../probes/verification.js';
+import { describePreparations } from '../../../rollout/describe.js';
+import type { MinorChange } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange } from '../../edits/change.js';
@@ -60,6 +62,12 @@ export const changeOfMembers = (
   subject: string,
   effect: (names: string) => string,
 ): Change[] => (names.length === 0 ? [] : [automaticChange('member', 'change', subject, effect(names.join(', ')))]);
+
+/** Lists what precedes the restarts if they change the minor version of etcd. */
+export const listPreparations = (change: MinorChange | undefined): Change[] =>
+  change === undefined
+    ? []
+    : [automaticChange('member', 'change', `etcd ${change.to}`, `is prepared first: ${describePreparations(change)}`)];
 
 /** Describes the restart of the named members, and what it means for clients. */
 export function describeRestarts({ list }: LiveMembers, names: readonly string[]): string {

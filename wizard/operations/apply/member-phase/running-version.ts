@@ -3,11 +3,13 @@
 import coerce from 'semver/functions/coerce.js';
 import type { RespondingMember } from '../../../client/survey.js';
 import { quorateVersions } from '../../../client/versions.js';
+import { checkUpgrade, manualPreparations, minorOf, preparationsFor } from '../../../engine/etcd-upgrades.js';
 import { type Plan, plannedEtcdVersion } from '../../../plan/plan.js';
 import { imageVersion } from '../../../runtime/host-layout.js';
 import { podImage } from '../../../runtime/planned-release.js';
 import { version } from '../../../version.js';
 import type { Workspace } from '../../../workspace.js';
+import { type Change, manualChange } from '../../edits/change.js';
 
 /**
  * Returns the etcd version that members should run. Undefined if hosts keep whichever etcd they have, or if the image's
@@ -23,6 +25,23 @@ function wantedEtcdVersion(plan: Plan): string | undefined {
 export function compareEtcdVersion(plan: Plan, running: string): string | undefined {
   const wanted = wantedEtcdVersion(plan);
   return wanted === undefined || wanted === running ? undefined : `runs ${running}, the plan has ${wanted}`;
+}
+
+/** Lists what the user has to do before the first member gets the plan's version of etcd, or why it can't get it. */
+export function listManualPreparations(plan: Plan, running: readonly string[]): Change[] {
+  const to = wantedEtcdVersion(plan);
+  if (to === undefined) return [];
+  const changes = running.map((from) => ({ from, to, running }));
+  const subject = `etcd ${to}`;
+  const [refusal] = changes.flatMap((each) =>
+    preparationsFor(each).includes('enable-downgrade') ? [] : checkUpgrade(each),
+  );
+  if (refusal !== undefined) return [manualChange('member', subject, refusal.what, refusal.hint ?? '')];
+  if (running.some((version) => minorOf(version) === minorOf(to))) return [];
+  const steps = [...new Set(changes.flatMap(manualPreparations))];
+  return steps.map((step, at) =>
+    manualChange('member', subject, `step ${at + 1} of ${steps.length} before the first restart`, step),
+  );
 }
 
 /**

@@ -1,0 +1,48 @@
+// The preparation of an upgrade, with the etcd in PATH. The long tests beside this file need four versions of it.
+
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hasV2Keys, readReplayedV2Requests } from '../../cluster/snapshots.js';
+import { withRootClient } from '../../wizard/client/client.js';
+import { saveRaftSnapshots } from '../../wizard/client/raft-snapshots.js';
+import { silentReporter } from '../../wizard/dir/session.js';
+import { installedEtcdVersion } from '../../wizard/engine/etcd.js';
+import { parsePlanText } from '../../wizard/plan/parse.js';
+import { Cluster } from '../edits/cluster.js';
+import { set } from '../edits/edit.js';
+import { checkOneCluster, oldKit, processIds, request } from '../edits/observe.js';
+import { startCluster } from '../edits/run.js';
+import { requires } from '../support/required-tools.js';
+
+const { serial: test } = requires('etcd', 'etcdctl');
+
+test('running members save Raft snapshots without a restart or a new revision', async (t) => {
+  const cluster = await Cluster.create(t, 'local', 'etcd');
+  const { dir, planFile } = cluster;
+  await cluster.edit([set('cluster.settings', { 'snapshot-count': 3000 })]);
+  await startCluster(cluster);
+  const dataOf = (name: string): string => join(dir, 'data', name);
+  const replayed = () => cluster.atEveryMember(({ name }) => readReplayedV2Requests(dataOf(name)));
+  const revisions = async () =>
+    (await request(cluster, oldKit(cluster, 'app'), 'get /app/first -w json')).map(
+      (json) => JSON.parse(json).header.revision,
+    );
+  const before = [await processIds(cluster), await revisions()];
+  // Up to 3.5, a member announces itself with a request of the v2 API.
+  const [, minor = 0] = (await installedEtcdVersion()) ?? [];
+  for (const requests of await replayed())
+    t.is(
+      requests.some(({ method, path }) => method === 'PUT' && path.endsWith('/attributes')),
+      minor <= 5,
+    );
+
+  const { plan } = parsePlanText(await readFile(planFile, 'utf8'), planFile);
+  const site = { dir, signal: AbortSignal.timeout(120_000), report: silentReporter };
+  await withRootClient(plan, dir, (client) => saveRaftSnapshots(site, client, plan.members));
+
+  t.deepEqual([await processIds(cluster), await revisions()], before);
+  await checkOneCluster(cluster);
+  await cluster.quorate(['down']);
+  t.deepEqual(await replayed(), [[], [], []]);
+  t.false(await hasV2Keys(dataOf('m1')));
+});
