@@ -43,7 +43,7 @@ run_shared_action() {
     log | probe_host | test_release | await_started | await_portal | has_bad_settings) "$action" "$@" ;;
     # These take the lock once their input is complete.
     record | upload_release | upload_tools | upload_files) "$action" "$@" ;;
-    inspect | switch_release | roll_back | confirm | archive_data | remove | remove_data) lock; "$action" "$@" ;;
+    switch_release | roll_back | confirm | archive_data | remove | remove_data) lock; "$action" "$@" ;;
     start_portal | remove_portal | remove_upkeep) lock; "$action" ;;
     start | restart) lock; link_data; start "$action"; rm -f "$due" "$left" "$left".* ;;
     *) fail "unknown action: $action" ;;

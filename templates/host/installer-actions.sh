@@ -1,4 +1,5 @@
 # The actions that only an installer requests. It has no client certificate, so it watches the member's process.
+. ./mounts.sh
 
 owns_port() { own_ports | grep -qx "$1"; }
 
@@ -34,7 +35,8 @@ is_portal_active() { systemctl is-active --quiet "$prefix-portal"; }
 
 run_action() {
   case $action in
-    inspect_without_lock) inspect ;;
+    inspect) lock; inspect; unmounted_fact ;;
+    inspect_without_lock) inspect; unmounted_fact ;;
     probe_without_writing | has_exited | can_ask | is_listening | is_portal_active) "$action" ;;
     ask_member | await_member | await_upgrade) "$action" "$@" ;;
     stop_and_disable | discard_release) lock; "$action" "$@" ;;

@@ -246,6 +246,11 @@ if [ "$(value joins)" != true ] && has "started before" && ! has "data .*"; then
   refuse "the data of $member is gone: $data is empty" \
     "mount its disk. If the data is lost: $remedy; for an empty cluster: sh $0 --uninstall"
 fi
+# The data would be written below the mount point, and be hidden once the disk is mounted.
+if has "unmounted .*"; then
+  refuse "the disk of the data folder $data is not mounted at $(fact unmounted)" \
+    "mount $(fact unmounted). If that disk is gone, remove its mount from /etc/fstab or systemd"
+fi
 
 # With another CA, it can't be healthy before most other members have that one too.
 if [ "$option" != --replace-ca ] && is_healthy; then was_healthy=true; else was_healthy=false; fi

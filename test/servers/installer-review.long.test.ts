@@ -89,3 +89,13 @@ for (const engine of engineNames) {
     await until('the member is back', async () => (await app('get', '/app/a')) === '/app/a\nkept');
   });
 }
+
+onServers.serial('an installer writes no data below a disk that is not mounted', async (t) => {
+  const { host, write } = await bootHost(t, 'etcd');
+  await write('dataDir: /srv/disk/etcd,');
+  await host.run('mkdir -p /var/disk /srv/disk; echo /var/disk /srv/disk none bind,nofail 0 0 >>/etc/fstab');
+  for (const option of ['--dry-run', ''])
+    t.regex(await host.run(`! sh install.sh ${option} 2>&1`), /not mounted at \/srv\/disk; nothing was changed/);
+  t.is(await host.run('ls -A /srv/disk'), '');
+  t.regex(await host.run('mount /srv/disk; sh install.sh'), /m1 is healthy/);
+});
