@@ -50,6 +50,8 @@ export type Row = AcceptedRow | Refused;
 
 /** Rows that one `apply` gets together. Refused rows are tried first, one at a time. */
 export interface Round {
+  /** For edits that reach hosts in the same way as those of another round. No later round may depend on it. */
+  readonly only?: 'local';
   readonly rows: readonly Row[];
   /**
    * What the user does after `apply`: the steps left to them, or the command that the fields configure.

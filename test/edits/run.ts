@@ -102,7 +102,7 @@ async function applyRows(cluster: Cluster, rows: readonly AcceptedRow[], { follo
 
 async function runRound(cluster: Cluster, round: Round, verify: Verify): Promise<void> {
   const rows = round.rows.filter(({ only }) => [undefined, cluster.site.kind, cluster.engine].includes(only));
-  if (rows.length === 0) return;
+  if (rows.length === 0 || (round.only ?? cluster.site.kind) !== cluster.site.kind) return;
   for (const row of rows)
     await verify(titleOf(row), async () => {
       if (row.outcome === 'refused') await checkRefusal(cluster, row);

@@ -112,6 +112,7 @@ const allMembers: Round = {
 };
 
 const backToDefaults: Round = {
+  only: 'local',
   rows: [
     {
       edits: [set('cluster.settings', undefined), set('members[m2].settings', undefined)],

@@ -48,6 +48,7 @@ const names: Round = {
 };
 
 const ports: Round = {
+  only: 'local',
   rows: [
     {
       edits: [set('members[m1].listen', '0.0.0.0')],

@@ -51,6 +51,7 @@ const creation: Round = {
 const requestRoles = 'portal.requests.roles';
 
 const settings: Round = {
+  only: 'local',
   rows: [
     { edits: [set('portal.member', 'm1')], only: 'local', outcome: 'refused', says: /portal\.member.*quorate portal/s },
     {
@@ -139,6 +140,7 @@ const move: Round = {
 };
 
 const publicUrl: Round = {
+  only: 'local',
   rows: [
     {
       edits: [set('portal.url', (cluster) => `${secondUrl(cluster)}/store/`)],
