@@ -33,7 +33,7 @@ test('the functions that docs/internals/architecture.md follows are where it say
   }));
   t.true(named.length > 10);
   const missing = named.filter(
-    ({ name, file }) => !new RegExp(`(?<![\\w.])${name}[<(]`).test(readFileSync(join(top, file), 'utf8')),
+    ({ name, file }) => !new RegExp(`(?<![\\w.])${name}( = )?[<(]`).test(readFileSync(join(top, file), 'utf8')),
   );
   t.deepEqual(missing, []);
 });
