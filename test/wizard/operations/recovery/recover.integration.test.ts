@@ -69,13 +69,16 @@ for (const engine of bothEngines) {
     rmSync(cluster.at('data'), { recursive: true });
     await done(`snapshot restore ${cluster.at('start.db')}`);
     cpSync(cluster.at('data'), cluster.at('start'), { recursive: true });
-    for (const value of ['wrong', 'right']) {
+    // Elections add log entries. Padding keeps m3's position after the right write, which it would otherwise replay.
+    for (const [value, padding] of Object.entries({ wrong: 10, right: 30 })) {
       await done('down');
       if (value === 'right') cpSync(cluster.at('data/m3'), cluster.at('wrong'), { recursive: true });
       rmSync(cluster.at('data'), { recursive: true });
       cpSync(cluster.at('start'), cluster.at('data'), { recursive: true });
       await done('up -d');
       await done(`kv put /app/a ${value}`);
+      const atM3 = rootClient(t, cluster, cluster.members.slice(2));
+      for (let count = 0; count < padding; count += 1) await atM3.delete('/app/none');
     }
     await done('down');
     const store = engine === 'etcd' ? 'member/snap/db' : 'store/data.mdb';
