@@ -11,30 +11,34 @@ const rules: readonly Rule[] = [
     /("(?:cluster_?id|member_?id|raft_?term|raft_?index|raft_?applied_?index|leader|db_?size(?:_?in_?use)?|id)"\s?:\s?)\d+/gi,
     '$1#',
   ],
-  [/("version":)"[^"]*"/g, '$1"#"'],
-  // the client's own warnings
-  [/"ts":"[^"]*"/g, '"ts":"#"'],
-  [/"target":"[^"]*"/g, '"target":"#"'],
-  [/"peer":"[^"]*"/g, '"peer":"#"'],
-  [/took(" ?:"| = )[\d.]+[µm]?s/g, 'took$1#'],
-  [/\| +[\d.]+[µm]?s \|/g, '| # |'],
+  [/("(?:version|storageVersion)":)"[^"]*"/g, '$1"#"'],
+  [/^(Server version) [\d.]+/gm, '$1 #'],
+  // the client's own warnings, whose other fields depend on its version
+  [/^\{"level":"warn",.*"error":"(.*)"\}$/gm, 'warning: $1'],
+  // etcdctl 3.4 tries a failed sign-in three times
+  [/^(warning: .*authentication failed.*\n)\1+/gm, '$1'],
+  // etcd sometimes rejects a token that it has just issued, and the client then repeats the request
+  [/^warning: .*invalid auth token\n/gm, ''],
+  // How a rejected client notices that the member has closed the connection is a race, and only etcd sends a TLS alert.
+  [/(latest balancer error:) (?!.*x509).*/g, '$1 #'],
+  // etcdctl 3.7 draws tables with lines
+  [/│/g, '|'],
+  [/─/g, '-'],
+  [/took(" ?:"| = | )[\d.]+[µm]?s/g, 'took$1#'],
+  [/\| +[\d.]+[µm]?s +\|/g, '| # |'],
   // ids in hexadecimal, at line starts and in tables
   [/^[0-9a-f]{8,16}(?=, )/gm, '#'],
-  [/\| +[0-9a-f]{8,16} \|/g, '| # |'],
+  [/\| +[0-9a-f]{8,16} +\|/g, '| # |'],
+  // etcdctl 3.4 calls the range of all keys a prefix
+  [/(?<=\[, <open ended>) \(prefix \)/g, ''],
   // leases
   [/\blease [0-9a-f]{10,16}\b/g, 'lease #'],
   [/("Lease" : )\d{9,}/g, '$1#'],
   [/(\/)[0-9a-f]{10,16}\b/g, '$1#'],
   [/remaining\(\d+s\)/g, 'remaining(#s)'],
-  // endpoint status
-  [
-    /, [0-9a-f]{8,16}, [\d.]+, [\d.]+ [kM]?B, (true|false), (true|false), \d+, \d+, \d+,/g,
-    ', #, #, #, $1, $2, #, #, #,',
-  ],
-  [
-    /(\| # \|) +[\d.]+ \| +[\d.]+ [kM]?B \| +(true|false) \| +(true|false) \| +\d+ \| +\d+ \| +\d+ \|/g,
-    '$1 # | # | $2 | $3 | # | # | # |',
-  ],
+  // endpoint status: the versions and sizes, whose number depends on etcdctl's version, and the position in the log
+  [/, [0-9a-f]{8,16}, 3\.\d.*B, (true|false), (true|false), \d+, \d+, \d+,/g, ', #, $1, $2, #,'],
+  [/\| # \| +3\.\d.*B[ |]+(true|false)[ |]+(true|false)(?:[ |]+\d+){3} +\|/g, '| # | $1 | $2 | # |'],
   // a table is as wide as its content
   [/-{3,}/g, '---'],
   [/ {2,}/g, ' '],

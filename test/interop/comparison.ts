@@ -17,6 +17,9 @@ wait_for_lines() {
   done
   echo "gave up waiting for $*" >&2
 }
+# Prints each member's endpoint, its ID, and whether it leads.
+leadership() { etcdctl endpoint status | sed -E 's/^([^,]*), ([^,]*), .*B, (true|false), .*/\\1 \\2 \\3/'; }
+command -v etcdutl >/dev/null || etcdutl() { etcdctl "$@"; }
 `;
 
 /** Two clusters of the same plan, ours and a real etcd's, for as long as the file's tests run. */

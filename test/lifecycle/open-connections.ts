@@ -73,7 +73,7 @@ export class OpenConnections {
     const flags = [...credentialFlags(credentials), '--dial-timeout=30s'];
     const child = spawn(...this.#world.site.onAdminMachine('etcdctl', ...flags, 'watch', key), {
       stdio: ['ignore', 'pipe', 'ignore'],
-      env: { ...process.env, ETCDCTL_API: '3', ETCDCTL_USER: credentials.login },
+      env: { ...process.env, ETCDCTL_USER: credentials.login },
       detached: true,
     });
     const watch: Watch = { user, password, process: child, events: '' };

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,6 +8,10 @@ import type { TestAuthority } from './certificates.js';
 import { etcdutl } from './etcdctl.js';
 import { temporaryFolder } from './folders.js';
 import { freePort } from './ports.js';
+
+/** The minor version of the etcd in PATH, such as 6 for 3.6.14. Tests expect etcdctl and etcdutl of the same release. */
+export const etcdMinorVersion = (): number =>
+  Number(/Version: 3\.(\d+)/.exec(execFileSync('etcd', ['--version'], { encoding: 'utf8' }))?.[1]);
 
 async function tlsFlags(folder: string, authority: TestAuthority): Promise<string[]> {
   const { ca, cert, key } = await authority.server();

@@ -23,6 +23,10 @@ const deviations: ReadonlyMap<string, string> = new Map([
   ['a nested put by a user without roles', denied],
 ]);
 
+/** etcd 3.7 has another protobuf library than 3.6, whose words the included store uses. */
+const inWordsOf36 = (answer: string): string =>
+  answer.replace(/proto:\scannot parse invalid wire-format data/, 'unexpected EOF');
+
 async function compareAnswers(t: ExecutionContext, situations: readonly Situation[]): Promise<void> {
   const calls = async (endpoint: Promise<{ endpoint: string }>): Promise<FailoverCaller> => {
     const made = callsTo((await endpoint).endpoint);
@@ -32,7 +36,7 @@ async function compareAnswers(t: ExecutionContext, situations: readonly Situatio
   const [theirs, ours] = [await calls(startEtcd(t)), await calls(startMember(t))];
   const differing: Record<string, readonly [expected: string, got: string]> = {};
   for (const [what, ask] of situations) {
-    const expected = deviations.get(what) ?? (await answered(theirs, ask));
+    const expected = deviations.get(what) ?? inWordsOf36(await answered(theirs, ask));
     const got = await answered(ours, ask);
     if (got !== expected) differing[what] = [expected, got];
   }

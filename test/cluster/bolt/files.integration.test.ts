@@ -5,12 +5,13 @@ import { crc32c } from '@node-rs/crc32';
 import test from 'ava';
 import { pageKinds, type Row, readPageHeader } from '../../../cluster/bolt/format.js';
 import { ClusterError } from '../../../cluster/errors.js';
+import { etcdMinorVersion } from '../../support/etcd.js';
 import { etcdutl } from '../../support/etcdctl.js';
 import { fc } from '../../support/fast-check.js';
 import { requires } from '../../support/required-tools.js';
 import { boltFile, type Content, numbered, readAll, row } from './files.js';
 
-const etcdctl = requires('etcdctl');
+const etcdctl = requires('etcd', 'etcdctl');
 
 const contents: Readonly<Record<string, Content>> = {
   'no bucket at all': {},
@@ -49,10 +50,13 @@ for (const [what, content] of Object.entries(contents)) {
   // etcdctl reads rows of the bucket `key` as revisions.
   if (content.key !== undefined) continue;
   etcdctl.test(`${what}: etcdctl verifies the file and finds the same rows`, async (t) => {
-    const stdout = await etcdutl('snapshot', 'status', await boltFile(t, content), '-w', 'json');
+    // From 3.6 on, it needs the bucket `meta`, and counts only keys.
+    const isOld = etcdMinorVersion() < 6;
+    const written = isOld ? content : { meta: [], ...content };
+    const stdout = await etcdutl('snapshot', 'status', await boltFile(t, written), '-w', 'json');
     const { hash, totalKey } = JSON.parse(stdout) as { hash: number; totalKey: number };
-    t.is(hash, hashOf(content));
-    t.is(totalKey, Object.values(content).flat().length);
+    t.is(hash, hashOf(written));
+    t.is(totalKey, isOld ? Object.values(content).flat().length : 0);
   });
 }
 

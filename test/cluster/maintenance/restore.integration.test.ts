@@ -11,7 +11,7 @@ import { restoreSnapshot, type SnapshotRestoreOptions } from '../../../cluster/m
 import { revision } from '../../../cluster/numbers.js';
 import { everything } from '../../../cluster/operations/kv.js';
 import { snapshotStatus } from '../../../cluster/snapshots.js';
-import { startEtcd } from '../../support/etcd.js';
+import { etcdMinorVersion, startEtcd } from '../../support/etcd.js';
 import { etcdctlFor, etcdutl } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
@@ -142,7 +142,8 @@ etcd.test('the status of a snapshot file is the same as in etcdctl', async (t) =
     const stdout = await etcdutl('snapshot', 'status', file, '-w', 'json');
     const { hash, revision: latest, totalKey, totalSize } = JSON.parse(stdout) as Record<string, number>;
     const status = await snapshotStatus(file);
-    t.like(status, { hash, revision: latest, rows: totalKey, size: totalSize, hasDigest: true });
+    t.like(status, { hash, revision: latest, size: totalSize, hasDigest: true });
+    t.is(totalKey, etcdMinorVersion() < 6 ? status.rows : status.keys);
     t.is(status.keys, (await client.range({ ...everything, countOnly: true })).count);
   }
 });

@@ -10,7 +10,7 @@ import { startMember } from '../api/member.js';
 
 /** `etcdctl watch …` until it has printed the last line that is expected; gives all that it printed. */
 async function watched(endpoint: string, args: readonly string[], last: RegExp, input = ''): Promise<string> {
-  const env = { PATH: process.env.PATH, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: endpoint };
+  const env = { PATH: process.env.PATH, ETCDCTL_ENDPOINTS: endpoint };
   const child = spawn('etcdctl', ['watch', ...args], { env, stdio: ['pipe', 'pipe', 'pipe'] });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text: Buffer) => (output += text));

@@ -1,4 +1,4 @@
-import { startEtcd } from '../../../support/etcd.js';
+import { etcdMinorVersion, startEtcd } from '../../../support/etcd.js';
 import { requires } from '../../../support/required-tools.js';
 import { post, startFront } from './front.js';
 
@@ -89,11 +89,25 @@ const comparable = (answer: unknown, path: string): unknown =>
       .replace('"status":412', '"status":400'),
   );
 
+type Response = Awaited<ReturnType<typeof post>>;
+
+/** From 3.6 on, etcd's errors lack `error`. The included store keeps that copy of `message` for older clients. */
+function withErrorField(response: Response): Response {
+  const { error, message, code } = response.body as Record<string, unknown>;
+  return error === undefined && message !== undefined
+    ? { ...response, body: { error: message, message, code, ...(response.body as object) } }
+    : response;
+}
+
+/** Sends a request to the included store and to etcd. */
+const postToBoth = (ours: string, theirs: string, path: string, body: unknown): Promise<[Response, Response]> =>
+  Promise.all([post(`${ours}/v3/${path}`, body), post(`${theirs}/v3/${path}`, body).then(withErrorField)]);
+
 requires('etcd').test('JSON requests get the same responses as from a real etcd', async (t) => {
   const [ours, theirs] = [await startFront(t), await startEtcd(t)];
   const differing: Record<string, unknown> = {};
   for (const [path, body] of same) {
-    const [mine, real] = await Promise.all([ours.url, theirs.endpoint].map((url) => post(`${url}/v3/${path}`, body)));
+    const [mine, real] = await postToBoth(ours.url, theirs.endpoint, path, body);
     const [got, expected] = [comparable(mine, path), comparable(real, path)];
     if (JSON.stringify(got) !== JSON.stringify(expected)) {
       differing[`${path} ${JSON.stringify(body)}`] = { got, expected };
@@ -102,6 +116,8 @@ requires('etcd').test('JSON requests get the same responses as from a real etcd'
   t.deepEqual(differing, {});
 });
 
+const unknownEnum = { key: b('a'), sort_order: 'NOPE' };
+
 /** What is wrong with these is said in other words. */
 const wrong: readonly (readonly [path: string, body: unknown])[] = [
   ['kv/range', { key: '!!' }],
@@ -109,7 +125,7 @@ const wrong: readonly (readonly [path: string, body: unknown])[] = [
   ['kv/range', { key: b('a'), limit: 'x' }],
   ['kv/range', { key: b('a'), limit: 1.5 }],
   ['kv/range', { key: b('a'), serializable: 'yes' }],
-  ['kv/range', { key: b('a'), sort_order: 'NOPE' }],
+  ['kv/range', unknownEnum],
   ['kv/range', '{"key":"YQ=='],
   ['kv/range', '[]'],
   ['kv/range', 'x'],
@@ -122,14 +138,16 @@ const wrong: readonly (readonly [path: string, body: unknown])[] = [
 
 requires('etcd').test('invalid requests are refused with the status and fields of a real etcd', async (t) => {
   const [ours, theirs] = [await startFront(t), await startEtcd(t)];
-  const shape = ({ status, type, body }: Awaited<ReturnType<typeof post>>) => ({
+  const shape = ({ status, type, body }: Response) => ({
     status,
     type,
     fields: Object.keys(body as object),
     code: (body as { code: number }).code,
   });
   for (const [path, body] of wrong) {
-    const [mine, real] = await Promise.all([ours.url, theirs.endpoint].map((url) => post(`${url}/v3/${path}`, body)));
-    t.deepEqual(mine && shape(mine), real && shape(real), `${path} ${JSON.stringify(body)}`);
+    const [mine, real] = await postToBoth(ours.url, theirs.endpoint, path, body);
+    // From 3.6 on, etcd ignores an unknown name of an enum value. The included store refuses it on purpose.
+    if (body === unknownEnum && etcdMinorVersion() >= 6) t.deepEqual([mine.status, real.status], [400, 200]);
+    else t.deepEqual(shape(mine), shape(real), `${path} ${JSON.stringify(body)}`);
   }
 });

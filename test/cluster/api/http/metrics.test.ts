@@ -277,6 +277,9 @@ const foreign =
 /** What etcd 3.5 or 3.6 has not any more. */
 const gone = /^etcd_debugging_mvcc_((delete|put|range|txn)_total|db_total_size_in_bytes)$/;
 
+/** What etcd 3.7 has added. The included store implements 3.6. */
+const later = /^etcd_(debugging_server_watch_send_loop_|server_request_duration_seconds$)/;
+
 /**
  * The keys have no index apart from the store, which a compaction would hold up: only the mark moves before it begins.
  */
@@ -306,7 +309,7 @@ requires('etcd').test('all metrics of a real etcd exist here, except those about
   for (const url of urls) await useAll(url);
   const [mine, real] = await Promise.all(urls.map(scrape));
   const lacking = [...(real?.keys() ?? [])]
-    .filter((name) => !foreign.test(name) && !gone.test(name) && !mine?.has(name))
+    .filter((name) => ![foreign, gone, later].some((pattern) => pattern.test(name)) && !mine?.has(name))
     .sort();
   t.deepEqual(lacking, missing);
   for (const [name, family] of mine ?? []) {
