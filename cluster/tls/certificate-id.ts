@@ -1,6 +1,7 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, PeerCertificate, TLSSocket, Server as TlsServer } from 'node:tls';
 import { type DerValue, derItems, derObjectId, derSequence, derSerial, derTime, readDer } from './der.js';
+import { SignatureCache } from './signatures.js';
 
 /** Identifies a certificate in revocation lists, and its CA across reissued CA certificates. */
 export interface CertificateId {
@@ -162,17 +163,17 @@ export function isMemberChain(chain: readonly CertificateId[], authorities: read
   );
 }
 
+const signatures = new SignatureCache();
+
 /**
  * Verifies the signatures up to a trusted CA again: Node reports a chain by names alone, so the other side could send a
  * decoy that hides the CA which OpenSSL has verified.
  */
 export function isSignedChain(chain: readonly CertificateId[], authorities: readonly X509Certificate[]): boolean {
-  const certificates = chain.map(({ raw }) => new X509Certificate(raw));
-  for (const [at, certificate] of certificates.entries()) {
-    const isIssuer = (issuer: X509Certificate): boolean => certificate.verify(issuer.publicKey);
-    if (authorities.some((each) => isIssuer(each) || each.raw.equals(certificate.raw))) return true;
-    const next = certificates[at + 1];
-    if (next === undefined || !next.ca || !isIssuer(next)) return false;
+  for (const [at, { raw }] of chain.entries()) {
+    if (authorities.some((each) => signatures.isSignedBy(raw, each.raw) || each.raw.equals(raw))) return true;
+    const next = chain[at + 1];
+    if (next === undefined || !new X509Certificate(next.raw).ca || !signatures.isSignedBy(raw, next.raw)) return false;
   }
   return false;
 }

@@ -33,7 +33,8 @@ export function readTlsPair(files: TlsFiles, protocol: TlsProtocol): TlsPair {
   const [certificate, ...chain] = certificatesOf(files.cert, cert);
   const authorities = files.ca === undefined || ca === undefined ? [] : certificatesOf(files.ca, ca);
   assertUsable(files, key, certificate, protocol);
-  const options = { cert, key, ...protocolOptions(protocol), ...(ca === undefined ? {} : { ca }) };
+  const sent = chain.length > 0 ? cert : withRoot(cert, certificate, authorities);
+  const options = { cert: sent, key, ...protocolOptions(protocol), ...(ca === undefined ? {} : { ca }) };
   return {
     certificate,
     authorities,
@@ -42,6 +43,16 @@ export function readTlsPair(files: TlsFiles, protocol: TlsProtocol): TlsPair {
     revocation: crl === undefined ? undefined : revocationOf(files.crl, crl, crlIssuers(authorities, chain)),
     content: [cert, key, ca, crl].join(),
   };
+}
+
+/**
+ * Appends the root that has issued a certificate. OpenSSL sends that root anyway, but without a chain it looks for it in
+ * every handshake, and verifies its signature. Where there is a choice of issuers, the choice is left to OpenSSL.
+ */
+function withRoot(pem: string, certificate: X509Certificate, authorities: readonly X509Certificate[]): string {
+  const [issuer, ...others] = authorities.filter((each) => certificate.checkIssued(each));
+  if (issuer === undefined || others.length > 0 || issuer.raw.equals(certificate.raw)) return pem;
+  return issuer.checkIssued(issuer) ? `${pem}\n${issuer.toString()}` : pem;
 }
 
 function assertUsable(files: TlsFiles, key: string, certificate: X509Certificate, protocol: TlsProtocol): void {

@@ -15,7 +15,15 @@ import { TlsMaterial } from '../../../cluster/tls/material.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
 import { recordingLogger } from '../../support/recording-logger.js';
 import { until } from '../../support/wait.js';
-import { contentsOf, folderOf, issue, issueAuthority, makeAuthority, type Subject } from './certificates.js';
+import {
+  contentsOf,
+  folderOf,
+  issue,
+  issueAuthority,
+  issueUntil,
+  makeAuthority,
+  type Subject,
+} from './certificates.js';
 import { type ListOptions, Revocations } from './revocations.js';
 
 /** A port that asks for certificates, and an authority with a list of revoked ones. */
@@ -111,6 +119,45 @@ test('open connections with a revoked certificate are closed soon, others stay o
   t.is(await ask(staying), '2');
   staying.destroy();
   t.is(logger.warnings().filter((line) => line === 'closed a connection: its certificate was revoked').length, 2);
+});
+
+/** With an entry in the revocation list, the signatures of each client's chain are verified and remembered. */
+async function openWithRevocation(t: ExecutionContext): ReturnType<typeof open> {
+  const port = await open(t);
+  port.revocations.revokeSerial('1234');
+  port.revocations.write(port.crl);
+  return port;
+}
+
+test('a client that has connected before is rejected once its certificate is revoked', async (t) => {
+  const { revocations, crl, url, client } = await openWithRevocation(t);
+  const [ann, bob] = [client({ name: 'ann' }), client({ name: 'bob' })];
+  t.deepEqual([await answerTo(url, ann), await answerTo(url, bob)], ['2', '2']);
+  revocations.revoke(bob.cert);
+  revocations.write(crl);
+  t.deepEqual([await answerTo(url, ann), await answerTo(url, bob)], ['2', '']);
+});
+
+test('a client that has connected before is rejected once its certificate has expired', async (t) => {
+  const { folder, authority, url, client } = await openWithRevocation(t);
+  const ann = client({ name: 'ann' });
+  const end = Date.now() + 8000;
+  const bob = issueUntil(folder, authority, 'bob', new Date(end));
+  t.deepEqual([await answerTo(url, bob), await answerTo(url, ann)], ['2', '2']);
+  await until('the expiry', () => Date.now() > end + 1000);
+  t.deepEqual([await answerTo(url, bob), await answerTo(url, ann)], ['', '2']);
+});
+
+test('a client that has connected before is rejected once its CA is withdrawn', async (t) => {
+  const { folder, authority, url, client } = await openWithRevocation(t);
+  const other = makeAuthority(folder, 'other');
+  const ann = client({ name: 'ann' });
+  const bob = { ...issue(folder, other, { name: 'bob' }), ca: authority.cert };
+  const own = readFileSync(authority.cert);
+  writeFileSync(authority.cert, Buffer.concat([own, readFileSync(other.cert)]));
+  t.deepEqual([await answerTo(url, ann), await answerTo(url, bob)], ['2', '2']);
+  writeFileSync(authority.cert, own);
+  t.deepEqual([await answerTo(url, ann), await answerTo(url, bob)], ['2', '']);
 });
 
 test('an open connection is closed when the intermediate CA is revoked', async (t) => {

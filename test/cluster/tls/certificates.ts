@@ -80,6 +80,23 @@ export function issue(
   return { cert, key, ca: authority.cert };
 }
 
+/** Like `issue`, with an end that is exact to the second. */
+export function issueUntil(folder: string, authority: Authority, name: string, end: Date): TlsFiles {
+  const files = issue(folder, authority, { name });
+  const at = (kind: string): string => join(folder, `${name}.${kind}`);
+  const lines = [
+    '[ca]\ndefault_ca = this\n[this]',
+    `database = ${at('index')}\nserial = ${at('serial')}\nnew_certs_dir = ${folder}`,
+    'default_md = sha256\npolicy = names\n[names]\ncommonName = supplied',
+  ];
+  writeFileSync(at('conf'), `${lines.join('\n')}\n`);
+  writeFileSync(at('index'), '');
+  const signer = ['-config', at('conf'), '-cert', authority.cert, '-keyfile', authority.key, '-rand_serial'];
+  const content = ['-in', at('csr'), '-extfile', at('ext'), '-enddate', end.toISOString().replace(/[-:T]|\.\d+/g, '')];
+  openssl('ca', '-batch', '-notext', ...signer, ...content, '-out', files.cert);
+  return files;
+}
+
 /** The contents, for node:tls. */
 export const contentsOf = (files: TlsFiles): { cert: string; key: string; ca: string } => ({
   cert: readFileSync(files.cert, 'utf8'),

@@ -33,7 +33,7 @@ test('a new certificate on the disk is used automatically', async (t) => {
   renameSync(next.cert, files.cert);
   await until('the change', () => changes === 1);
   t.not(material.context, before);
-  t.is(material.options.cert, readFileSync(files.cert, 'latin1'));
+  t.is(material.options.cert, [files.cert, authority.cert].map((file) => readFileSync(file, 'latin1')).join('\n'));
   t.is(logger.lines.at(-1)?.fields.serial, serialOf(files.cert));
   t.deepEqual(logger.warnings(), []);
 });

@@ -1,9 +1,10 @@
+import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { readTlsPair } from '../../../cluster/tls/pair.js';
 import { defaultTlsProtocol } from '../../../cluster/tls/protocol.js';
 import { CompanyPki } from '../../support/company-pki.js';
-import { folderOf, issue } from './certificates.js';
+import { folderOf, issue, makeAuthority } from './certificates.js';
 import { Revocations } from './revocations.js';
 
 test('a revocation list is accepted only from a CA whose whole chain leads to a trusted one', (t) => {
@@ -27,4 +28,30 @@ test('a revocation list is accepted only from a CA whose whole chain leads to a 
   t.is(readWith('middle', 'root', 'lower', 'upper').revocation?.size, 1);
   t.throws(() => readWith('lower', 'middle'), { message: /not trusted here/ });
   t.throws(() => readWith('lower', 'namesake', 'upper'), { message: /not signed by the CA that it names/ });
+});
+
+test('OpenSSL is given the root of a certificate only where it would send exactly that chain', (t) => {
+  const pki = new CompanyPki(folderOf(t));
+  pki.issue('middle');
+  const authorityOf = (name: string) => ({ cert: pki.path(`${name}.crt`), key: pki.path(`${name}.key`) });
+  issue(pki.folder, authorityOf('root'), { name: 'of-root' });
+  issue(pki.folder, authorityOf('middle'), { name: 'of-middle' });
+  makeAuthority(pki.folder, 'other');
+  const pemOf = (name: string): string => new X509Certificate(readFileSync(pki.path(`${name}.crt`))).toString();
+  const cases = [
+    { own: ['of-root'], trusted: ['other', 'root'], given: ['of-root', 'root'] },
+    { own: ['of-root'], trusted: ['other'], given: ['of-root'] },
+    { own: ['of-root'], trusted: ['root', 'root'], given: ['of-root'] },
+    { own: ['of-root', 'root'], trusted: ['root'], given: ['of-root', 'root'] },
+    { own: ['of-middle'], trusted: ['middle', 'root'], given: ['of-middle'] },
+    { own: ['of-middle', 'middle'], trusted: ['root'], given: ['of-middle', 'middle'] },
+    { own: ['other'], trusted: ['other'], given: ['other'] },
+  ];
+  for (const { own, trusted, given } of cases) {
+    const files = { key: pki.path(`${own[0]}.key`), cert: pki.path('own.pem'), ca: pki.path('trusted.pem') };
+    writeFileSync(files.cert, own.map(pemOf).join('\n'));
+    writeFileSync(files.ca, trusted.map(pemOf).join('\n'));
+    const { options } = readTlsPair(files, defaultTlsProtocol);
+    t.is(options.cert, given.map(pemOf).join('\n'), `${own}, trusting ${trusted}`);
+  }
 });
