@@ -145,11 +145,11 @@ export class LeasedKeys {
 
   attach({ lease, mod }: Attached, key: Uint8Array): void {
     // Copied: a view would keep the whole log entry in memory until the row is committed.
-    if (lease !== noLease) this.#rows.put(rowKey(lease, mod), Buffer.from(key));
+    if (lease !== noLease) this.#rows.put(rowKey(lease, mod), Buffer.from(key), null);
   }
 
-  detach({ lease, mod }: Attached): void {
-    if (lease !== noLease) this.#rows.delete(rowKey(lease, mod));
+  detach({ lease, mod }: Attached, key: Uint8Array): void {
+    if (lease !== noLease) this.#rows.delete(rowKey(lease, mod), key);
   }
 
   /** In key order, because all members must delete them in the same order. */
@@ -170,7 +170,7 @@ const leaseBytes = 8;
 function rowKey(lease: LeaseId, changeId: ChangeId): Buffer {
   const row = Buffer.allocUnsafe(leaseBytes + changeIdBytes);
   row.writeBigInt64BE(lease);
-  row.set(changeIdKey(changeId), leaseBytes);
+  writeChangeId(row, changeId, leaseBytes);
   return row;
 }
 

@@ -22,7 +22,7 @@ import {
 // Keys with a long common prefix share its directories. Order within a directory: a leaf, then the directory with the
 // same bytes (its keys are longer), then all greater ones.
 
-type Entry = readonly [key: Uint8Array, head: Uint8Array];
+export type KeyEntry = readonly [key: Uint8Array, head: Uint8Array];
 type Row = readonly [key: Uint8Array, value: Uint8Array];
 
 interface Level {
@@ -93,7 +93,7 @@ export class KeyTree {
   }
 
   /** In key order. Lazy: the tree must not change during the iteration. */
-  *range(bounds: Bounds): Generator<Entry> {
+  *range(bounds: Bounds): Generator<KeyEntry> {
     if (this.#flat) {
       for (const row of this.#keys.range(leafBounds(rootDirectory, bounds)))
         yield [row[0].subarray(rootDirectory.tag.length), row[1]];
@@ -176,7 +176,7 @@ export class KeyTree {
   }
 }
 
-function* walk(levels: Level[], enter: (directory: Directory, bounds: Bounds) => Level): Generator<Entry> {
+function* walk(levels: Level[], enter: (directory: Directory, bounds: Bounds) => Level): Generator<KeyEntry> {
   let path = Buffer.alloc(keySegmentBytes);
   for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
     const { directory, leaf, child } = level;

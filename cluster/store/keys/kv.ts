@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { nextKeyAfter } from '../../bytes.js';
 import { ClusterError } from '../../errors.js';
 import { KeyMetrics } from '../../metrics.js';
 import { type LeaseId, noLease, type Revision, revision } from '../../numbers.js';
@@ -22,7 +23,7 @@ import type { TableSource } from '../../tables.js';
 import { Compaction, latestRevision } from './compaction.js';
 import { DeletedRuns } from './deleted-runs.js';
 import { type FoundKey, History, LeasedKeys } from './history.js';
-import { boundsOf, KeyTree } from './key-tree.js';
+import { boundsOf, type KeyEntry, KeyTree } from './key-tree.js';
 import {
   type ChangeId,
   decodeKeyHead,
@@ -47,6 +48,8 @@ interface Plan {
   readonly succeeded: boolean;
   readonly steps: readonly (Exclude<Operation, Txn> | Plan)[];
 }
+
+const deletionBatchKeys = 1000;
 
 /** The key-value store with every revision of every key, back to the compacted one. An empty store is at revision 1. */
 export class Kv {
@@ -269,7 +272,7 @@ export class Kv {
     const before = this.#chained(old)?.mod;
     this.#append(changeId, { tombstone: false, key: op.key, value, create, version, lease, before, depth, root });
     this.#keys.put(op.key, encodeKeyHead(head), row);
-    if (live) this.#leased.detach(old);
+    if (live) this.#leased.detach(old, op.key);
     else this.#deleted.noteCreated(op.key);
     this.#leased.attach(head, op.key);
     return prevKv === undefined ? { kind: 'put' } : { kind: 'put', prevKv };
@@ -278,21 +281,34 @@ export class Kv {
   #deleteRange(op: DeleteRange): DeleteRangeResult {
     const versions = op.prevKv ? this.#view.versions(op, this.#latest, this.#latest) : [];
     const prevKvs = Array.from(versions, (version) => this.#view.keyValue(version));
-    const found = this.#liveHeads(op);
-    for (const [key, row] of found) this.#delete(key, row);
-    return { kind: 'delete-range', deleted: found.length, prevKvs };
+    const changesBefore = this.#changes;
+    for (const [key, row] of this.#liveHeads(op)) this.#delete(key, row);
+    return { kind: 'delete-range', deleted: this.#changes - changesBefore, prevKvs };
   }
 
-  #liveHeads(range: KeyRange): readonly (readonly [key: Uint8Array, head: Uint8Array])[] {
-    if (range.end?.length) return [...this.#deleted.range(boundsOf(range), this.#latest)];
-    const row = this.#keys.get(range.key);
-    return row !== undefined && isLive(row) ? [[range.key, row]] : [];
+  /**
+   * The caller may delete each key that it gets. The keys are read in batches, because no range of a table may be open
+   * during a write, and a list of all keys would keep the garbage collector busy.
+   */
+  *#liveHeads(range: KeyRange): Generator<KeyEntry> {
+    if (!range.end?.length) {
+      const row = this.#keys.get(range.key);
+      if (row !== undefined && isLive(row)) yield [range.key, row];
+      return;
+    }
+    for (let rest = boundsOf(range); ; ) {
+      const batch = take(this.#deleted.range(rest, this.#latest), deletionBatchKeys);
+      yield* batch;
+      const last = batch[deletionBatchKeys - 1];
+      if (last === undefined) return;
+      rest = { ...rest, from: nextKeyAfter(last[0]) };
+    }
   }
 
   #delete(key: Uint8Array, row: Uint8Array | undefined): void {
     assert(row !== undefined);
     const old = decodeKeyHead(row);
-    this.#leased.detach(old);
+    this.#leased.detach(old, key);
     this.#metrics.deletes += 1;
     const mod = this.#nextChangeId();
     const { depth, root } = this.#link(old, mod);
@@ -320,4 +336,10 @@ export class Kv {
     const chained = this.#chained(old);
     return chained === undefined ? { depth: 0, root: changeId } : { depth: chained.depth + 1, root: chained.root };
   }
+}
+
+function take<Item>(items: Iterable<Item>, count: number): Item[] {
+  const taken: Item[] = [];
+  for (const item of items) if (taken.push(item) === count) break;
+  return taken;
 }

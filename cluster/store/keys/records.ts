@@ -57,6 +57,16 @@ const empty = new Uint8Array(0);
 const leaseBytes = 8;
 export const changeIdBytes = 12;
 
+/** The fields of a row are written here first, so that the row can be allocated with its exact size. */
+const scratch = Buffer.alloc(1 + 8 * maxVarintBytes + leaseBytes);
+
+/** A new row that starts with the fields in `scratch`. */
+function rowWithFields(fieldBytes: number, moreBytes = 0): Buffer {
+  const row = Buffer.allocUnsafe(fieldBytes + moreBytes);
+  for (let at = 0; at < fieldBytes; at++) row[at] = scratch[at] as number;
+  return row;
+}
+
 export function changeIdKey({ main, sub }: ChangeId): Buffer {
   const key = Buffer.allocUnsafe(changeIdBytes);
   writeChangeId(key, { main, sub }, 0);
@@ -70,13 +80,11 @@ export function readChangeId(bytes: Uint8Array, at = 0): ChangeId {
 
 // head: flags, mod, [revisions since create, version, depth, root as revisions before mod and number], [lease]
 
-const maxHeadBytes = 1 + 7 * maxVarintBytes + leaseBytes;
-
 export function encodeKeyHead(head: KeyHead): Buffer {
   const { mod, create, version, depth, root, lease } = head;
   const leased = lease !== noLease;
   const first = head.live && version === 1 && depth === 0 && create === mod.main && sameChangeId(root, mod);
-  const bytes = Buffer.allocUnsafe(maxHeadBytes);
+  const bytes = scratch;
   bytes[0] = flag.always | (head.live ? 0 : flag.dead) | (leased ? flag.lease : 0) | (first ? flag.first : 0);
   let at = putChangeId(bytes, mod, 1);
   if (!first) {
@@ -87,7 +95,7 @@ export function encodeKeyHead(head: KeyHead): Buffer {
     at = writeVarint(bytes, root.sub, at);
   }
   if (leased) at = bytes.writeBigUInt64BE(BigInt.asUintN(64, lease), at);
-  return bytes.subarray(0, at);
+  return rowWithFields(at);
 }
 
 export const isLive = (head: Uint8Array): boolean => ((head[0] ?? 0) & flag.dead) === 0;
@@ -123,13 +131,11 @@ const leaseOf = (row: Uint8Array, at: number): LeaseId =>
 
 // record: flags, create, version, length of the key, [before, depth, root], [lease], key, value
 
-const maxFieldsBytes = 1 + 8 * maxVarintBytes + leaseBytes;
-
 export function encodeRecord(record: RevisionRecord): Buffer {
   const { key, value, before, root, lease } = record;
   const linked = before !== undefined && root !== undefined;
   const leased = lease !== noLease;
-  const bytes = Buffer.allocUnsafe(maxFieldsBytes + key.length + value.length);
+  const bytes = scratch;
   bytes[0] = flag.always | (record.tombstone ? flag.dead : 0) | (leased ? flag.lease : 0) | (linked ? flag.before : 0);
   let at = writeVarint(bytes, record.create, 1);
   at = writeVarint(bytes, record.version, at);
@@ -140,9 +146,10 @@ export function encodeRecord(record: RevisionRecord): Buffer {
     at = putChangeId(bytes, root, at);
   }
   if (leased) at = bytes.writeBigUInt64BE(BigInt.asUintN(64, lease), at);
-  bytes.set(key, at);
-  bytes.set(value, at + key.length);
-  return bytes.subarray(0, at + key.length + value.length);
+  const row = rowWithFields(at, key.length + value.length);
+  row.set(key, at);
+  row.set(value, at + key.length);
+  return row;
 }
 
 /** Key and value are views into `row`. */

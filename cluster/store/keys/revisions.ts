@@ -148,7 +148,7 @@ export class HistoryImporter {
       : { live: true, mod: changeId, create, version, lease, ...link };
     this.#history.append(changeId, { before: before?.mod, ...change, ...link });
     this.#keys.put(key, encodeKeyHead(head), row);
-    if (old?.live) this.#leased.detach(old);
+    if (old?.live) this.#leased.detach(old, key);
     this.#leased.attach(head, key);
   }
 }

@@ -71,8 +71,11 @@ export function openLmdb(
       eventTurnBatching: false,
       ...(options.noSync ? { noSync: true } : {}),
       ...(options.readOnly ? { readOnly: true } : {}),
-      // @ts-expect-error lmdb's types lack this option
+      // @ts-expect-error lmdb's types lack this option and the next
       permissionsMode: 0o600,
+      // LMDB's thread starts on a batch only once it is complete. Otherwise lmdb-js makes the event loop sleep whenever
+      // that thread is 300,000 writes behind, as after a large deletion.
+      batchStartThreshold: Number.POSITIVE_INFINITY,
       ...binary,
     });
     if (!options.readOnly) beginFreeList(root);

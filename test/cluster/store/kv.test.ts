@@ -114,6 +114,24 @@ test('deleting nothing creates no revision', async (t) => {
   t.is(store.kv.revision, revision(2));
 });
 
+for (const count of [1000, 2500])
+  test(`a range of ${count} keys is deleted in order at one revision, whether or not they are committed`, async (t) => {
+    const store = await freshStore(t);
+    const { backend, kv } = store;
+    const keys = Array.from({ length: count }, (_, n) => `b${10_000 + n}`);
+    const putsOf = (rest: number) => keys.filter((_, n) => n % 2 === rest).map((key) => put(key, ''));
+    apply(store, put('a', '1'), put('c', '2'), put('b10999x', ''), del('b10999x'), txn([], putsOf(0)));
+    await backend.commit();
+    apply(store, txn([], putsOf(1)));
+    const result = backend.transact(index(backend.appliedIndex + 1), () =>
+      kv.apply(txn([], [del('b10000'), del('b', 'c'), del('b', 'c')])),
+    );
+    t.like(result.results, [{ deleted: 1 }, { deleted: count - 1 }, { deleted: 0 }]);
+    const deleted = Array.from(kv.changes(kv.revision), ({ change }) => Buffer.from(change.key).toString());
+    t.deepEqual(deleted, keys);
+    t.is(list(store, 'a', fromKey), 'a=1 c=2');
+  });
+
 test('a txn writes at one revision, and its reads see its earlier writes', async (t) => {
   const { backend, kv } = await freshStore(t);
   const result = backend.transact(index(1), () =>
