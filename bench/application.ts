@@ -33,7 +33,9 @@ export async function withCluster<Result>(
   }
 }
 
-const columns: Readonly<Record<string, (report: ApplicationReport) => number>> = {
+type Columns = Readonly<Record<string, (report: ApplicationReport) => number>>;
+
+const outageColumns: Columns = {
   writes: ({ writes }) => writes,
   failed: ({ failures }) => totalOf(failures),
   'runs with a step back': ({ backwards }) => Math.min(backwards, 1),
@@ -44,7 +46,12 @@ const columns: Readonly<Record<string, (report: ApplicationReport) => number>> =
   'lock held twice': ({ lockOverlaps }) => lockOverlaps,
 };
 
-const totalsOf = (reports: readonly ApplicationReport[]): string[] =>
+const restartColumns: Columns = {
+  ...outageColumns,
+  'failed renewals': ({ failedRenewals }) => totalOf(failedRenewals),
+};
+
+const totalsOf = (reports: readonly ApplicationReport[], columns: Columns): string[] =>
   Object.values(columns).map((figure) => String(reports.reduce((sum, report) => sum + figure(report), 0)));
 
 type Fault = (cluster: LocalCluster, store: Store, run: number) => Promise<ApplicationReport>;
@@ -53,6 +60,7 @@ async function measureFaults(
   stores: readonly Store[],
   faults: readonly (readonly [name: string, fault: Fault])[],
   runs: number,
+  columns: Columns,
 ): Promise<Section> {
   const data: Record<string, ApplicationReport[]> = {};
   for (const [name, fault] of faults) {
@@ -61,7 +69,7 @@ async function measureFaults(
       data[row] = await withCluster(store, (cluster) => repeat(row, runs, (run) => fault(cluster, store, run)));
     }
   }
-  const rows = Object.entries(data).map(([row, reports]) => [row, ...totalsOf(reports)]);
+  const rows = Object.entries(data).map(([row, reports]) => [row, ...totalsOf(reports, columns)]);
   return { table: table(['', ...Object.keys(columns)], rows), data };
 }
 
@@ -80,7 +88,7 @@ async function repeat(
 
 export function measureRestarts(stores: readonly Store[], rounds: number): Promise<Section> {
   const restarts: Fault = (cluster, { program }) => rollingRestarts(cluster, Array<string>(rounds).fill(program));
-  return measureFaults(stores, [[`${rounds} rolling restarts`, restarts]], 1);
+  return measureFaults(stores, [[`${rounds} rolling restarts`, restarts]], 1, restartColumns);
 }
 
 export function measureOutages(
@@ -93,7 +101,7 @@ export function measureOutages(
     `leader ${outage}`,
     (cluster, _, run) => leaderOutage(cluster, outage, run),
   ]);
-  return measureFaults(stores, faults, runs);
+  return measureFaults(stores, faults, runs, outageColumns);
 }
 
 /** About five counts and one use of the lock per second. */

@@ -62,8 +62,8 @@ const { values: options } = parseArgs({
     /** For the section `history`. */
     users: { type: 'string', default: '1000' },
     /**
-     * For the sections `baseline`, `onboarding`, `restarts`, `stopping`, `outages` and `memory`: the
-     * dist/bundle/main.js of another build to compare with.
+     * For the sections `baseline`, `restarts`, `stopping`, `outages` and `memory`: the dist/bundle/main.js of another
+     * build to compare with.
      */
     baseline: { type: 'string' },
     /** Sections that start a cluster of each engine start only this one. */
@@ -73,6 +73,9 @@ const { values: options } = parseArgs({
     help: { type: 'boolean', default: false },
   },
 });
+
+if (options.write && options.baseline !== undefined)
+  throw new Error('the published tables compare only with etcd: use --write without --baseline');
 
 const rounds = Number(options.rounds);
 const seconds = Number(options.seconds);
@@ -193,10 +196,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     'One run',
     async () => measureKubernetes(await beginFresh(), Number(options.megabytes), Number(options.minutes ?? 20)),
   ],
-  onboarding: [
-    `Medians of ${rounds} rounds`,
-    async () => measureOnboarding(await beginFresh(), rounds, options.baseline),
-  ],
+  onboarding: [`Medians of ${rounds} rounds`, async () => measureOnboarding(await beginFresh(), rounds)],
   status: [`Medians of ${rounds} runs`, async () => measureStatus(await beginFresh(), rounds)],
   inviting: ['One run', async () => measureInviting(await beginFresh())],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
