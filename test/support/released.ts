@@ -13,6 +13,7 @@ const commits = {
   '0.5.0': '8639ede0',
   '0.6.0': '6e342ad2',
   '0.7.0': '5815d20c',
+  '0.8.0': '6ab4c0dd',
 } as const;
 
 export type Release = keyof typeof commits;
