@@ -48,8 +48,9 @@ export const isHandshakeFailure = (failure: ConnectionFailure | undefined): bool
  * Whether a server took part in a failed request: it returned an error, or one side rejected the other's certificate or
  * protocol. Such a server must not be called unreachable, down or not running. Of several endpoints, any counts.
  */
-export const hasServerResponded = (error: unknown): boolean =>
-  error instanceof ClusterError && detailsByEndpoint(error).some(({ responded }) => responded === true);
+export function hasServerResponded(error: unknown): boolean {
+  return error instanceof ClusterError && detailsByEndpoint(error).some(({ responded }) => responded === true);
+}
 
 interface Reason {
   readonly failure: ConnectionFailure;
