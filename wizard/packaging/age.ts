@@ -62,7 +62,7 @@ export async function* decryptStream(
   } catch (cause) {
     if (cause instanceof Error && cause.message.includes('no identity matched'))
       throw new WizardError('files-refused', `${where} was not encrypted for the key in ${path}`, {
-        hint: 'use the key of an administrator who was in the plan when it was saved',
+        hint: 'use a key that was in admins, and applied, when it was saved',
       });
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new WizardError(

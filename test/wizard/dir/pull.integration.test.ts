@@ -89,7 +89,7 @@ test('a new key in admins waits for apply, and a deleted one does not', async (t
     t.notDeepEqual(readFileSync(copy), before, stderr);
     t.deepEqual([await opens(identity), await opens(colleague), hostsEncryptTo(second)], [true, false, false], line);
   }
-  await run('apply --yes');
+  t.regex((await run('apply --yes')).stderr, /the copy of DIR is now encrypted to new, ops/);
   t.deepEqual([await opens(identity), await opens(colleague), hostsEncryptTo(second)], [true, true, true]);
 
   edit(`, { name: ops, key: ${first} }`, '');

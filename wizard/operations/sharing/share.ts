@@ -105,7 +105,8 @@ export async function checkForNewerCopy(session: Session, plan: Plan): Promise<F
 /** Stores a new copy if DIR has changed. Otherwise it stores the last copy on the hosts that lack it. */
 async function storeCopy(session: Session, plan: Plan): Promise<void> {
   const { dir, now, report } = session;
-  const recipients = (await appliedAdmins(plan, dir)).map(({ key }) => key);
+  const admins = await appliedAdmins(plan, dir);
+  const recipients = admins.map(({ key }) => key);
   if (recipients.length === 0)
     return report.say(
       `warning: the copy of DIR was not stored, because the keys in admins wait for ${command('apply')}`,
@@ -130,6 +131,7 @@ async function storeCopy(session: Session, plan: Plan): Promise<void> {
   const path = localCopyPath(backupFolder(plan, dir), plan.cluster.name);
   if (lacking.length === 0 && (await readDirCopyHeader(path))?.id === id) return;
 
+  const { recipients: earlier = recipients } = (await lastDirCopySection.read(dir)) ?? {};
   // Write the record first, so that the copy contains it and no host is ever ahead of DIR.
   await lastDirCopySection.write(dir, { sequence, digest, ancestors, recipients });
   const ciphertext = await buffer(encryptStream(streamCompressedTar(await sharedEntries(dir)), recipients));
@@ -147,6 +149,8 @@ async function storeCopy(session: Session, plan: Plan): Promise<void> {
     report.say('warning: the copy of DIR was not stored on any host; the next command that reaches a host uploads it');
   if (backupSettings(plan).folder === undefined) await ensureFolder(dirname(path));
   await replaceFile(path, copy, privateMode);
+  if (earlier.toSorted().join() !== recipients.toSorted().join())
+    report.say(`the copy of DIR is now encrypted to ${admins.map(({ name }) => name).join(', ')}`);
   const [first] = failures;
   if (first !== undefined && failures.length === headers.size) throw first;
   for (const { message } of failures) report.say(`warning: the copy of DIR was not stored: ${message}`);
