@@ -62,12 +62,13 @@ export function validateAuthorityChain({ certificates, key, now }: ForeignAuthor
     reasons.push(`${nameOf(last)} has no complete chain to a root; its issuer is ${last.issuer}`);
   }
   if (issuers !== undefined && reasons.length === 0) return { certificate, issuers };
-  const askAgain = 'ask for a valid certificate with CA:TRUE and keyCertSign; it needs no other extensions';
+  const askAgain = 'ask for a valid certificate with CA:TRUE, keyCertSign and cRLSign; it needs no other extensions';
   const hints = [
     !certificate.isAuthority && askAgain,
     !keyMatchesCertificate(key, certificate) &&
       'use the certificate that was issued for this key or its signing request',
     issuers === undefined && '--root needs the certificates of that issuer and of all CAs above it, in one file',
+    chain.some(exceedsPathLength) && 'ask for a certificate from a CA whose path length allows a CA below it',
     ...chain.flatMap((each) => goSupportFindings(each, '')).map(({ hint }) => hint),
   ];
   const hint = hints.filter(Boolean).join('; ') || askAgain;
@@ -80,6 +81,9 @@ function endOfChain(certificate: Certificate, others: readonly Certificate[]): C
   const remaining = others.filter((each) => each !== issuer);
   return issuer === undefined ? certificate : endOfChain(issuer, remaining);
 }
+
+const exceedsPathLength = (certificate: Certificate, below: number): boolean =>
+  below > (pathLengthOf(certificate) ?? Number.POSITIVE_INFINITY);
 
 const nameOf = ({ commonName, serial }: Certificate): string => (commonName === '' ? `serial ${serial}` : commonName);
 
@@ -95,10 +99,8 @@ function reasonsAgainst(certificate: Certificate, below: number, above: readonly
   if (!certificate.isAuthority) reasons.push('it is not a CA (basicConstraints CA:TRUE)');
   if (now >= certificate.notAfter) reasons.push(`it expired at ${certificate.notAfter.toISOString()}`);
   if (now < certificate.notBefore) reasons.push(`it is not valid before ${certificate.notBefore.toISOString()}`);
-  const allowed = pathLengthOf(certificate);
-  if (allowed !== undefined && allowed < below) {
-    reasons.push(`it allows ${allowed} CAs below it, but there would be ${below}`);
-  }
+  if (exceedsPathLength(certificate, below))
+    reasons.push(`it allows ${pathLengthOf(certificate)} CAs below it, but there would be ${below}`);
   try {
     if (restrictsSubjects(certificate))
       reasons.push(

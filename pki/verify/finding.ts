@@ -49,7 +49,7 @@ export const findingImpacts = {
   'no-tls': 'anyone on the network path can read and change all traffic',
   'old-protocol': 'versions before TLS 1.2 are broken (RFC 8996), and TLS 1.2 does not encrypt certificates',
   'nameless-let-in': 'anyone who can reach it can connect: only passwords protect the data, if auth is enabled',
-  refused: 'no member or client of this CA can connect',
+  refused: 'no client can connect with this certificate',
   'served-differs': 'a renewed certificate is not in use yet, or another server answers',
   'clock-differs': 'certificates seem expired or not yet valid to one of the two machines',
   valid: '',

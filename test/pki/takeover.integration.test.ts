@@ -160,6 +160,7 @@ openssl.test(
       const error = await t.throwsAsync<PkiError>(attempt, { code: 'authority-refused' });
       t.is(reasonsOf(error).length, reasons.length, error?.message);
       for (const reason of reasons) t.regex(error?.message ?? '', reason);
+      if (certificates === whole) t.regex(error?.hint ?? '', /from a CA whose path length allows/);
     }
   },
 );

@@ -273,7 +273,7 @@ const advice: Readonly<Partial<Record<DoctorCode, Hint>>> = {
   'apply-lags': 'check the load of its disk and CPU',
   'slow-answers': 'check the load of its host, and the network to it',
   'version-strange': 'check which server responds: curl https://HOST:PORT/version',
-  'versions-differ': 'upgrade all members to the latest of these',
+  'versions-differ': 'finish the upgrade or downgrade, so that all members run one version',
   'no-quorum': 'start the others',
   'even-voters': 'add or remove one',
   'plain-url': 'use https:// in --advertise-client-urls and --initial-advertise-peer-urls',

@@ -55,6 +55,10 @@ const hostProblems: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [/read-only file system|file system is read-only|EROFS/i, 'check its file system, and mount it read-write'],
   [/address already in use|:\d+ is in use by/i, 'stop the program that uses that port (ss -ltnp shows it)'],
   [/cannot allocate memory|out of memory|ENOMEM/i, 'give the member more memory'],
+  [
+    /lower than determined cluster version/,
+    'install the newer etcd again, and start the members; Quorate can then downgrade them while they run',
+  ],
 ];
 
 /** Returns the remedy for a problem of the member's machine, such as a full disk. Undefined for any other cause. */

@@ -52,6 +52,11 @@ test('status has one line for many users whose certificates are fine, and a row 
   t.regex(stdout.read(), /^CERTIFICATE.*\nuser u0 .*revoked\n29 certificates of users are fine, .* 101 days.*\n$/);
 });
 
+test('an etcd that is older than its data has a remedy that keeps the data', (t) => {
+  const text = 'invalid downgrade; server version is lower than determined cluster version';
+  t.regex(hostRemedy({ text }) ?? '', /install the newer etcd again/);
+});
+
 test("a client's denied request in a log is not taken for a file permission", (t) => {
   for (const text of ['auth: permission denied', 'etcdserver: permission denied'])
     t.is(hostRemedy({ text }), undefined);

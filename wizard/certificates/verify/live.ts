@@ -224,7 +224,7 @@ function authenticationFindings(
         path,
         'refused',
         message,
-        `check that certificate with ${command('cert verify')}; the reason is in the server's log`,
+        `check that certificate with ${command('cert verify FILE')}; the reason is in the server's log`,
       ),
     );
   }
