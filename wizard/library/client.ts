@@ -117,6 +117,9 @@ function checkCalls(client: cluster.EtcdClient): cluster.EtcdClient {
     memberPromote: [optional, optional, call],
     defragment: [optional, call],
     disarm: [objectWith({ member: required, kind: required }), call],
+    alarms: [call],
+    enableDowngrade: [optional, call],
+    cancelDowngrade: [call],
     hashKeys: [optional, optional, call],
     health: [optional, call],
   });
