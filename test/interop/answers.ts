@@ -17,7 +17,7 @@ const rules: readonly Rule[] = [
   [/^\{"level":"warn",.*"error":"(.*)"\}$/gm, 'warning: $1'],
   // etcdctl 3.4 tries a failed sign-in three times
   [/^(warning: .*authentication failed.*\n)\1+/gm, '$1'],
-  // etcd sometimes rejects a token that it has just issued, and the client then repeats the request
+  // etcd sometimes rejects the token of a request that disables auth, and the client then repeats it
   [/^warning: .*invalid auth token\n/gm, ''],
   // How a rejected client notices that the member has closed the connection is a race, and only etcd sends a TLS alert.
   [/(latest balancer error:) (?!.*x509).*/g, '$1 #'],
@@ -56,7 +56,7 @@ function withNames(cluster: LocalCluster, text: string): string {
 export function comparable(cluster: LocalCluster, { code, stdout, stderr }: Ended): readonly string[] {
   const plain = (text: string): string =>
     rules.reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), withNames(cluster, text));
-  const lines = (text: string): string[] => (text === '' ? [] : plain(text).replace(/\n$/, '').split('\n'));
-  const said = lines(stderr).map((line) => `stderr: ${line}`);
-  return [...lines(stdout), ...said, ...(code === 0 ? [] : [`exit ${code}`])];
+  const lines = (text: string): string[] => (text === '' ? [] : text.replace(/\n$/, '').split('\n'));
+  const said = lines(plain(stderr)).map((line) => `stderr: ${line}`);
+  return [...lines(plain(stdout)), ...said, ...(code === 0 ? [] : [`exit ${code}`])];
 }
