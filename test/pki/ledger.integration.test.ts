@@ -12,7 +12,6 @@ import {
 } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { Ledger, type LedgerEntry, openAuthority, type PkiError } from '#pki';
@@ -47,12 +46,15 @@ test('a certificate is in the ledger before it is written, with its user and tim
 /** Every serial that a killed process had handed out. */
 async function issueUntilKilled(pki: string, ms: number): Promise<string[]> {
   const child = spawn(process.execPath, [script, pki], { stdio: ['ignore', 'pipe', 'inherit'] });
-  const said = text(child.stdout);
-  await once(child.stdout, 'data');
+  let said = '';
+  child.stdout.setEncoding('utf8').on('data', (chunk) => {
+    said += chunk;
+  });
+  const serials = (): string[] => said.match(/^[0-9a-f]{32}(?=\n)/gm) ?? [];
+  while (serials().length < 2) await once(child.stdout, 'data');
   setTimeout(() => child.kill('SIGKILL'), ms);
   await once(child, 'close');
-  const lines = (await said).split('\n').slice(0, -1);
-  return lines.filter((line) => /^[0-9a-f]{32}$/.test(line));
+  return serials();
 }
 
 test('if processes that issue certificates concurrently are killed, no serial is used twice, and no returned certificate is missing', async (t) => {
