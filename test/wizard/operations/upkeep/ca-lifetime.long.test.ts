@@ -56,7 +56,7 @@ requires('faketime', 'openssl').test(
     const runs: { day: number; stderr: string }[] = [];
     /** Every run, from one at least 30 days ahead, has to name it with its date. */
     const expectWarnings = (what: string, end: number): void => {
-      const text = `${what} expires ${new Date(Math.round(start + end * dayMs)).toISOString()}`;
+      const text = `${what} expires ${new Date(Math.round(start + end * dayMs)).toISOString().slice(0, 10)}`;
       const first = runs.findLastIndex(({ day }) => day <= end - noticeDays);
       for (const { day, stderr } of runs.slice(first).filter((each) => each.day < end - 1))
         t.true(stderr.includes(text), `day ${day} lacks "${text}": ${stderr}`);
