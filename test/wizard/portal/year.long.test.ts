@@ -51,6 +51,7 @@ requires('faketime', 'curl', 'openssl', 'etcdctl').test(
     await admin('up --detach');
     await admin('portal --prepare');
     cluster.writePlan((text) => text.replace('port: 8443', `port: ${port}`));
+    await admin('apply');
     const { link, code } = JSON.parse((await admin('invite ann --role writer --json')).stdout);
     const log = startProgram(t, [process.execPath, main, 'portal', '--dir', cluster.dir], then);
     await eventually('the portal runs', () => log().includes(' is open') || undefined);
