@@ -5,7 +5,7 @@ import { isRefuted, membersOf, reportVerifications, type Verification } from '..
 import type { Outcome } from './layout.js';
 import type { Terminal } from './terminal.js';
 
-export interface Result extends Outcome {
+export interface Summary extends Outcome {
   readonly verifications?: readonly Verification[];
 }
 
@@ -21,7 +21,7 @@ function describeVerification(verifications: readonly Verification[]): string {
 }
 
 /** Prints a command's result. Returns its exit code, which indicates failure only if a verification was refuted. */
-export function printResult(terminal: Terminal, { verifications = [], ...outcome }: Result): ExitCode {
+export function printSummary(terminal: Terminal, { verifications = [], ...outcome }: Summary): ExitCode {
   terminal.holdMessages();
   const code = reportVerifications(terminal, verifications, terminal.detail);
   terminal.conclude({

@@ -5,7 +5,7 @@ import { quoteShellIfNeeded } from '#templates';
 import type { Context } from '../cli/command.js';
 import { suggestUpkeep } from '../cli/commands/next-lines.js';
 import { confirm } from '../cli/prompts/ask.js';
-import { printResult } from '../cli/result.js';
+import { printSummary } from '../cli/result.js';
 import { withRootClient } from '../client/client.js';
 import { asCancelled, type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import type { Finding } from '../errors/finding.js';
@@ -44,7 +44,7 @@ export async function startOnThisMachine(
   const workspace = openWorkspace(context, plan);
   const { started, summary, isHealthy } = await startLocalCluster(workspace);
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
-  printResult(context.terminal, { headline: summary, isDone: isHealthy, table: userTable(context, plan) });
+  printSummary(context.terminal, { headline: summary, isDone: isHealthy, table: userTable(context, plan) });
   await printConnection(context, plan, firstAdded);
   suggestInvitation(context);
   await suggestUpkeep(context, plan, started);

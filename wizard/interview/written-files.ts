@@ -7,7 +7,7 @@ import type { Context } from '../cli/command.js';
 import { suggestInstallation, warnOfOutdatedInstallers } from '../cli/commands/installation-steps.js';
 import { parseInstallerOptions } from '../cli/installer-options.js';
 import type { Fact } from '../cli/layout.js';
-import { printResult } from '../cli/result.js';
+import { printSummary } from '../cli/result.js';
 import { installGuideFile, membersFolder } from '../dir/layout.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
@@ -99,7 +99,7 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
   else if (hasThreeSteps) notes.push(`to schedule backups once the cluster runs: ${command('upkeep --install')}`);
   else terminal.next('schedule backups', command('upkeep --install'));
   const guide = join(dir, installGuideFile);
-  printResult(terminal, {
+  printSummary(terminal, {
     headline: headlineOf(context, plan, written),
     facts: [
       ...mainFilesOf(context, plan),
@@ -118,7 +118,7 @@ export async function concludeWrittenFiles(context: Context, plan: Plan, written
   if (written.isNew) terminal.sayNow(describeFolder(context, true));
   pointToApplicationKits(context, plan);
   if (isFilesOnly(plan)) return concludeFilesOnly(context, plan, written);
-  printResult(terminal, {
+  printSummary(terminal, {
     headline: headlineOf(context, plan, written),
     facts: mainFilesOf(context, plan),
     table: userTable(context, plan),

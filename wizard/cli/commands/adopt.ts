@@ -114,7 +114,7 @@ async function adoptStore(
     ...(await openPeerPortFindings(running.members, signal)),
   ]);
   const unsafe = withAuthHint(findings, plan, clients);
-  printResult(context, given, { path, leftOut, unsafe });
+  printAdoption(context, given, { path, leftOut, unsafe });
   sayWritten(context, plan, leftOut);
 
   await withLock(dir, context, () => importAndApply(context, given, plan, ca));
@@ -167,7 +167,7 @@ interface AdoptionResult {
   readonly unsafe: readonly DoctorFinding[];
 }
 
-function printResult(
+function printAdoption(
   { terminal }: Context,
   { json }: Options<'adopt'>,
   { path, leftOut, unsafe }: AdoptionResult,

@@ -26,7 +26,7 @@ import { parseReleaseOptions } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { chooseOne, confirmChange } from '../prompts/ask.js';
 import { reportError } from '../report.js';
-import { printResult, type Result } from '../result.js';
+import { printSummary, type Summary } from '../result.js';
 import type { Terminal } from '../terminal.js';
 import { type ApplyTarget, editWords, readApplyTarget } from './apply-edits.js';
 import { describeMatch, printChanges, printChangeWarnings } from './changes.js';
@@ -90,7 +90,7 @@ async function applyEverything(
   }
   // An alarm stays raised after the quota was increased.
   warnOfAlarms(workspace, alarmKinds(planned.live?.serving ?? []));
-  return printResult(terminal, { ...describeMatch(workspace.plan, verifications), verifications });
+  return printSummary(terminal, { ...describeMatch(workspace.plan, verifications), verifications });
 }
 
 /**
@@ -100,11 +100,11 @@ async function applyEverything(
 async function printPending(
   terminal: Terminal,
   { plan }: Workspace,
-  result: Result,
+  result: Summary,
   report: () => Promise<void>,
 ): Promise<void> {
   if (isFilesOnly(plan)) await report();
-  printResult(terminal, result);
+  printSummary(terminal, result);
   if (!isFilesOnly(plan)) await report();
 }
 

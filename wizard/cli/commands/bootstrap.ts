@@ -6,7 +6,7 @@ import { verificationsJson } from '../../probes/verification.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
-import { printResult } from '../result.js';
+import { printSummary } from '../result.js';
 import { reviewLockout } from './access/lockout.js';
 import { readPlan } from './plan-file.js';
 
@@ -26,7 +26,7 @@ export async function bootstrapCommand(context: Context, given: Options<'bootstr
   context.terminal.holdMessages();
   const result = await bootstrapAuth(openWorkspace(context, plan), authOptions(context, plan, given));
   if (given.json === true) context.terminal.json({ ...result, verifications: verificationsJson(result.verifications) });
-  return printResult(context.terminal, {
+  return printSummary(context.terminal, {
     headline: 'users, roles and auth are up to date',
     verifications: result.verifications,
   });

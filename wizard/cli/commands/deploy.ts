@@ -22,7 +22,7 @@ import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catal
 import type { Context } from '../command.js';
 import { parseInstallerOptions } from '../installer-options.js';
 import { confirmChange } from '../prompts/ask.js';
-import { printResult } from '../result.js';
+import { printSummary } from '../result.js';
 import { adviseInstead } from '../suggestions/explain.js';
 import { formatApplySteps } from './apply.js';
 import { authOptions } from './bootstrap.js';
@@ -53,7 +53,7 @@ async function deployRecoverCommand(context: Context, given: Options<'deploy'>, 
     terminal.say(`first replace these revoked certificates: ${command('cert renew', ...renewed)}`);
   for (const name of users.filter((each) => each !== rootUserAndRole))
     terminal.say(`the certificate of ${name} is revoked; if the user was removed: ${command('user remove', name)}`);
-  printResult(terminal, { headline: `imported ${pluralize(imported.length, 'revocation')}; no member was changed` });
+  printSummary(terminal, { headline: `imported ${pluralize(imported.length, 'revocation')}; no member was changed` });
   terminal.next(`update the plan where ${command('member list')} and ${command('access plan')} show differences`);
   terminal.next('then', command(list === undefined ? 'deploy' : 'deploy --script FOLDER'));
 }
@@ -116,7 +116,7 @@ async function deployOverSsh({ terminal }: Context, workspace: Workspace, option
   const headline = options.onlyCertificates
     ? `the certificates and the revocation list are up to date on the hosts of ${names}`
     : `${workspace.plan.cluster.name} is healthy: ${names}`;
-  printResult(terminal, { headline });
+  printSummary(terminal, { headline });
 }
 
 function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
@@ -170,7 +170,7 @@ async function remove(
     notes.push(
       `the hosts' backups of the whole store are still in ${hostUpkeepSettings(plan).backups.folder}, and are not encrypted`,
     );
-  printResult(terminal, { headline: `removed ${names} from ${pluralize(members.length, 'host')}`, notes });
+  printSummary(terminal, { headline: `removed ${names} from ${pluralize(members.length, 'host')}`, notes });
 }
 
 const maxFilesShown = 20;
@@ -205,7 +205,7 @@ async function writeScripts(
   const what = `the installers of ${members.map(({ name }) => name).join(', ')} to ${terminal.path(folder)}`;
   if (given.dryRun === true) return terminal.say(`would write ${what}`);
   for (const path of await writeInstallers(workspace, members, folder, release)) terminal.resultForScripts(path);
-  printResult(terminal, {
+  printSummary(terminal, {
     headline: `wrote ${what}`,
     notes: ['with --dry-run, an installer only prints what it would change'],
   });

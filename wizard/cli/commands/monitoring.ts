@@ -3,7 +3,7 @@ import { monitoringFiles, quoteShellIfNeeded } from '#templates';
 import { writeMonitoringFiles } from '../../operations/health/monitoring.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
-import { printResult } from '../result.js';
+import { printSummary } from '../result.js';
 import { readPlan } from './plan-file.js';
 
 export async function monitoringCommand(context: Context, given: Options<'monitoring'>): Promise<void> {
@@ -12,7 +12,7 @@ export async function monitoringCommand(context: Context, given: Options<'monito
   const { files, notAfter } = await writeMonitoringFiles(await readPlan(context), { ...context, folder });
   if (given.json === true) return terminal.json({ files, notAfter });
   for (const path of files) terminal.resultForScripts(path);
-  printResult(terminal, {
+  printSummary(terminal, {
     headline: `wrote the files for Prometheus and Grafana to ${terminal.path(folder)}`,
     facts: [
       ['Files', files.map((path) => relative(folder, path)).join(', ')],

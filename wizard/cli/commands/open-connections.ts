@@ -21,7 +21,7 @@ import type { Verification } from '../../probes/verification.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Context, GlobalOptions } from '../command.js';
 import { confirm } from '../prompts/ask.js';
-import { printResult, type Result } from '../result.js';
+import { printSummary, type Summary } from '../result.js';
 
 export const unobservedConnectionsWarning = (): string =>
   `etcd keeps serving connections that are already open; to close them, restart any running members: ${command('restart')}`;
@@ -81,7 +81,7 @@ export async function concludeRevocation(
   given: GlobalOptions,
   plan: Plan,
   ended: EndedCredentials,
-  describe: (outcome: RevocationOutcome) => Promise<Result>,
+  describe: (outcome: RevocationOutcome) => Promise<Summary>,
 ): Promise<ExitCode> {
   const workspace = openWorkspace(context, plan);
   await reportCrlDistribution(workspace, ended);
@@ -95,7 +95,7 @@ export async function concludeRevocation(
   const isClosed = offers && (await offerToCloseConnections(context, asking, plan, ended.names));
   const left = ended.stillWorks.filter((each) => !(isClosed && isOpenConnection(each)));
   const result = await describe({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
-  const code = printResult(context.terminal, { ...result, verifications });
+  const code = printSummary(context.terminal, { ...result, verifications });
   if (uploadFailure !== undefined) throw uploadFailure;
   return code;
 }

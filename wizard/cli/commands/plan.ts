@@ -19,7 +19,7 @@ import type { Options } from '../catalogue/options.js';
 import { parseReleaseOptions } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import type { Style } from '../layout.js';
-import { printResult } from '../result.js';
+import { printSummary } from '../result.js';
 import type { Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
 import { formatApplySteps, stepJson } from './apply.js';
@@ -67,7 +67,7 @@ async function compareWithCluster(terminal: Terminal, workspace: Workspace, give
   if (unknown[0] !== undefined) throw unknown[0];
   if (changes.some(isAutomatic)) terminal.say(`${applyLine(terminal)} makes the changes`);
   if (changes.length > 0) return exitCodes.pending;
-  printResult(terminal, { ...describeMatch(plan, unverified), verifications: unverified });
+  printSummary(terminal, { ...describeMatch(plan, unverified), verifications: unverified });
   return exitCodes.done;
 }
 

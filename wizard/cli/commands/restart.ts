@@ -10,7 +10,7 @@ import { formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
-import { printResult } from '../result.js';
+import { printSummary } from '../result.js';
 import { refuseOnHost } from './on-host.js';
 import { readWorkspace } from './plan-file.js';
 
@@ -25,7 +25,7 @@ export async function restartCommand(context: Context, given: Options<'restart'>
   const restarted = await restartInTurn(workspace, members, (change) => reviewMinorChange(context, change));
   if (given.json === true) terminal.json({ restarted, left: [] });
   const state = restarted.length === 1 ? 'it is healthy' : 'they are healthy';
-  return printResult(terminal, { headline: `restarted ${formatNames(restarted)}; ${state}` });
+  return printSummary(terminal, { headline: `restarted ${formatNames(restarted)}; ${state}` });
 }
 
 /** A script's restart continues with an upgrade. A downgrade needs `--yes`, because an older etcd in PATH may be an accident. */
@@ -51,7 +51,7 @@ async function printManualSteps(
   const left = ordered.map((member) => ({ member: member.name, ...runtime.texts.manualRestart(member) }));
   if (given.json === true) terminal.json({ restarted: [], left });
   const headline = `Quorate does not control the members of ${plan.cluster.name}, so nothing was restarted`;
-  printResult(terminal, { headline, isDone: false });
+  printSummary(terminal, { headline, isDone: false });
   terminal.checklist(
     'Restart them in this order',
     left.flatMap(({ member, text, shell }) => [

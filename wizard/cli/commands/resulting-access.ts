@@ -12,7 +12,7 @@ import { quoteIfNeeded } from '../../util/format.js';
 import type { Context } from '../command.js';
 import type { Fact } from '../layout.js';
 import { confirm, confirmChange } from '../prompts/ask.js';
-import type { Result } from '../result.js';
+import type { Summary } from '../result.js';
 import { parseUntilOption } from './until.js';
 
 interface EndDateOptions {
@@ -48,7 +48,7 @@ export async function chooseEndDate(
 export const hasChanged = ({ steps, difference }: AccessResult): boolean => steps.length + difference.length > 0;
 
 /** The result of a command that has changed no user and no role in the store. */
-export function resultWithoutChange({ before, workspace, verifications }: GrantResult): Result {
+export function summaryWithoutChange({ before, workspace, verifications }: GrantResult): Summary {
   const isEdited = !isDeepStrictEqual(before.plan.access, workspace.plan.access);
   return {
     headline: isEdited ? "the plan is updated; no user's access has changed" : 'nothing changed',

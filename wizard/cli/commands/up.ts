@@ -20,7 +20,7 @@ import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { reportError } from '../report.js';
-import { printResult } from '../result.js';
+import { printSummary } from '../result.js';
 import { adviseInstead } from '../suggestions/explain.js';
 import { readCluster } from '../suggestions/situation.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
@@ -84,7 +84,7 @@ async function bringUp(context: Context, given: Options<'up'>): Promise<ExitCode
   const { started, summary, isHealthy, unavailable } = await startLocalCluster(workspace, options);
   const code = names.some((name) => unavailable.includes(name)) ? exitCodes.failed : exitCodes.done;
   if (compare !== undefined && !signal.aborted) reportDifference(terminal, await compare());
-  printResult(terminal, { headline: summary, isDone: isHealthy });
+  printSummary(terminal, { headline: summary, isDone: isHealthy });
   if (names.length === 0) terminal.snippet(await exampleCommandLines(plan, context), 'Connect');
   if (detach === true) {
     if (names.length === 0) await suggestUpkeep(context, plan, started);
@@ -121,7 +121,7 @@ async function stopSome(context: Context, names: readonly string[], { json, forc
   const idle = members.flatMap(({ name }) => (stopped.includes(name) ? [] : name));
   const ofIdle = idle.length === 0 ? [] : [`${formatNames(idle)} ${idle.length === 1 ? 'was' : 'were'} not running`];
   const [headline = '', ...notes] = [...(stopped.length === 0 ? [] : [describeStopped(stopped)]), ...ofIdle];
-  printResult(terminal, { headline, notes });
+  printSummary(terminal, { headline, notes });
   if (stopped.length > 0) suggestStart(context, stopped, command('up --detach', ...stopped));
 }
 
@@ -137,7 +137,7 @@ async function stopAll(context: Context, { json }: Options<'down'>): Promise<voi
   else if ((await membersWithPidFiles(dir)).length === 0) await requirePlanFile(context);
   const stopped = (await pathExists(dir)) ? await stopCluster(context) : [];
   if (json === true) terminal.json({ stopped: [...orphans.flatMap(({ member }) => member ?? []), ...stopped] });
-  printResult(terminal, { headline: describeStopped(stopped) });
+  printSummary(terminal, { headline: describeStopped(stopped) });
   if (stopped.length > 0) return suggestStart(context, stopped, upCommandLine());
   if (['none', 'local'].includes((await readCluster(dir)).mode)) return;
   terminal.warn('the members of this cluster were not stopped: down only stops those with run: local');

@@ -28,7 +28,7 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
 import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.js';
 
@@ -57,7 +57,7 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   if (given.json === true) terminal.json({ certificate, commonName, notAfter, encrypted: passphrase !== undefined });
   const withoutPassphrase = isTokenUri(String(given.key)) ? 'its key stays on the token' : 'its key is not encrypted';
   const storage = passphrase === undefined ? withoutPassphrase : 'its key is encrypted with the passphrase';
-  printResult(terminal, {
+  printSummary(terminal, {
     headline: `imported ${commonName}, which expires ${notAfter.toISOString()}; ${storage}`,
     notes: [...notes.filter((note) => !keepsCrl || note !== emptyCrlNote), ...history],
   });
@@ -83,7 +83,7 @@ export async function caInstallCommand(context: Context, given: Options<'cert ca
   const setUp = (await pathExists(join(dir, planFile))) ? 'apply' : 'init';
   const next = isSuccessor ? 'cert rotate-ca' : setUp;
   const headline = `installed ${commonName}, which was signed by ${issuer} and expires ${notAfter.toISOString()}`;
-  printResult(terminal, { headline, notes });
+  printSummary(terminal, { headline, notes });
   terminal.next('to use it', command(next));
 }
 

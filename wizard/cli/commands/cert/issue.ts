@@ -28,7 +28,7 @@ import type { Context, Operands } from '../../command.js';
 import type { Fact } from '../../layout.js';
 import { Passphrases } from '../../passphrases.js';
 import { confirmChange } from '../../prompts/ask.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
 const normalized = (text: string): string | undefined => {
@@ -144,5 +144,5 @@ function printIssued(
   for (const path of paths) terminal.resultForScripts(path);
   const facts: Fact[] = [['Files', ...paths.map((path) => terminal.path(path))]];
   if (names.length > 0) facts.push(['Names', names.join(', ')]);
-  printResult(terminal, { headline, facts });
+  printSummary(terminal, { headline, facts });
 }

@@ -28,7 +28,7 @@ import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { Fact } from '../../layout.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 import { checkCertificates, inventoryEntryJson } from './check.js';
 
@@ -66,7 +66,7 @@ export async function renewAndReport(
   for (const line of formatWarnings(planned.remaining)) terminal.warn(line);
   if (!dryRun && planned.newKey) suggestRevocation(context, await findCertificatesOfOldKeys(workspace, planned));
   if (!dryRun) suggestInstallers(context, workspace, planned.files);
-  const code = printResult(terminal, {
+  const code = printSummary(terminal, {
     headline: summary(planned, workspace.plan, dryRun),
     isDone: !dryRun && expiryRows(renewal).length > 0,
     facts: expiryRows(renewal),

@@ -20,7 +20,7 @@ import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printResult, type Result } from '../../result.js';
+import { printSummary, type Summary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { concludeRevocation, unobservedConnectionsWarning } from '../open-connections.js';
 import { readPlanOrStandalone } from '../plan-file.js';
@@ -79,7 +79,7 @@ async function review(
   await requireConfirmation(context, given, `Revoke ${what}${replacing}? This can't be undone.`, 'nothing was revoked');
 }
 
-function headlineOf({ valid, leaked }: PlannedRevocation, { result, listed, delivered }: EndedCredentials): Result {
+function headlineOf({ valid, leaked }: PlannedRevocation, { result, listed, delivered }: EndedCredentials): Summary {
   const owners = formatNames([...new Set(valid.map(ledgerEntryName))]);
   if (result.length > 0)
     return { headline: `revoked ${pluralize(result.length, 'certificate')}${owners && ` of ${owners}`}` };
@@ -139,7 +139,7 @@ export async function certCrlCommand(context: Context, given: Options<'cert crl'
     const job = { ...context, plan, now: context.now(), days };
     terminal.holdMessages();
     await reportCrlDistribution(job, await updateCrl(job, async () => undefined, true));
-    printResult(terminal, { headline: 'signed a new revocation list' });
+    printSummary(terminal, { headline: 'signed a new revocation list' });
   }
   const shown = await withDirLedgers(context, async (ledgers) => ({
     list: ledgers[0].listState(),

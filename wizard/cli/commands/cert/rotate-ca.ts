@@ -22,7 +22,7 @@ import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { readPlan } from '../plan-file.js';
 import {
@@ -78,13 +78,13 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
   });
   if (given.json === true) terminal.json({ ...(await stateJson(dir)), over, ...(lockedOut && { lockedOut }) });
   if (!over) {
-    printResult(terminal, { headline: 'the rotation of the CA has begun, and is not finished yet', isDone: false });
+    printSummary(terminal, { headline: 'the rotation of the CA has begun, and is not finished yet', isDone: false });
     terminal.checklist('Before you finish the rotation', await clientRotationInstructions(plan, context));
     terminal.next('then reject certificates of the old CA', command('cert rotate-ca --finish'));
     return exitCodes.pending;
   }
-  if ((await readProgress()) === before) return printResult(terminal, { headline: 'nothing changed', isDone: false });
-  return printResult(terminal, { headline: 'replaced the CA', notes: hadNewKeys ? afterLeakLines() : [] });
+  if ((await readProgress()) === before) return printSummary(terminal, { headline: 'nothing changed', isDone: false });
+  return printSummary(terminal, { headline: 'replaced the CA', notes: hadNewKeys ? afterLeakLines() : [] });
 }
 
 async function confirmStart({ terminal }: Context, { yes }: Options<'cert rotate-ca'>): Promise<void> {
@@ -109,7 +109,7 @@ async function cancel(context: Context, given: Options<'cert rotate-ca'>, plan: 
   });
   if (given.json === true) terminal.json({ ...(await stateJson(dir)), over: true, cancelled });
   const headline = cancelled ? 'cancelled the rotation: kits from before it keep working' : words.none;
-  return printResult(terminal, { headline, isDone: cancelled });
+  return printSummary(terminal, { headline, isDone: cancelled });
 }
 
 const stateJson = async (dir: string) => ({

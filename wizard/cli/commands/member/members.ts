@@ -21,7 +21,7 @@ import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
 import { canDeployOverSsh } from '../../prompts/offers.js';
-import { printResult, type Result } from '../../result.js';
+import { printSummary, type Summary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
@@ -97,8 +97,8 @@ export async function warnOfTimerObstacles(context: Context, plan: Plan, names: 
   }
 }
 
-function conclude({ terminal }: Context, result: Result): ExitCode {
-  printResult(terminal, result);
+function conclude({ terminal }: Context, result: Summary): ExitCode {
+  printSummary(terminal, result);
   return result.isDone === false ? exitCodes.pending : exitCodes.done;
 }
 
@@ -109,7 +109,7 @@ async function describeAdding(
   name: string,
   added: JoinOutcome,
   isReplaced = false,
-): Promise<Result> {
+): Promise<Summary> {
   const { terminal } = context;
   if (given.json === true) terminal.json({ name, state: added });
   const plan = await readPlan(context);
@@ -166,7 +166,7 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
       `the backups in ${hostUpkeepSettings(plan).backups.folder} stay on its host, and are no longer listed`,
     );
   await printNewEndpoints(context, plan);
-  printResult(terminal, {
+  printSummary(terminal, {
     headline: wasLive ? `removed ${name} from the cluster` : `${name} is no longer in the cluster`,
   });
   // The confirmation covers the revocation, which has no effect until the other hosts have it.

@@ -22,7 +22,7 @@ import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import { confirmKeyFingerprint, confirmRoleRequest } from '../confirm-request.js';
 import { readPlan } from '../plan-file.js';
 import { chooseEndDate } from '../resulting-access.js';
@@ -156,7 +156,7 @@ export async function approvePendingRequest(
       verifications: verificationsJson(verifications),
     });
   warnOfNewEndDates(terminal, difference);
-  return printResult(terminal, {
+  return printSummary(terminal, {
     headline: describeApproval(approval),
     notes: describeDifference(difference),
     verifications,

@@ -4,7 +4,7 @@ import type { UserAccess } from '../../../access/resulting.js';
 import { currentTransport } from '../../../client/transport.js';
 import type { PortalEndpoint } from '../../../operations/portal/contact.js';
 import { hostOfUrl, httpsPortOf, isLoopback } from '../../../plan/address.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
 import { accessFact } from '../resulting-access.js';
 import { formatGrantExpiry } from '../until.js';
@@ -36,7 +36,7 @@ export function printInvitation(
 ): void {
   const { name, link, code, ends, until } = invitation;
   const roles = invitation.roles.join(', ') || '(none)';
-  printResult(terminal, {
+  printSummary(terminal, {
     headline: `invited ${name} as ${roles}${until === undefined ? '' : `, ${formatGrantExpiry(until)}`}`,
     facts: access === undefined ? [] : [accessFact(access.roles)],
   });

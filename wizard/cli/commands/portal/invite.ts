@@ -24,7 +24,7 @@ import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import { changesOfExistingUsers, warnOfKeptRoles } from '../resulting-access.js';
 import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
@@ -165,7 +165,7 @@ function printLinks(
   terminal.bytes(toCsv(rows, ['name', 'roles', 'link', 'code', 'ends', 'until', 'lastDay']));
   terminal.say('in the list, "ends" is when the link expires, and "lastDay" the last day of access');
   printInvitedAccess(context, access);
-  printResult(terminal, { headline: `invited ${pluralize(links.length, 'user')}`, isDone: links.length > 0 });
+  printSummary(terminal, { headline: `invited ${pluralize(links.length, 'user')}`, isDone: links.length > 0 });
   if (links.length > 0) terminal.next('send each user their link, and share the code over a separate channel');
 }
 

@@ -23,7 +23,7 @@ import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printResult, type Result } from '../../result.js';
+import { printSummary, type Summary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
@@ -74,7 +74,7 @@ interface ReviewedRecovery extends Pick<RecoveryRequest, 'replacements' | 'resto
    * Builds the command's result.
    * @param state - A sentence about the cluster's health after the recovery.
    */
-  describe(state: string): Result;
+  describe(state: string): Summary;
 }
 
 /** Runs each repair once it has been reviewed, and then verifies the cluster. Returns the repairs. */
@@ -130,7 +130,7 @@ export async function recoverWithReview(
   const state = repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes';
   terminal.holdMessages();
   await printAddressChanges(context, before, plan);
-  printResult(terminal, describe(`${plan.cluster.name} ${state}`));
+  printSummary(terminal, describe(`${plan.cluster.name} ${state}`));
   return repairs;
 }
 

@@ -19,10 +19,10 @@ import { quoteIfNeeded } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import { offerToCloseConnections } from '../open-connections.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
-import { hasChanged, resultWithoutChange } from '../resulting-access.js';
+import { hasChanged, summaryWithoutChange } from '../resulting-access.js';
 import { parsePrefixOptions } from './permissions.js';
 
 /** Builds a role from its name, `--preset` and the prefix options. Fails if they give no permission. */
@@ -57,10 +57,10 @@ async function verifyAndPrint(
   if (json === true) terminal.json({ name, permissions, difference, verifications: verificationsJson(verifications) });
   const role = `role ${quoteIfNeeded(name)}: ${permissions.join(', ') || 'no permissions'}`;
   if (!hasChanged(result))
-    return printResult(terminal, { ...resultWithoutChange({ ...result, verifications }), notes: [role] });
+    return printSummary(terminal, { ...summaryWithoutChange({ ...result, verifications }), notes: [role] });
   warnOfNewEndDates(terminal, difference);
   const headline = `${kind === undefined ? 'added' : 'changed'} the ${role}`;
-  return printResult(terminal, { headline, notes: describeDifference(difference), verifications });
+  return printSummary(terminal, { headline, notes: describeDifference(difference), verifications });
 }
 
 /** Opens the workspace, and holds back later messages until the result is printed. */
@@ -75,7 +75,7 @@ export async function roleAddCommand(context: Context, given: Options<'role add'
   const result = await addRole(await beginChange(context), role);
   // With `filesOnly`, DIR is prepared before the cluster exists, so an unreachable store is not an error.
   if (result.after.unreachable !== undefined && isFilesOnly(result.workspace.plan) && given.json !== true) {
-    printResult(context.terminal, {
+    printSummary(context.terminal, {
       headline: `added the role ${quoteIfNeeded(given.name)} to the plan`,
       notes: [
         result.after.isRunning
@@ -107,7 +107,7 @@ export async function roleRevokeCommand(context: Context, given: Options<'role r
 
 export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<void> {
   await removeRole(await beginChange(context), name);
-  printResult(context.terminal, { headline: `removed the role ${quoteIfNeeded(name)}` });
+  printSummary(context.terminal, { headline: `removed the role ${quoteIfNeeded(name)}` });
 }
 
 function storeState(planned: EffectivePermissions | undefined, stored: EffectivePermissions | undefined): string {

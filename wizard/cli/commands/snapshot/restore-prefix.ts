@@ -13,7 +13,7 @@ import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
 import { requireConfirmation } from '../confirm.js';
 import { readPlan } from '../plan-file.js';
@@ -83,7 +83,7 @@ export async function restorePrefix(
         skipped: { ...skipped, existing: skipped.existing + recreated },
       });
     const notes = recreated > 0 ? [`${recreated} left alone, because clients have created them meanwhile`] : [];
-    printResult(terminal, { headline: `restored ${pluralize(restored, 'key')}`, isDone: restored > 0, notes });
+    printSummary(terminal, { headline: `restored ${pluralize(restored, 'key')}`, isDone: restored > 0, notes });
   });
   return exitCodes.done;
 }

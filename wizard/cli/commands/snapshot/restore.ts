@@ -26,7 +26,7 @@ import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { Fact } from '../../layout.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
 import { requireConfirmation } from '../confirm.js';
 import { findPlan, readWorkspace } from '../plan-file.js';
@@ -77,7 +77,7 @@ async function restoreOneMember(
 /** Prints the folders with the restored data, on which no member has been started yet. */
 function printPrepared(terminal: Terminal, file: string, result: RestoreResult, notes: readonly string[] = []): void {
   const facts = result.targets.map(({ name, dataDir }): Fact => [name, terminal.path(dataDir)]);
-  printResult(terminal, { headline: `restored ${basename(file)} into these folders`, facts, notes });
+  printSummary(terminal, { headline: `restored ${basename(file)} into these folders`, facts, notes });
 }
 
 async function restorePlannedMembers(

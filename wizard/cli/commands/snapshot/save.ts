@@ -12,7 +12,7 @@ import { hostOfUrl, httpsPortOf } from '../../../plan/address.js';
 import { formatFileSize, pluralize } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import { findHostInstallation, hostConnectionOptions } from '../on-host.js';
 import { readPlan } from '../plan-file.js';
 import { openStore, withClient } from '../store-connection.js';
@@ -33,7 +33,7 @@ export async function snapshotSaveCommand(context: Context, given: Options<'snap
   else terminal.resultForScripts(target.path);
   const { revision, keys, size } = status;
   terminal.detail(`it has revision ${revision}, and is from ${endpoint}`);
-  printResult(terminal, {
+  printSummary(terminal, {
     headline: `saved ${terminal.path(target.path)} (${pluralize(keys, 'key')}, ${formatFileSize(size)}, verified)`,
   });
 }

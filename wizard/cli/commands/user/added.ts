@@ -17,7 +17,7 @@ import type { Verification } from '../../../probes/verification.js';
 import { formatNames } from '../../../util/format.js';
 import type { Context } from '../../command.js';
 import type { Fact } from '../../layout.js';
-import { printResult, type Result } from '../../result.js';
+import { printSummary, type Summary } from '../../result.js';
 import { accessFact, changesOfExistingUsers, hasChanged, warnOfKeptRoles } from '../resulting-access.js';
 import { formatGrantExpiry } from '../until.js';
 
@@ -40,7 +40,7 @@ export function addedJson(result: AddedUsers, { user, others }: AddedUser): obje
   };
 }
 
-function headlineOf(result: AddedUsers): Pick<Result, 'headline' | 'isDone'> {
+function headlineOf(result: AddedUsers): Pick<Summary, 'headline' | 'isDone'> {
   const { added, before, after, workspace } = result;
   const names = formatNames(added.map(({ user }) => user.name));
   if (after.unreachable !== undefined) return { headline: `created the client kit of ${names}` };
@@ -97,5 +97,5 @@ export async function printAdded(
   for (const { user } of added) warnOfKeptRoles(context, accessOf(result, user.name));
   warnOfNewEndDates(terminal, changes);
   const notes = [...describeDifference(changes), ...new Set(added.flatMap((each) => notesOn(result, each)))];
-  return printResult(terminal, { ...headline, facts: await factsOf(context, result), notes, verifications });
+  return printSummary(terminal, { ...headline, facts: await factsOf(context, result), notes, verifications });
 }

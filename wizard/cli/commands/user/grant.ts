@@ -11,10 +11,10 @@ import { verificationsJson } from '../../../probes/verification.js';
 import { formatNames, quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printResult, type Result } from '../../result.js';
+import { printSummary, type Summary } from '../../result.js';
 import { offerToCloseConnections } from '../open-connections.js';
 import { readWorkspace } from '../plan-file.js';
-import { accessFact, chooseEndDate, hasChanged, resultWithoutChange } from '../resulting-access.js';
+import { accessFact, chooseEndDate, hasChanged, summaryWithoutChange } from '../resulting-access.js';
 import { parsePrefixOptions } from '../role/permissions.js';
 
 /** Parses the roles and prefixes to grant or revoke. Fails if there are none. */
@@ -55,11 +55,11 @@ function describeRoleChange({ user, roles }: GrantRequest, { before, after }: Gr
  * Builds the result, which says what the user gains or loses. If that is nothing, the user's roles are listed to show
  * why.
  */
-function describeResult(request: GrantRequest, result: GrantResult): Result {
+function describeResult(request: GrantRequest, result: GrantResult): Summary {
   const { user } = request;
   const { after, steps, difference, verifications } = result;
   const facts = [accessFact(resultingAccess(after.facts, user).roles)];
-  if (!hasChanged(result)) return { ...resultWithoutChange(result), facts };
+  if (!hasChanged(result)) return { ...summaryWithoutChange(result), facts };
   const roleChange = describeRoleChange(request, result);
   const lines = describeDifference(difference);
   const [headline = steps.join('; ') || `changed the end date for ${quoteIfNeeded(user)}`, ...notes] =
@@ -72,7 +72,7 @@ function printChange(context: Context, request: GrantRequest, result: GrantResul
   if (asJson) printJson(context, request, result);
   if (result.difference.length > 0) result.steps.forEach(terminal.detail);
   warnOfNewEndDates(terminal, result.difference);
-  return printResult(terminal, describeResult(request, result));
+  return printSummary(terminal, describeResult(request, result));
 }
 
 export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<ExitCode> {

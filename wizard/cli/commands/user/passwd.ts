@@ -7,7 +7,7 @@ import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readPasswordFromStdin } from '../../given-password.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { readWorkspace } from '../plan-file.js';
 
@@ -42,5 +42,5 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
   terminal.say('clients that have the old password fail until they get the new one');
   if (!workspace.engine.closesRevokedConnections)
     terminal.say('watches that were opened with the old password continue until the members restart');
-  return printResult(terminal, { headline: `set the password of ${who}`, verifications });
+  return printSummary(terminal, { headline: `set the password of ${who}`, verifications });
 }

@@ -28,7 +28,7 @@ import { formatNames, pluralize } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printResult, type Result } from '../../result.js';
+import { printSummary, type Summary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { offerToCloseConnections } from '../open-connections.js';
 import { readWorkspace } from '../plan-file.js';
@@ -52,7 +52,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
     terminal.hint('etcdctl lease list shows all leases');
   }
   if (!complete && !hadOnlyKit(workspace.plan, view, name)) terminal.warn(portalUnreachableWarning());
-  const code = printResult(terminal, describeRemoval(name, removal));
+  const code = printSummary(terminal, describeRemoval(name, removal));
 
   // A restart is useless if the revocation list was not uploaded. Setting `yes` suppresses the offer.
   const asking = uploadFailure === undefined ? given : { ...given, yes: true };
@@ -155,7 +155,7 @@ function headlineOf(name: string, { store, revoked, removedRoles }: UserRemoval)
   return `removed ${name}${roles}; ${certificates}`;
 }
 
-function describeRemoval(name: string, removal: UserRemoval): Result {
+function describeRemoval(name: string, removal: UserRemoval): Summary {
   const { store, revoked, difference, verifications } = removal;
   return {
     headline: headlineOf(name, removal),

@@ -9,7 +9,7 @@ import { formatEndDate } from '../../../plan/until.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../util/format.js';
 import type { Context } from '../../command.js';
 import type { Fact } from '../../layout.js';
-import { printResult } from '../../result.js';
+import { printSummary } from '../../result.js';
 import type { ListedUser } from './list.js';
 
 /** How the cluster differs from what is intended for a user, or why that is unknown. */
@@ -64,7 +64,7 @@ export function printUser(context: Context, shown: ShownUser): void {
   ];
   terminal.holdMessages();
   for (const warning of warnings) terminal.warn(warning);
-  printResult(terminal, {
+  printSummary(terminal, {
     headline: `${quoteIfNeeded(user.name)}${user.roles.length === 0 ? ' has no role' : ''}`,
     isDone: false,
     facts: [
