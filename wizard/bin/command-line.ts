@@ -194,12 +194,16 @@ async function runCommand(
   given: GlobalOptions,
   operands: Operands,
 ): Promise<ExitCode> {
-  const [work, { runGuarded }] = await Promise.all([loadCommand(command), import('../cli/guard.js')]);
+  const [work, { runGuarded }, { printResult }] = await Promise.all([
+    loadCommand(command),
+    import('../cli/guard.js'),
+    import('../cli/result.js'),
+  ]);
   if (command.copiesNode) warnIfNodeOutdated(context.terminal, context.now());
   return runGuarded(command, context, given, async () => {
-    const code = await work(context, given, operands);
+    const result = (await work(context, given, operands)) ?? exitCodes.done;
     context.terminal.endProgress();
-    return typeof code === 'number' ? code : exitCodes.done;
+    return typeof result === 'number' ? result : printResult(context.terminal, given, result);
   });
 }
 

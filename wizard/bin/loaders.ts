@@ -3,11 +3,16 @@
 
 import type { CommandName, Options } from '../cli/catalogue/options.js';
 import type { Context, GlobalOptions, Operands, ParsedCommand } from '../cli/command.js';
+import type { CommandResult } from '../cli/result.js';
 import type { ExitCode } from '../errors/errors.js';
 import { version } from '../version.js';
 
-/** A command's entry point. Returning no exit code means success. */
-type Run<Given> = (context: Context, given: Given, operands: Operands) => Promise<ExitCode> | Promise<void>;
+/** A command's entry point. One that prints as it goes returns only its exit code, or nothing for success. */
+type Run<Given> = (
+  context: Context,
+  given: Given,
+  operands: Operands,
+) => Promise<CommandResult | ExitCode> | Promise<void>;
 
 const loaders: { readonly [Name in CommandName]: () => Promise<Run<Options<Name>>> } = {
   init: async () => (await import('../interview/init.js')).initCommand,

@@ -80,7 +80,7 @@ export class Terminal {
   #spinner: Ora | undefined;
   readonly #nextSteps: NextStep[] = [];
   /**
-   * The messages that are held back until the command's result is printed. Undefined while messages print immediately.
+   * The messages that are held back until the command's summary is printed. Undefined while messages print immediately.
    */
   #held: string[] | undefined;
   /** What `capture` has collected so far. Undefined while messages are printed. */
@@ -210,7 +210,7 @@ export class Terminal {
     this.#printHeld();
   };
 
-  /** Prints a command's result, with the messages that were held. */
+  /** Prints a command's summary, with the messages that were held. */
   conclude({ headline, isDone = true, notes = [], ...others }: Outcome): void {
     const messages = [...notes, ...(this.#held ?? [])].map((text) => this.typed(text));
     this.#held = undefined;

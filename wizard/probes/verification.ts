@@ -67,9 +67,9 @@ function reasonOf(outcome: Outcome): string {
 }
 
 /** Results that differ only in their subject or member, as one sentence. */
-export type Summary = Outcome & { readonly claim: Claim; readonly text: string };
+export type VerificationSummary = Outcome & { readonly claim: Claim; readonly text: string };
 
-function summarize(group: readonly [Verification, ...Verification[]]): Summary {
+function summarize(group: readonly [Verification, ...Verification[]]): VerificationSummary {
   const [first] = group;
   const members = membersOf(group);
   const where = members.length === 0 ? '' : ` at ${members.join(', ')}`;
@@ -85,7 +85,7 @@ function summarize(group: readonly [Verification, ...Verification[]]): Summary {
 const order: readonly Outcome['outcome'][] = ['confirmed', 'unverified', 'refuted'];
 
 /** The worst news last. */
-export function summarizeVerifications(verifications: readonly Verification[]): readonly Summary[] {
+export function summarizeVerifications(verifications: readonly Verification[]): readonly VerificationSummary[] {
   const groups = new Map<string, [Verification, ...Verification[]]>();
   for (const each of verifications) {
     const key = JSON.stringify([each.claim, each.outcome, reasonOf(each)]);
@@ -100,7 +100,7 @@ export const verificationsJson = (verifications: readonly Verification[]): reado
   verifications.map((each) => (isRefuted(each) ? { ...each, hint: renderHint(each.hint) } : each));
 
 /** The hints of the refuted claims as one, with each step once. */
-function mergeHints(summaries: readonly Summary[]): string {
+function mergeHints(summaries: readonly VerificationSummary[]): string {
   const hints = summaries.filter((summary) => summary.outcome === 'refuted').map(({ hint }) => hint);
   const steps = hints.flatMap((hint) => (typeof hint === 'string' ? hint : hint.map((step) => renderHint([step]))));
   return [...new Set(steps)].join('; ');

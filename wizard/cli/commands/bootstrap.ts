@@ -1,4 +1,3 @@
-import type { ExitCode } from '../../errors/errors.js';
 import type { AuthOptions } from '../../operations/apply/scoped/bootstrap.js';
 import { bootstrapAuth } from '../../operations/apply/scoped/bootstrap.js';
 import type { Plan } from '../../plan/plan.js';
@@ -6,7 +5,7 @@ import { verificationsJson } from '../../probes/verification.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
-import { printSummary } from '../result.js';
+import type { CommandResult } from '../result.js';
 import { reviewLockout } from './access/lockout.js';
 import { readPlan } from './plan-file.js';
 
@@ -21,13 +20,13 @@ export const authOptions = (context: Context, plan: Plan, given: Options<'bootst
   },
 });
 
-export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<ExitCode> {
+export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<CommandResult> {
   const plan = await readPlan(context);
   context.terminal.holdMessages();
   const result = await bootstrapAuth(openWorkspace(context, plan), authOptions(context, plan, given));
-  if (given.json === true) context.terminal.json({ ...result, verifications: verificationsJson(result.verifications) });
-  return printSummary(context.terminal, {
-    headline: 'users, roles and auth are up to date',
-    verifications: result.verifications,
-  });
+  const { verifications } = result;
+  return {
+    json: () => ({ ...result, verifications: verificationsJson(verifications) }),
+    summary: { headline: 'users, roles and auth are up to date', verifications },
+  };
 }

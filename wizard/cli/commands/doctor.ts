@@ -16,7 +16,7 @@ import { type DoctorReport, isSkipNote, toDoctorReport } from '../../doctor/skip
 import { examineUnmanagedCluster } from '../../doctor/unmanaged.js';
 import { installedEtcdVersion } from '../../engine/etcd.js';
 import type { EtcdVersion } from '../../engine/etcd-flags.js';
-import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { exitCodes } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { changePlan } from '../../operations/change-plan.js';
@@ -31,6 +31,7 @@ import { pluralize } from '../../util/format.js';
 import { reopenWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { ConnectionOptions, Context } from '../command.js';
+import type { CommandResult } from '../result.js';
 import { printSkippedChecks, skippedSuffix } from '../skipped.js';
 import type { Terminal } from '../terminal.js';
 import { findOwnKit, kitStatus } from './kit-status.js';
@@ -46,7 +47,7 @@ import {
 } from './store-connection.js';
 
 /** Runs `quorate doctor`. Exits with 1 for errors, and with 2 if there are only warnings. */
-export async function doctorCommand(context: Context, given: Options<'doctor'>): Promise<ExitCode> {
+export async function doctorCommand(context: Context, given: Options<'doctor'>): Promise<CommandResult> {
   const { terminal } = context;
   const paths = given.files ?? [];
   refuseMixtures(paths.length > 0, parseEndpointsOption(given).length > 0, given.fix === true);
@@ -54,7 +55,7 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
   if (given.etcdVersion !== undefined)
     throw usageError('--etcd-version is only for files', 'running members report their version');
   const kit = await kitToExamine(context, given);
-  if (kit !== undefined) return kitStatus(context, kit, false);
+  if (kit !== undefined) return { exitCode: await kitStatus(context, kit, false) };
   let found = await examine(context, given);
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('running quorate apply');
@@ -64,9 +65,7 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
     found = await examine(context, given);
   }
   const report = toDoctorReport(found);
-  if (given.json === true) terminal.json(reportJson(report));
-  else printReport(terminal, report);
-  return conclude(terminal, report);
+  return { json: () => reportJson(report), text: () => printReport(terminal, report), ...totalsOf(terminal, report) };
 }
 
 /**
@@ -161,7 +160,7 @@ async function doctorOfFiles(
   { terminal, dir, now }: Context,
   paths: readonly string[],
   given: Options<'doctor'>,
-): Promise<ExitCode> {
+): Promise<CommandResult> {
   const { examineConfigFiles } = await import('../../doctor/settings/findings.js');
   const release = parseRelease(given.etcdVersion);
   const { read, members, ...report } = await examineConfigFiles(paths, {
@@ -170,13 +169,15 @@ async function doctorOfFiles(
     dir,
     now: now(),
   });
-  if (given.json === true) terminal.json({ ...reportJson(report), read, members });
-  else {
-    for (const path of read) terminal.say(`read ${path}`);
-    for (const member of members) terminal.say(describeMember(member));
-    printReport(terminal, report);
-  }
-  return conclude(terminal, report);
+  return {
+    json: () => ({ ...reportJson(report), read, members }),
+    text() {
+      for (const path of read) terminal.say(`read ${path}`);
+      for (const member of members) terminal.say(describeMember(member));
+      printReport(terminal, report);
+    },
+    ...totalsOf(terminal, report),
+  };
 }
 
 const colors = { error: 'red', warning: 'yellow', info: 'cyan' } as const;
@@ -212,16 +213,15 @@ function printReport(terminal: Terminal, { found, skipped }: DoctorReport): void
   printSkippedChecks(terminal, skipped);
 }
 
-function conclude(terminal: Terminal, { found, skipped }: DoctorReport): ExitCode {
+function totalsOf(terminal: Terminal, { found, skipped }: DoctorReport): Pick<CommandResult, 'footer' | 'exitCode'> {
   const count = (severity: string): number => found.filter((each) => each.severity === severity).length;
   const errors = count('error');
   const warnings = count('warning');
   const color = errors > 0 ? 'red' : warnings > 0 ? 'yellow' : 'green';
   const summary =
     errors + warnings === 0 ? 'no problems found' : `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`;
-  terminal.say(terminal.paint(color, summary + skippedSuffix(skipped.length)));
-  if (errors > 0) return exitCodes.failed;
-  return found.some(({ severity, advisory }) => severity === 'warning' && !advisory)
-    ? exitCodes.pending
-    : exitCodes.done;
+  const footer = [terminal.paint(color, summary + skippedSuffix(skipped.length))];
+  if (errors > 0) return { footer, exitCode: exitCodes.failed };
+  const needsAction = found.some(({ severity, advisory }) => severity === 'warning' && !advisory);
+  return { footer, exitCode: needsAction ? exitCodes.pending : exitCodes.done };
 }

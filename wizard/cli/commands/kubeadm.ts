@@ -10,12 +10,13 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
+import type { CommandResult } from '../result.js';
 import { readPlan } from './plan-file.js';
 
 export async function kubeadmCommand(
   context: Context,
-  { apiVersion = kubeadmVersions[0], json }: Options<'kubeadm'>,
-): Promise<void> {
+  { apiVersion = kubeadmVersions[0] }: Options<'kubeadm'>,
+): Promise<CommandResult> {
   const { terminal, dir } = context;
   const version = kubeadmVersions.find((each) => each === apiVersion);
   if (version === undefined)
@@ -35,16 +36,20 @@ export async function kubeadmCommand(
   const store = unreachable === undefined ? 'done' : 'not reached';
   if (plan.controlPlane === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
   else await uploadToControlPlane(openWorkspace(context, plan), plan.controlPlane.hosts);
-  if (json === true) return terminal.json({ user: apiServerUser, store, files, configuration, difference });
-  const remedy = isRunning ? `find the cause with ${command('doctor')}` : 'start the cluster';
-  const missing = `${apiServerUser} is not in the store yet: ${remedy}, then run this again`;
-  for (const line of unreachable === undefined ? steps : [`${missing} (${unreachable})`]) terminal.say(line);
-  reportDifference(terminal, difference);
-  terminal.bytes(configuration);
-  for (const line of runtimeFor(plan).texts.reachability) terminal.say(line);
-  // The order matters: kubeadm rejects an unreachable etcd.
-  terminal.say(`next, when ${command('status')} says healthy, and this configuration is in kubeadm.yaml:`);
-  if (plan.controlPlane === undefined) terminal.sayCommands(`  ${copyToControlPlaneHint(plan, dir)}`);
-  const which = isFirst ? 'the first control plane node' : 'unless the control plane runs already';
-  terminal.sayCommands(`  kubeadm init --upload-certs --config kubeadm.yaml    # on HOST, ${which}`);
+  return {
+    json: () => ({ user: apiServerUser, store, files, configuration, difference }),
+    text() {
+      const remedy = isRunning ? `find the cause with ${command('doctor')}` : 'start the cluster';
+      const missing = `${apiServerUser} is not in the store yet: ${remedy}, then run this again`;
+      for (const line of unreachable === undefined ? steps : [`${missing} (${unreachable})`]) terminal.say(line);
+      reportDifference(terminal, difference);
+      terminal.bytes(configuration);
+      for (const line of runtimeFor(plan).texts.reachability) terminal.say(line);
+      // The order matters: kubeadm rejects an unreachable etcd.
+      terminal.say(`next, when ${command('status')} says healthy, and this configuration is in kubeadm.yaml:`);
+      if (plan.controlPlane === undefined) terminal.sayCommands(`  ${copyToControlPlaneHint(plan, dir)}`);
+      const which = isFirst ? 'the first control plane node' : 'unless the control plane runs already';
+      terminal.sayCommands(`  kubeadm init --upload-certs --config kubeadm.yaml    # on HOST, ${which}`);
+    },
+  };
 }

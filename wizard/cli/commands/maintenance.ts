@@ -10,6 +10,7 @@ import { escapeInvisible, formatMegabytes } from '../../util/format.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { reportError } from '../report.js';
+import type { CommandResult } from '../result.js';
 import { requireConfirmation } from './confirm.js';
 import { refuseOnHost } from './on-host.js';
 import { readPlan } from './plan-file.js';
@@ -20,9 +21,9 @@ function wholeNumber(what: string, text: string, max: number): number {
   throw usageError(`${what} ${escapeInvisible(text)}: must be a whole number from 1 to ${max}`);
 }
 
-export async function compactCommand(context: Context, given: Options<'compact'>): Promise<void> {
-  const { terminal, signal } = context;
-  await withClient(context, given, async (client) => {
+export async function compactCommand(context: Context, given: Options<'compact'>): Promise<CommandResult> {
+  const { signal } = context;
+  return withClient(context, given, async (client) => {
     const current = await currentRevision(client, signal);
     const revision = given.revision === undefined ? current : wholeNumber('revision', given.revision, current);
     await requireConfirmation(
@@ -31,12 +32,10 @@ export async function compactCommand(context: Context, given: Options<'compact'>
       `Delete the history of all keys before revision ${revision}? Current values stay.`,
     );
     const isChanged = await compactTo(client, revision, signal);
-    if (given.json === true) terminal.json({ revision, isChanged });
-    terminal.say(
-      isChanged
-        ? `compacted to revision ${revision}; ${command('defrag')} returns the space to the disks`
-        : `the store is already compacted to revision ${revision} or later`,
-    );
+    const outcome = isChanged
+      ? `compacted to revision ${revision}; ${command('defrag')} returns the space to the disks`
+      : `the store is already compacted to revision ${revision} or later`;
+    return { json: () => ({ revision, isChanged }), footer: [outcome] };
   });
 }
 

@@ -3,23 +3,27 @@ import { monitoringFiles, quoteShellIfNeeded } from '#templates';
 import { writeMonitoringFiles } from '../../operations/health/monitoring.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
-import { printSummary } from '../result.js';
+import { type CommandResult, printSummary } from '../result.js';
 import { readPlan } from './plan-file.js';
 
-export async function monitoringCommand(context: Context, given: Options<'monitoring'>): Promise<void> {
+export async function monitoringCommand(context: Context, given: Options<'monitoring'>): Promise<CommandResult> {
   const { terminal } = context;
   const folder = resolve(given.folder);
   const { files, notAfter } = await writeMonitoringFiles(await readPlan(context), { ...context, folder });
-  if (given.json === true) return terminal.json({ files, notAfter });
-  for (const path of files) terminal.resultForScripts(path);
-  printSummary(terminal, {
-    headline: `wrote the files for Prometheus and Grafana to ${terminal.path(folder)}`,
-    facts: [
-      ['Files', files.map((path) => relative(folder, path)).join(', ')],
-      ['Certificate', `valid until ${notAfter.toISOString().slice(0, 10)}; an alert fires 30 days before`],
-    ],
-  });
-  const pathOf = (name: string): string => quoteShellIfNeeded(terminal.path(join(folder, name)));
-  terminal.next('start Prometheus', `prometheus --config.file=${pathOf(monitoringFiles.configuration)}`);
-  terminal.next(`import ${pathOf(monitoringFiles.dashboard)} into Grafana`);
+  return {
+    json: () => ({ files, notAfter }),
+    text() {
+      for (const path of files) terminal.resultForScripts(path);
+      printSummary(terminal, {
+        headline: `wrote the files for Prometheus and Grafana to ${terminal.path(folder)}`,
+        facts: [
+          ['Files', files.map((path) => relative(folder, path)).join(', ')],
+          ['Certificate', `valid until ${notAfter.toISOString().slice(0, 10)}; an alert fires 30 days before`],
+        ],
+      });
+      const pathOf = (name: string): string => quoteShellIfNeeded(terminal.path(join(folder, name)));
+      terminal.next('start Prometheus', `prometheus --config.file=${pathOf(monitoringFiles.configuration)}`);
+      terminal.next(`import ${pathOf(monitoringFiles.dashboard)} into Grafana`);
+    },
+  };
 }

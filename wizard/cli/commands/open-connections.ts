@@ -74,7 +74,7 @@ export interface RevocationOutcome {
 /**
  * Finishes a command that has revoked certificates: uploads the revocation list, verifies that the credentials are
  * rejected, and offers to close open connections.
- * @param describe - Prints the command's JSON, if any, and returns the rest of its result.
+ * @param describe - Prints the command's JSON, if any, and returns its summary.
  */
 export async function concludeRevocation(
   context: Context,

@@ -10,6 +10,7 @@ import { choosePlatform, parseArchitecture } from '../../packaging/platform.js';
 import { formatMegabytes } from '../../util/format.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
+import type { CommandResult } from '../result.js';
 
 /** An output format, identified by the file name extension. */
 interface Form {
@@ -43,8 +44,8 @@ function formOf(file: string): Form {
 /** Runs `quorate program`. */
 export async function packReleaseCommand(
   { terminal, signal }: Context,
-  { file, json, arch, node: wanted }: Options<'program'>,
-): Promise<void> {
+  { file, arch, node: wanted }: Options<'program'>,
+): Promise<CommandResult> {
   const path = resolve(file);
   const { ending, make, install } = formOf(path);
   const choose = ending === '.image.tar' ? chooseImagePlatform : choosePlatform;
@@ -58,10 +59,14 @@ export async function packReleaseCommand(
   const platform = wanted === undefined ? withTokenSupport(chosen) : chosen;
   const written = await writeReleaseFile(path, platform, make);
   const node = platform.nodeVersion;
-  if (json === true) return terminal.json({ file: path, node, ...written });
-  const { version, architecture, size } = written;
-  terminal.result(terminal.resultPath(path));
-  terminal.say(`Quorate ${version} with Node.js ${node} for ${architecture}, ${formatMegabytes(size)}`);
-  terminal.say('to install it on a host, as root:');
-  for (const line of install(quoteShellIfNeeded(basename(path)), version)) terminal.say(`  ${line}`);
+  return {
+    json: () => ({ file: path, node, ...written }),
+    text() {
+      const { version, architecture, size } = written;
+      terminal.result(terminal.resultPath(path));
+      terminal.say(`Quorate ${version} with Node.js ${node} for ${architecture}, ${formatMegabytes(size)}`);
+      terminal.say('to install it on a host, as root:');
+      for (const line of install(quoteShellIfNeeded(basename(path)), version)) terminal.say(`  ${line}`);
+    },
+  };
 }

@@ -16,6 +16,7 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { escapeInvisible, pluralize } from '../../util/format.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
+import type { CommandResult } from '../result.js';
 import { findPlan, readPlan } from './plan-file.js';
 
 /**
@@ -81,9 +82,9 @@ export async function pullIfOutdated(context: Context, keyFile: string): Promise
 
 export async function pullCommand(
   context: Context,
-  { identity: keyFile, fingerprint, from, host, json }: Options<'pull'>,
-): Promise<void> {
-  const { terminal, dir } = context;
+  { identity: keyFile, fingerprint, from, host }: Options<'pull'>,
+): Promise<CommandResult> {
+  const { dir } = context;
   if (keyFile === undefined) throw usageError('which key?', 'add --identity FILE, with your age key');
   if (from !== undefined && host !== undefined) throw usageError('--from and --host exclude each other');
   if (host !== undefined && !sshArgumentSchema.safeParse(host).success)
@@ -105,5 +106,5 @@ export async function pullCommand(
       : await findLatestDirCopies(context, resolve(from), fingerprints);
   const result = await installAndReport(context, copies, identity);
   const { cluster, sequence, by, at } = copies[0].header;
-  if (json === true) terminal.json({ cluster, sequence, by, at, ...result });
+  return { json: () => ({ cluster, sequence, by, at, ...result }) };
 }

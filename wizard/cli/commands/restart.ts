@@ -10,22 +10,25 @@ import { formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
-import { printSummary } from '../result.js';
+import { type CommandResult, printSummary } from '../result.js';
 import { refuseOnHost } from './on-host.js';
 import { readWorkspace } from './plan-file.js';
 
-export async function restartCommand(context: Context, given: Options<'restart'>): Promise<ExitCode> {
-  const { terminal, dir } = context;
+export async function restartCommand(context: Context, given: Options<'restart'>): Promise<CommandResult> {
+  const { dir } = context;
   await refuseOnHost(context);
   const workspace = await readWorkspace(context);
   const members = selectMembersByName(workspace.plan, given.members ?? []);
   await confirmRejectionsBeforeRestart(workspace);
   const manager = await workspace.runtime.driver.manager(dir);
-  if (manager !== 'local' && manager !== 'ssh') return printManualSteps(context, given, workspace, members);
+  if (manager !== 'local' && manager !== 'ssh')
+    return { exitCode: await printManualSteps(context, given, workspace, members) };
   const restarted = await restartInTurn(workspace, members, (change) => reviewMinorChange(context, change));
-  if (given.json === true) terminal.json({ restarted, left: [] });
   const state = restarted.length === 1 ? 'it is healthy' : 'they are healthy';
-  return printSummary(terminal, { headline: `restarted ${formatNames(restarted)}; ${state}` });
+  return {
+    json: () => ({ restarted, left: [] }),
+    summary: { headline: `restarted ${formatNames(restarted)}; ${state}` },
+  };
 }
 
 /** A script's restart continues with an upgrade. A downgrade needs `--yes`, because an older etcd in PATH may be an accident. */

@@ -4,7 +4,7 @@ import { toUsersAndRoles } from '../../access/users-and-roles.js';
 import { readRestoreHistory } from '../../dir/restore-history.js';
 import type { DoctorFinding } from '../../doctor/finding.js';
 import { findingJson } from '../../doctor/finding.js';
-import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import { exitCodes } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { collectEndpointStatus } from '../../operations/health/collect.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
@@ -18,6 +18,7 @@ import { openWorkspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { writeOutput } from '../output.js';
+import type { CommandResult } from '../result.js';
 import { findOwnKit, kitStatus } from './kit-status.js';
 import { findHostInstallation } from './on-host.js';
 import { readPlan } from './plan-file.js';
@@ -66,7 +67,7 @@ async function statusWithoutPlan(
   context: Context,
   given: Options<'status'>,
   installation: HostInstallation | undefined,
-): Promise<ExitCode> {
+): Promise<CommandResult> {
   const { terminal, now, signal } = context;
   if (given.html !== undefined) throw usageError('--html needs the plan in DIR');
   const report = await withClient(context, given, (client) =>
@@ -74,20 +75,21 @@ async function statusWithoutPlan(
   );
   const { engine, cluster, ...known } = report;
   const findings = findEndpointProblems(report, installation, now());
-  if (given.json === true)
-    terminal.json({ ...(installation === undefined ? known : report), findings: findings.map(findingJson) });
-  else {
-    terminal.result(`${cluster}: ${healthOf(report, terminal)}`);
-    terminal.result('');
-    sayMembers(terminal, report, false);
-    if (installation !== undefined || report.certificates.some((each) => isRenewalDue(each, now()))) {
+  return {
+    json: () => ({ ...(installation === undefined ? known : report), findings: findings.map(findingJson) }),
+    text() {
+      terminal.result(`${cluster}: ${healthOf(report, terminal)}`);
       terminal.result('');
-      sayCertificates(terminal, report.certificates, now());
-    }
-    sayBackup(context, report, report.hostUpkeep?.lastBackup);
-    sayFindings(terminal, findings);
-  }
-  return report.healthy ? exitCodes.done : exitCodes.failed;
+      sayMembers(terminal, report, false);
+      if (installation !== undefined || report.certificates.some((each) => isRenewalDue(each, now()))) {
+        terminal.result('');
+        sayCertificates(terminal, report.certificates, now());
+      }
+      sayBackup(context, report, report.hostUpkeep?.lastBackup);
+      sayFindings(terminal, findings);
+    },
+    exitCode: report.healthy ? exitCodes.done : exitCodes.failed,
+  };
 }
 
 const maxNamedFiles = 3;
@@ -120,20 +122,26 @@ async function saySummary(context: Context, health: Health, summary: HealthSumma
  * Runs `quorate status`. Exits with 1 if a member is unreachable, has no leader, has an alarm, or disagrees with the
  * others.
  */
-export async function statusCommand(context: Context, given: Options<'status'>): Promise<ExitCode> {
-  const { terminal, now } = context;
+export async function statusCommand(context: Context, given: Options<'status'>): Promise<CommandResult> {
+  const { now } = context;
   const { json, html } = given;
   const installation = await findHostInstallation(context, given);
   if (installation !== undefined || given.endpoints !== undefined)
     return statusWithoutPlan(context, given, installation);
   const kit = html === undefined ? await findOwnKit(context) : undefined;
-  if (kit !== undefined) return kitStatus(context, kit, json === true);
+  if (kit !== undefined) return { exitCode: await kitStatus(context, kit, json === true) };
   const plan = await readPlan(context);
   const health = await observeHealth(openWorkspace(context, plan), 'quick');
   const summary = summarizeHealth(health, now());
-  if (typeof html === 'string') await writePage(context, health, summary, html);
-  else if (json === true) terminal.json({ ...summary, findings: summary.findings.map(findingJson) });
-  else await saySummary(context, health, summary);
   // Disabled auth does not count here: scripts wait for this command to succeed before they run `bootstrap`.
-  return areOperational(summary.members) ? exitCodes.done : exitCodes.failed;
+  const exitCode = areOperational(summary.members) ? exitCodes.done : exitCodes.failed;
+  if (html !== undefined) {
+    await writePage(context, health, summary, html);
+    return { exitCode };
+  }
+  return {
+    json: () => ({ ...summary, findings: summary.findings.map(findingJson) }),
+    text: () => saySummary(context, health, summary),
+    exitCode,
+  };
 }

@@ -6,6 +6,8 @@ import { usageError } from '../../../errors/usage.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
+import type { Terminal } from '../../terminal.js';
 import { readPlan } from '../plan-file.js';
 
 /**
@@ -21,7 +23,7 @@ const methodName = ({ method }: Pick<DeniedRequest, 'method'>): string => quoteI
  */
 const usesKeys = ({ method }: DeniedRequest): boolean => /\.(KV|Watch|Lease|Lock|Election)\/(?!Compact$)/.test(method);
 
-function sayRemedies({ terminal }: Context, requests: readonly DeniedRequest[]): void {
+function sayRemedies(terminal: Terminal, requests: readonly DeniedRequest[]): void {
   const denied = requests.filter(({ reason = '' }) => reason.includes('permission denied'));
   const onKeys = denied.filter((request) => usesKeys(request) && request.keys.length > 0);
   const access = onKeys.some(({ method }) => writingMethods.test(method)) ? 'readwrite' : 'read';
@@ -33,7 +35,7 @@ function sayRemedies({ terminal }: Context, requests: readonly DeniedRequest[]):
     );
 }
 
-export async function accessDeniedCommand(context: Context, given: Options<'access denied'>): Promise<void> {
+export async function accessDeniedCommand(context: Context, given: Options<'access denied'>): Promise<CommandResult> {
   const { terminal, dir, signal } = context;
   const plan = await readPlan(context);
   const engine = engineFor(plan);
@@ -49,8 +51,14 @@ export async function accessDeniedCommand(context: Context, given: Options<'acce
     });
   const requests = all.filter(({ user }) => given.user === undefined || user === given.user);
   for (const { member, reason } of unread) terminal.warn(`${member} could not be asked: ${reason}`);
-  if (given.json === true) return terminal.json({ requests, unread });
-  if (requests.length === 0) return terminal.say('no request was rejected since the members started');
+  return { json: () => ({ requests, unread }), text: () => printRequests(terminal, requests) };
+}
+
+function printRequests(terminal: Terminal, requests: readonly DeniedRequest[]): void {
+  if (requests.length === 0) {
+    terminal.say('no request was rejected since the members started');
+    return;
+  }
   terminal.table([
     ['LAST (UTC)', 'COUNT', 'USER', 'REQUEST', 'KEYS', 'REASON'],
     ...mergeMembers(requests).map(({ time, count, user, method, keys, reason = '' }) => [
@@ -62,5 +70,5 @@ export async function accessDeniedCommand(context: Context, given: Options<'acce
       reason.replace(/^.*etcdserver: /, ''),
     ]),
   ]);
-  sayRemedies(context, requests);
+  sayRemedies(terminal, requests);
 }

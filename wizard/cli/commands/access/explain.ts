@@ -21,6 +21,7 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { writeOutput } from '../../output.js';
 import { printPlanFinding } from '../../report.js';
+import type { CommandResult } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
 import { findPlan } from '../plan-file.js';
 import { withStore } from '../store-connection.js';
@@ -56,7 +57,10 @@ function isReadAgain(terminal: Terminal, text: string): boolean {
   }
 }
 
-export async function accessExplainCommand(context: Context, given: Options<'access explain'>): Promise<ExitCode> {
+const authFooter = (authIsOn: boolean): readonly string[] =>
+  authIsOn ? [] : ['auth is disabled: every client has all permissions'];
+
+export async function accessExplainCommand(context: Context, given: Options<'access explain'>): Promise<CommandResult> {
   const { terminal, signal } = context;
   return withStore(context, given, async ({ client, authIsOn }) => {
     const access = await readAccess(client, signal);
@@ -66,13 +70,15 @@ export async function accessExplainCommand(context: Context, given: Options<'acc
     const keys = intervalOf(given.prefix === true ? keysWithPrefix(key) : { key });
     const read = explainAccess(access, user, 'read', keys);
     const write = explainAccess(access, user, 'write', keys);
-    if (given.json === true) terminal.json({ user, authIsOn, read, write });
-    else {
-      printExplanation(terminal, user, 'read', read);
-      printExplanation(terminal, user, 'write', write);
-    }
-    if (!authIsOn) terminal.say('auth is disabled: every client has all permissions');
-    return read.allowed || write.allowed ? exitCodes.done : exitCodes.failed;
+    return {
+      json: () => ({ user, authIsOn, read, write }),
+      text() {
+        printExplanation(terminal, user, 'read', read);
+        printExplanation(terminal, user, 'write', write);
+      },
+      footer: authFooter(authIsOn),
+      exitCode: read.allowed || write.allowed ? exitCodes.done : exitCodes.failed,
+    };
   });
 }
 
@@ -95,18 +101,23 @@ function unknownUser(user: string, known: readonly string[]): WizardError {
   return usageError(`the store has no user ${quoteValue(user)}`, hint);
 }
 
-export async function accessMatrixCommand(context: Context, given: Options<'access matrix'>): Promise<void> {
+export async function accessMatrixCommand(context: Context, given: Options<'access matrix'>): Promise<CommandResult> {
   const { terminal, signal, now } = context;
-  await withStore(context, given, async ({ client, authIsOn }) => {
+  return withStore(context, given, async ({ client, authIsOn }) => {
     const plan = given.endpoints === undefined ? await findPlan(context) : undefined;
     const facts = plan && (await observeAccess(client, plan, context.dir, signal));
     const found = buildAccessMatrix(facts?.store ?? (await readAccess(client, signal)), facts?.log);
+    const footer = authFooter(authIsOn);
     if (typeof given.html === 'string') {
       const page = matrixPage(found, `Permissions on ${client.endpoints.join(', ')}`, now());
       await writeOutput(terminal, given.html, page, publicMode);
-    } else if (given.json === true) terminal.json({ authIsOn, users: found.rows.map(rowJson) });
-    else printRows(terminal, found.rows);
-    if (!authIsOn) terminal.say('auth is disabled: every client has all permissions');
+      return { footer };
+    }
+    return {
+      json: () => ({ authIsOn, users: found.rows.map(rowJson) }),
+      text: () => printRows(terminal, found.rows),
+      footer,
+    };
   });
 }
 

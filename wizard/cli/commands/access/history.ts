@@ -19,6 +19,8 @@ import { didYouMean } from '../../../util/nearest.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
+import type { Terminal } from '../../terminal.js';
 import { readPlan } from '../plan-file.js';
 
 /**
@@ -33,7 +35,7 @@ function periodOf(given: Options<'access history'>, now: Date): readonly [start:
   return at.includes('T') ? [parseExpiry(at), parseExpiry(at) + 1] : [parseExpiry(at) - dayMs, parseExpiry(at)];
 }
 
-export async function accessHistoryCommand(context: Context, given: Options<'access history'>): Promise<void> {
+export async function accessHistoryCommand(context: Context, given: Options<'access history'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   if (given.csv === true && given.json === true) throw usageError('--csv and --json exclude each other');
   if (given.key !== undefined && given.events === true) throw usageError('--key and --events exclude each other');
@@ -52,26 +54,33 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
       `the history has no user ${quoteValue(given.user)}; ${didYouMean(given.user, names) ?? 'names are case-sensitive'}`,
     );
   }
-  if (given.events === true)
-    showEvents(
-      context,
-      given,
-      own.filter(({ at }) => Date.parse(at) >= start && Date.parse(at) < end),
+  const asCsv = given.csv === true;
+  if (given.events === true) {
+    const history = own.filter(({ at }) => Date.parse(at) >= start && Date.parse(at) < end);
+    const events = history.map((event) => ({ ...event, permissions: describeRanges(event) }));
+    return {
+      json: () => ({ events }),
+      text: () => (asCsv ? terminal.bytes(toCsv(events, eventColumns)) : printEvents(terminal, events)),
+    };
+  }
+  if (given.key !== undefined) {
+    const grants = keyAccessFromHistory(all, intervalOf({ key: Buffer.from(given.key) })).filter(
+      (grant) => (given.user ?? grant.user) === grant.user && wasHeldDuring(grant, start, end),
     );
-  else if (given.key !== undefined)
-    showKeyAccess(
-      context,
-      given,
-      keyAccessFromHistory(all, intervalOf({ key: Buffer.from(given.key) })).filter(
-        (grant) => (given.user ?? grant.user) === grant.user && wasHeldDuring(grant, start, end),
-      ),
-    );
-  else
-    showGrants(
-      context,
-      given,
-      grantsFromHistory(own).filter((grant) => wasHeldDuring(grant, start, end)),
-    );
+    return {
+      json: () => ({ grants }),
+      text: () =>
+        asCsv
+          ? terminal.bytes(toCsv(grants, [...grantColumns, 'access', 'allowedBy']))
+          : printKeyAccess(terminal, grants),
+      footer: explainUnknowns(grants),
+    };
+  }
+  const grants = grantsFromHistory(own).filter((grant) => wasHeldDuring(grant, start, end));
+  return {
+    json: () => ({ grants }),
+    text: () => (asCsv ? terminal.bytes(toCsv(grants, grantColumns)) : printGrants(terminal, grants)),
+  };
 }
 
 /**
@@ -103,58 +112,53 @@ function formatEnd({ to, until }: Pick<RoleGrant, 'to' | 'until'>): string {
   return until === undefined ? '-' : `due ${formatTimestamp(until)}`;
 }
 
-function showKeyAccess({ terminal }: Context, given: Options<'access history'>, grants: readonly KeyAccess[]): void {
-  if (given.json === true) terminal.json({ grants });
-  else if (given.csv === true) terminal.bytes(toCsv(grants, [...grantColumns, 'access', 'allowedBy']));
-  else
-    terminal.table([
-      ['USER', 'ACCESS', 'ROLE', 'FROM (UTC)', 'TO (UTC)', 'GRANTED BY', 'ALLOWED BY'],
-      ...grants.map((grant) => [
-        quoteIfNeeded(grant.user),
-        grant.access,
-        quoteIfNeeded(grant.role),
-        formatTimestamp(grant.from),
-        formatEnd(grant),
-        grant.grantedBy,
-        grant.allowedBy ?? '-',
-      ]),
-    ]);
+function printKeyAccess(terminal: Terminal, grants: readonly KeyAccess[]): void {
+  terminal.table([
+    ['USER', 'ACCESS', 'ROLE', 'FROM (UTC)', 'TO (UTC)', 'GRANTED BY', 'ALLOWED BY'],
+    ...grants.map((grant) => [
+      quoteIfNeeded(grant.user),
+      grant.access,
+      quoteIfNeeded(grant.role),
+      formatTimestamp(grant.from),
+      formatEnd(grant),
+      grant.grantedBy,
+      grant.allowedBy ?? '-',
+    ]),
+  ]);
+}
+
+function explainUnknowns(grants: readonly KeyAccess[]): readonly string[] {
+  const notes: string[] = [];
   if (grants.some(({ grantedBy, allowedBy }) => [grantedBy, allowedBy].includes(unknownAuthor)))
-    terminal.say('a change by "unknown" has the time at which it was detected, and may be older');
+    notes.push('a change by "unknown" has the time at which it was detected, and may be older');
   if (grants.some(({ access }) => access === 'unknown'))
-    terminal.say("the access is unknown for the time before a role's permissions were first recorded");
+    notes.push("the access is unknown for the time before a role's permissions were first recorded");
+  return notes;
 }
 
-function showGrants({ terminal }: Context, given: Options<'access history'>, grants: readonly RoleGrant[]): void {
-  if (given.json === true) terminal.json({ grants });
-  else if (given.csv === true) terminal.bytes(toCsv(grants, grantColumns));
-  else
-    terminal.table([
-      ['USER', 'ROLE', 'FROM (UTC)', 'TO (UTC)', 'GRANTED BY', 'ENDED BY', 'SOURCE'],
-      ...grants.map(({ user, role, from, to, until, grantedBy, endedBy = '-', source }) => [
-        quoteIfNeeded(user),
-        quoteIfNeeded(role),
-        formatTimestamp(from),
-        formatEnd({ to, until }),
-        grantedBy,
-        endedBy,
-        source,
-      ]),
-    ]);
+function printGrants(terminal: Terminal, grants: readonly RoleGrant[]): void {
+  terminal.table([
+    ['USER', 'ROLE', 'FROM (UTC)', 'TO (UTC)', 'GRANTED BY', 'ENDED BY', 'SOURCE'],
+    ...grants.map(({ user, role, from, to, until, grantedBy, endedBy = '-', source }) => [
+      quoteIfNeeded(user),
+      quoteIfNeeded(role),
+      formatTimestamp(from),
+      formatEnd({ to, until }),
+      grantedBy,
+      endedBy,
+      source,
+    ]),
+  ]);
 }
 
-function showEvents({ terminal }: Context, given: Options<'access history'>, history: AccessHistory): void {
-  const events = history.map((event) => ({ ...event, permissions: describeRanges(event) }));
-  if (given.json === true) terminal.json({ events });
-  else if (given.csv === true) terminal.bytes(toCsv(events, eventColumns));
-  else
-    terminal.table([
-      ['TIME (UTC)', 'USER', 'BY', 'EVENT'],
-      ...events.map((event) => [
-        formatTimestamp(event.at),
-        event.user === '' ? '-' : quoteIfNeeded(event.user),
-        event.by,
-        `${describeEvent(event)}${event.reason ? `: ${event.reason}` : ''}`,
-      ]),
-    ]);
+function printEvents(terminal: Terminal, events: AccessHistory): void {
+  terminal.table([
+    ['TIME (UTC)', 'USER', 'BY', 'EVENT'],
+    ...events.map((event) => [
+      formatTimestamp(event.at),
+      event.user === '' ? '-' : quoteIfNeeded(event.user),
+      event.by,
+      `${describeEvent(event)}${event.reason ? `: ${event.reason}` : ''}`,
+    ]),
+  ]);
 }

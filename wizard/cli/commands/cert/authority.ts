@@ -28,12 +28,12 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
-import { printSummary } from '../../result.js';
+import type { CommandResult } from '../../result.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
 import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.js';
 
-export async function caImportCommand(context: Context, given: Options<'cert ca-import'>): Promise<void> {
-  const { terminal, dir } = context;
+export async function caImportCommand(context: Context, given: Options<'cert ca-import'>): Promise<CommandResult> {
+  const { dir } = context;
   const folder = join(dir, pkiFolder);
   const { certificates, key, passphrase: own } = await readSuppliedCa(context, given.certificate, given);
   const checks = await checksOf(context, given);
@@ -54,37 +54,39 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
     (await withDirLedger(context, (ledger) => ledger.revocations().size > 0));
   const [{ commonName, notAfter }] = certificates;
   const certificate = join(folder, authorityFiles.certificate);
-  if (given.json === true) terminal.json({ certificate, commonName, notAfter, encrypted: passphrase !== undefined });
   const withoutPassphrase = isTokenUri(String(given.key)) ? 'its key stays on the token' : 'its key is not encrypted';
   const storage = passphrase === undefined ? withoutPassphrase : 'its key is encrypted with the passphrase';
-  printSummary(terminal, {
-    headline: `imported ${commonName}, which expires ${notAfter.toISOString()}; ${storage}`,
-    notes: [...notes.filter((note) => !keepsCrl || note !== emptyCrlNote), ...history],
-  });
+  return {
+    json: () => ({ certificate, commonName, notAfter, encrypted: passphrase !== undefined }),
+    summary: {
+      headline: `imported ${commonName}, which expires ${notAfter.toISOString()}; ${storage}`,
+      notes: [...notes.filter((note) => !keepsCrl || note !== emptyCrlNote), ...history],
+    },
+  };
 }
 
-export async function caRequestCommand(context: Context, { json }: Options<'cert ca-request'>): Promise<void> {
+export async function caRequestCommand(context: Context): Promise<CommandResult> {
   const { terminal, dir } = context;
   const plan = await readPlanOrStandalone(context, false);
   const request = await createCaCsr(context, plan);
   if (!hasCluster(plan)) terminal.say(`note: ${dir} has no cluster yet; for an existing one, use --dir`);
-  if (json === true) terminal.json({ request });
-  else terminal.result(request);
   terminal.next('have it signed as a CA certificate; then', command('cert ca-install CERTIFICATE --root ROOT'));
+  return { json: () => ({ request }), text: () => terminal.result(request) };
 }
 
-export async function caInstallCommand(context: Context, given: Options<'cert ca-install'>): Promise<void> {
+export async function caInstallCommand(context: Context, given: Options<'cert ca-install'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const certificates = await readChain(given.certificate, given);
   const { folder, isSuccessor, notes } = await installCa(context, certificates, await checksOf(context, given));
   const [{ commonName, issuer, notAfter }] = certificates;
-  if (given.json === true)
-    terminal.json({ certificate: join(folder, authorityFiles.certificate), commonName, notAfter });
   const setUp = (await pathExists(join(dir, planFile))) ? 'apply' : 'init';
   const next = isSuccessor ? 'cert rotate-ca' : setUp;
   const headline = `installed ${commonName}, which was signed by ${issuer} and expires ${notAfter.toISOString()}`;
-  printSummary(terminal, { headline, notes });
   terminal.next('to use it', command(next));
+  return {
+    json: () => ({ certificate: join(folder, authorityFiles.certificate), commonName, notAfter }),
+    summary: { headline, notes },
+  };
 }
 
 async function checksOf(context: Context, given: Options<'cert ca-import' | 'cert ca-install'>) {
@@ -96,7 +98,10 @@ async function checksOf(context: Context, given: Options<'cert ca-import' | 'cer
   return { plan, confirmWarnings: confirmWarnings(context, given) };
 }
 
-export async function certPassphraseCommand(context: Context, given: Options<'cert passphrase'>): Promise<void> {
+export async function certPassphraseCommand(
+  context: Context,
+  given: Options<'cert passphrase'>,
+): Promise<CommandResult> {
   const { terminal, dir } = context;
   await requirePlanFile(context);
   const folder = join(dir, pkiFolder);
@@ -105,10 +110,11 @@ export async function certPassphraseCommand(context: Context, given: Options<'ce
   const next = await nextOf(context, given);
   await changeCaPassphrase(context, next);
   const key = join(folder, authorityFiles.key);
-  if (given.json === true) terminal.json({ key, encrypted: next !== undefined });
-  if (next === undefined)
-    terminal.done(`${terminal.path(key)} is not encrypted any more: anyone who can read it can sign certificates`);
-  else terminal.done(`${terminal.path(key)} is encrypted with the new passphrase; older copies are not`);
+  const headline =
+    next === undefined
+      ? `${terminal.path(key)} is not encrypted any more: anyone who can read it can sign certificates`
+      : `${terminal.path(key)} is encrypted with the new passphrase; older copies are not`;
+  return { json: () => ({ key, encrypted: next !== undefined }), summary: { headline } };
 }
 
 async function nextOf(

@@ -27,12 +27,13 @@ import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../
 import { clientUrl, kitUsersOf } from '../../../plan/plan.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import { readSecret } from '../../secret-input.js';
 import type { Terminal } from '../../terminal.js';
 import { readPlan, readPlanOrStandalone } from '../plan-file.js';
 
 /** Runs `quorate cert export`. */
-export async function exportCertificate(context: Context, given: Options<'cert export'>): Promise<void> {
+export async function exportCertificate(context: Context, given: Options<'cert export'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const what = given.what;
   const format = formatOf(given, terminal);
@@ -40,24 +41,23 @@ export async function exportCertificate(context: Context, given: Options<'cert e
   const out = given.out;
   if (out === '-') {
     for (const { content } of files) terminal.bytes(content);
-    return;
+    return {};
   }
   const single = !isFolderFormat(format);
   const destination = single ? await fileFor(out, files[0]?.name ?? what) : resolve(out ?? folderFor(what, format));
   const paths = await writeExport(files, { out: destination, single, force: given.force === true, dir });
-  if (given.json === true)
-    return terminal.json({
-      what,
-      format,
-      files: paths.map((path, at) => ({ path, secret: files[at]?.secret === true })),
-    });
-  for (const path of paths) terminal.resultForScripts(path);
-  const secret = files.some((file) => file.secret) ? '; it contains the private key, so keep it safe' : '';
-  const names = paths.map((path) => basename(path)).join(', ');
-  const place = destination === process.cwd() ? names : terminal.path(destination);
-  terminal.done(`exported ${what} as ${format} to ${place}${secret}`);
-  if (single && out === undefined && !terminal.stdoutIsTerminal)
-    terminal.hint('stdout has only the path; for the content, add --out -');
+  return {
+    json: () => ({ what, format, files: paths.map((path, at) => ({ path, secret: files[at]?.secret === true })) }),
+    text() {
+      for (const path of paths) terminal.resultForScripts(path);
+      const secret = files.some((file) => file.secret) ? '; it contains the private key, so keep it safe' : '';
+      const names = paths.map((path) => basename(path)).join(', ');
+      const place = destination === process.cwd() ? names : terminal.path(destination);
+      terminal.done(`exported ${what} as ${format} to ${place}${secret}`);
+      if (single && out === undefined && !terminal.stdoutIsTerminal)
+        terminal.hint('stdout has only the path; for the content, add --out -');
+    },
+  };
 }
 
 const folderFor = (what: string, format: ExportFormat): string => (format === 'kubeadm' ? `${what}-pki` : '.');

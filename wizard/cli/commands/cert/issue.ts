@@ -28,7 +28,7 @@ import type { Context, Operands } from '../../command.js';
 import type { Fact } from '../../layout.js';
 import { Passphrases } from '../../passphrases.js';
 import { confirmChange } from '../../prompts/ask.js';
-import { printSummary } from '../../result.js';
+import { type CommandResult, printSummary } from '../../result.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
 const normalized = (text: string): string | undefined => {
@@ -70,7 +70,7 @@ export async function certIssueCommand(
   context: Context,
   given: Options<'cert issue'>,
   [wanted]: Operands,
-): Promise<void> {
+): Promise<CommandResult> {
   const { terminal, dir, now, environment } = context;
   const plan = await readPlanOrStandalone(context, false);
   const parse = (name: string | undefined): AdHocIssueRequest =>
@@ -115,8 +115,8 @@ export async function certIssueCommand(
     terminal.warn(
       `member ${commonName} does not use this certificate; for more names in its own, add them to its "addresses" in ${terminal.path(join(dir, planFile))}, then run: ${command('apply')}`,
     );
-  if (given.json === true)
-    return terminal.json({
+  return {
+    json: () => ({
       profile,
       commonName,
       names,
@@ -127,12 +127,15 @@ export async function certIssueCommand(
       certificate: certificatePath,
       key: keyPath,
       ca,
-    });
-  terminal.detail(`its serial number is ${serial}`);
-  if (resolveProfile(request.profile).extendedUsages.includes('serverAuth'))
-    terminal.say(`clients trust it with --cacert ${quoteShellIfNeeded(terminal.path(ca))}`);
-  const headline = `issued a ${profile} certificate for ${commonName || fileName}, valid until ${notAfter.toISOString()}`;
-  printIssued(context, headline, [certificatePath, keyPath ?? []].flat(), names);
+    }),
+    text() {
+      terminal.detail(`its serial number is ${serial}`);
+      if (resolveProfile(request.profile).extendedUsages.includes('serverAuth'))
+        terminal.say(`clients trust it with --cacert ${quoteShellIfNeeded(terminal.path(ca))}`);
+      const headline = `issued a ${profile} certificate for ${commonName || fileName}, valid until ${notAfter.toISOString()}`;
+      printIssued(context, headline, [certificatePath, keyPath ?? []].flat(), names);
+    },
+  };
 }
 
 function printIssued(

@@ -1,9 +1,10 @@
 import { resolve } from 'node:path';
 import { Inventory, isFolder, type LintResult, lintFile, PkiError } from '#pki';
-import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { exitCodes, WizardError } from '../../../errors/errors.js';
 import { pluralize } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import { skippedSuffix } from '../../skipped.js';
 import type { Terminal } from '../../terminal.js';
 
@@ -33,7 +34,7 @@ async function filesIn(path: string): Promise<readonly string[]> {
 }
 
 /** Runs `quorate cert lint`. Exits with 1 for violations and unreadable files. */
-export async function certLintCommand({ terminal }: Context, given: Options<'cert lint'>): Promise<ExitCode> {
+export async function certLintCommand({ terminal }: Context, given: Options<'cert lint'>): Promise<CommandResult> {
   const files: LintedFile[] = [];
   // Sequential, because a revocation list may have a million entries.
   for (const named of given.files) for (const path of await filesIn(resolve(named))) files.push(await lintOne(path));
@@ -42,24 +43,30 @@ export async function certLintCommand({ terminal }: Context, given: Options<'cer
   const refused = files.filter((file) => file.refused !== undefined).length;
   const errors = findings.filter(({ severity }) => severity === 'error').length + refused;
   const warnings = findings.length + refused - errors;
-  if (given.json === true) terminal.json({ errors, warnings, files });
-  else for (const file of files) sayFile(terminal, file);
-  return reportFindingTotals(terminal, given, linted.length, errors, warnings);
+  return {
+    json: () => ({ errors, warnings, files }),
+    text() {
+      for (const file of files) sayFile(terminal, file);
+    },
+    ...findingTotals(terminal, given, linted.length, errors, warnings),
+  };
 }
 
-/** Prints the totals, and returns exit code 1 if there are errors, or warnings with --strict. */
-export function reportFindingTotals(
+/** Returns the line with the totals, and exit code 1 if there are errors, or warnings with --strict. */
+export function findingTotals(
   terminal: Terminal,
   { strict }: Options<'cert verify' | 'cert lint'>,
   checked: number,
   errors: number,
   warnings: number,
   skipped = 0,
-): ExitCode {
+): Pick<CommandResult, 'footer' | 'exitCode'> {
   const style = errors > 0 ? 'red' : warnings > 0 ? 'yellow' : 'green';
   const counts = `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`;
-  terminal.say(terminal.paint(style, `${checked} checked: ${counts}${skippedSuffix(skipped)}`));
-  return errors > 0 || (strict === true && warnings > 0) ? exitCodes.failed : exitCodes.done;
+  return {
+    footer: [terminal.paint(style, `${checked} checked: ${counts}${skippedSuffix(skipped)}`)],
+    exitCode: errors > 0 || (strict === true && warnings > 0) ? exitCodes.failed : exitCodes.done,
+  };
 }
 
 function sayFile(terminal: Terminal, { path, refused, hint, linted }: LintedFile): void {

@@ -19,12 +19,13 @@ import type { Plan } from '../../../plan/plan.js';
 import { pluralize } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import type { TableCell } from '../../terminal.js';
 import { parsePeriodOption } from '../period.js';
 import { findPlan } from '../plan-file.js';
 import { inventoryEntryJson } from './check.js';
 
-export async function certListCommand(context: Context, given: Options<'cert list'>): Promise<void> {
+export async function certListCommand(context: Context, given: Options<'cert list'>): Promise<CommandResult> {
   const { terminal } = context;
   const now = context.now();
   const listing = parseListing(context, given, now);
@@ -32,25 +33,29 @@ export async function certListCommand(context: Context, given: Options<'cert lis
   const { entries, reservations, more } = await withDirLedgers(context, (ledgers) => readPage(ledgers, listing));
   const unlisted = await findUnlisted(context, given, listing);
   const successors = await findSuccessors(entries, () => findValidPlan(context), context.dir, now);
-  if (given.json === true) {
-    const reserved = reservations.map((reservation) => ({ ...reservation, state: 'reserved' }));
-    const issued = entries.map((entry) => ({
-      ...ledgerEntryJson(entry, now),
-      replacedBy: successors.get(entry.serial),
-    }));
-    const certificates = [...issued, ...reserved];
-    const notInLedger = unlisted.map((entry) => inventoryEntryJson(entry, now));
-    return terminal.json({ page: listing.page, more, certificates, ...(unlisted.length > 0 && { notInLedger }) });
-  }
-  const rows = [
-    ...entries.map((entry) => entryRow(entry, now, successors.has(entry.serial))),
-    ...reservations.map(reservationRow),
-  ];
-  if (rows.length === 0) terminal.say('no matching certificates');
-  else if (!terminal.table([headings, ...rows], ['BY', 'ISSUED', 'SERIAL']))
-    terminal.say('--verbose also shows serial numbers, and who issued each');
-  if (more) terminal.say(`there are more certificates: --page ${listing.page + 1}`);
-  for (const line of formatWarnings(unlisted)) terminal.warn(line);
+  return {
+    json() {
+      const reserved = reservations.map((reservation) => ({ ...reservation, state: 'reserved' }));
+      const issued = entries.map((entry) => ({
+        ...ledgerEntryJson(entry, now),
+        replacedBy: successors.get(entry.serial),
+      }));
+      const certificates = [...issued, ...reserved];
+      const notInLedger = unlisted.map((entry) => inventoryEntryJson(entry, now));
+      return { page: listing.page, more, certificates, ...(unlisted.length > 0 && { notInLedger }) };
+    },
+    text() {
+      const rows = [
+        ...entries.map((entry) => entryRow(entry, now, successors.has(entry.serial))),
+        ...reservations.map(reservationRow),
+      ];
+      if (rows.length === 0) terminal.say('no matching certificates');
+      else if (!terminal.table([headings, ...rows], ['BY', 'ISSUED', 'SERIAL']))
+        terminal.say('--verbose also shows serial numbers, and who issued each');
+      if (more) terminal.say(`there are more certificates: --page ${listing.page + 1}`);
+      for (const line of formatWarnings(unlisted)) terminal.warn(line);
+    },
+  };
 }
 
 /** Returns undefined for an invalid plan instead of failing, because the ledger can be listed without a plan. */

@@ -20,7 +20,7 @@ import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printSummary, type Summary } from '../../result.js';
+import { type CommandResult, printSummary, type Summary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { concludeRevocation, unobservedConnectionsWarning } from '../open-connections.js';
 import { readPlanOrStandalone } from '../plan-file.js';
@@ -131,7 +131,7 @@ function rowsOf({ list, revoked, copies }: Shown, now: Date): string[][] {
   ];
 }
 
-export async function certCrlCommand(context: Context, given: Options<'cert crl'>): Promise<void> {
+export async function certCrlCommand(context: Context, given: Options<'cert crl'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const days = parseDays(given);
   const plan = await readPlanOrStandalone(context);
@@ -146,6 +146,5 @@ export async function certCrlCommand(context: Context, given: Options<'cert crl'
     revoked: [...selectFromLedgers(ledgers, { now: context.now(), states: ['revoked'] })].length,
     copies: await inspectCrlCopies(plan, dir),
   }));
-  if (given.json === true) terminal.json(shown);
-  else terminal.table(rowsOf(shown, context.now()));
+  return { json: () => shown, text: () => void terminal.table(rowsOf(shown, context.now())) };
 }

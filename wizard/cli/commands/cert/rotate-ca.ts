@@ -9,7 +9,7 @@ import {
   rotationReplacesKeys,
   serverCaFolder,
 } from '../../../dir/rotation-stage.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireNoMissingUsers } from '../../../operations/credentials/missing-users.js';
@@ -22,7 +22,7 @@ import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
-import { printSummary } from '../../result.js';
+import { type CommandResult, printSummary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { readPlan } from '../plan-file.js';
 import {
@@ -42,7 +42,7 @@ const words: Readonly<Record<RotationStage, string>> = {
 };
 
 /** Runs `quorate cert rotate-ca`. */
-export async function rotateCa(context: Context, given: Options<'cert rotate-ca'>): Promise<ExitCode> {
+export async function rotateCa(context: Context, given: Options<'cert rotate-ca'>): Promise<CommandResult> {
   const { terminal, dir, now } = context;
   if (given.cert === undefined && (given.key ?? given.root ?? given.passwordFd ?? given.passwordEnv) !== undefined)
     throw usageError(
@@ -52,7 +52,7 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
   if (given.cancel === true && (given.cert ?? given.finish ?? given.newKeys ?? given.status) !== undefined)
     throw usageError('--cancel takes no other actions', [{ command: ['cert', 'rotate-ca', '--cancel'] }]);
   const plan = await readPlan(context);
-  if (given.status === true) return showStatus(context, given, plan);
+  if (given.status === true) return showStatus(context, plan);
   const workspace = openWorkspace(context, plan);
   // Users who are missing from the plan would get no certificate from the new CA, and lose their access.
   await requireNoMissingUsers(workspace);
@@ -81,10 +81,10 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
     printSummary(terminal, { headline: 'the rotation of the CA has begun, and is not finished yet', isDone: false });
     terminal.checklist('Before you finish the rotation', await clientRotationInstructions(plan, context));
     terminal.next('then reject certificates of the old CA', command('cert rotate-ca --finish'));
-    return exitCodes.pending;
+    return { exitCode: exitCodes.pending };
   }
-  if ((await readProgress()) === before) return printSummary(terminal, { headline: 'nothing changed', isDone: false });
-  return printSummary(terminal, { headline: 'replaced the CA', notes: hadNewKeys ? afterLeakLines() : [] });
+  if ((await readProgress()) === before) return { summary: { headline: 'nothing changed', isDone: false } };
+  return { summary: { headline: 'replaced the CA', notes: hadNewKeys ? afterLeakLines() : [] } };
 }
 
 async function confirmStart({ terminal }: Context, { yes }: Options<'cert rotate-ca'>): Promise<void> {
@@ -94,7 +94,7 @@ async function confirmStart({ terminal }: Context, { yes }: Options<'cert rotate
     throw new WizardError('cancelled', 'cancelled: the CA was not changed');
 }
 
-async function cancel(context: Context, given: Options<'cert rotate-ca'>, plan: Plan): Promise<ExitCode> {
+async function cancel(context: Context, given: Options<'cert rotate-ca'>, plan: Plan): Promise<CommandResult> {
   const { terminal, dir, now } = context;
   terminal.holdMessages();
   const cancelled = await cancelCaRotation({
@@ -107,9 +107,9 @@ async function cancel(context: Context, given: Options<'cert rotate-ca'>, plan: 
       await requireConfirmation(context, given, 'Return to the old CA?');
     },
   });
-  if (given.json === true) terminal.json({ ...(await stateJson(dir)), over: true, cancelled });
+  const state = await stateJson(dir);
   const headline = cancelled ? 'cancelled the rotation: kits from before it keep working' : words.none;
-  return printSummary(terminal, { headline, isDone: cancelled });
+  return { json: () => ({ ...state, over: true, cancelled }), summary: { headline, isDone: cancelled } };
 }
 
 const stateJson = async (dir: string) => ({
@@ -117,24 +117,24 @@ const stateJson = async (dir: string) => ({
   ...((await rotationReplacesKeys(dir)) && { newKeys: true }),
 });
 
-async function showStatus(context: Context, given: Options<'cert rotate-ca'>, plan: Plan): Promise<ExitCode> {
+async function showStatus(context: Context, plan: Plan): Promise<CommandResult> {
   const { terminal, dir } = context;
   const state = await stateJson(dir);
   const { stage, newKeys = false } = state;
   const lockouts = stage === 'leaves-replaced' ? await findLockouts(plan, context) : undefined;
-  if (given.json === true) {
-    terminal.json({ ...state, over: stage === 'none' && !newKeys, ...(lockouts && { lockedOut: lockouts.clients }) });
-    return exitCodes.done;
-  }
-  const isCancelling = await hasCaMarker(dir, droppedPkiFolder, 'cancelled');
-  terminal.result(isCancelling ? 'the new CA is being removed: run --cancel again to continue' : words[stage]);
-  if (stage === 'both-trusted') terminal.say(`to continue, run ${command('cert rotate-ca')}`);
-  if (!newKeys && (stage === 'both-trusted' || (await serverCaFolder(dir)) !== pkiFolder))
-    terminal.say(`to return to the old CA: ${command('cert rotate-ca --cancel')}`);
-  if (newKeys)
-    terminal.say(`all keys are being replaced (--new-keys); ${command('cert rotate-ca')} shows what is left to do`);
-  if (lockouts !== undefined) for (const line of lockoutLines(lockouts)) terminal.say(line);
-  return exitCodes.done;
+  return {
+    json: () => ({ ...state, over: stage === 'none' && !newKeys, ...(lockouts && { lockedOut: lockouts.clients }) }),
+    async text() {
+      const isCancelling = await hasCaMarker(dir, droppedPkiFolder, 'cancelled');
+      terminal.result(isCancelling ? 'the new CA is being removed: run --cancel again to continue' : words[stage]);
+      if (stage === 'both-trusted') terminal.say(`to continue, run ${command('cert rotate-ca')}`);
+      if (!newKeys && (stage === 'both-trusted' || (await serverCaFolder(dir)) !== pkiFolder))
+        terminal.say(`to return to the old CA: ${command('cert rotate-ca --cancel')}`);
+      if (newKeys)
+        terminal.say(`all keys are being replaced (--new-keys); ${command('cert rotate-ca')} shows what is left to do`);
+      if (lockouts !== undefined) for (const line of lockoutLines(lockouts)) terminal.say(line);
+    },
+  };
 }
 
 /** Lists the clients that `--finish` will lock out and returns them, after asking for confirmation at a terminal. */

@@ -18,26 +18,27 @@ import { WizardError } from '../../../errors/errors.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
 import { certificateStateCell, daysLeftCell, ledgerEntryJson } from './list.js';
 
 /** Runs `quorate cert show`. If the argument is both a name in the ledger and a file, the name takes precedence. */
-export async function certShowCommand(context: Context, given: Options<'cert show'>): Promise<void> {
+export async function certShowCommand(context: Context, given: Options<'cert show'>): Promise<CommandResult> {
   const wanted = given.certificate;
   if (looksLikePath(wanted)) return showFiles(context, wanted, given);
   try {
-    await showIssued(context, given);
+    return await showIssued(context, given);
   } catch (error) {
     const isUnknown =
       (error instanceof WizardError || error instanceof PkiError) &&
       ['no-such-certificate', 'authority-absent'].includes(error.code);
     const path = wanted === 'ca' ? join(context.dir, pkiFolder, authorityFiles.certificate) : wanted;
     if (!isUnknown || !(await pathExists(path))) throw error;
-    await showFiles(context, path, given);
+    return showFiles(context, path, given);
   }
 }
 
-async function showIssued(context: Context, given: Options<'cert show'>): Promise<void> {
+async function showIssued(context: Context, given: Options<'cert show'>): Promise<CommandResult> {
   const { terminal } = context;
   const now = context.now();
   const found = await withDirLedgers(context, (ledgers) =>
@@ -46,15 +47,25 @@ async function showIssued(context: Context, given: Options<'cert show'>): Promis
       pem: findCertificatePem(ledgers, entry.serial),
     })),
   );
-  if (given.json === true)
-    return terminal.json({ certificates: found.map(({ entry, pem }) => ({ ...ledgerEntryJson(entry, now), pem })) });
-  if (given.pem === true) {
-    for (const { entry, pem } of found) {
-      if (pem !== undefined) terminal.result(pem.trimEnd());
-      else terminal.say(`the ledger has no copy of ${entry.serial}, because an early version issued it`);
-    }
-    return;
+  return {
+    json: () => ({ certificates: found.map(({ entry, pem }) => ({ ...ledgerEntryJson(entry, now), pem })) }),
+    text: () => (given.pem === true ? printPems(terminal, found) : printEntries(terminal, found, now)),
+  };
+}
+
+interface FoundCertificate {
+  readonly entry: LedgerEntry;
+  readonly pem: string | undefined;
+}
+
+function printPems(terminal: Terminal, found: readonly FoundCertificate[]): void {
+  for (const { entry, pem } of found) {
+    if (pem !== undefined) terminal.result(pem.trimEnd());
+    else terminal.say(`the ledger has no copy of ${entry.serial}, because an early version issued it`);
   }
+}
+
+function printEntries(terminal: Terminal, found: readonly FoundCertificate[], now: Date): void {
   for (const [index, { entry }] of found.entries()) {
     if (index > 0) terminal.result('');
     sayEntry(terminal, entry, now);
@@ -116,18 +127,27 @@ function fileRows(file: ReturnType<typeof describeFile>, now: Date): string[][] 
     .map(([label = '', value = '']) => [label, /\p{C}/u.test(value) ? quoteIfNeeded(value) : value]);
 }
 
-async function showFiles({ terminal, now }: Context, path: string, given: Options<'cert show'>): Promise<void> {
+async function showFiles(
+  { terminal, now }: Context,
+  path: string,
+  given: Options<'cert show'>,
+): Promise<CommandResult> {
   const inventory = await Inventory.scan([path]);
   const [first, ...more] = inventory.files;
   if (first === undefined) throw new WizardError('no-such-certificate', `${path} contains no certificates or keys`);
   if (first.error !== undefined && more.length === 0) throw first.error;
   const files = inventory.files.map((file) => describeFile(file, inventory));
-  if (given.json === true) return terminal.json({ files });
-  if (given.pem === true) return terminal.result(pemOf(files.flatMap(({ certificates }) => certificates)).trimEnd());
-  // Keys are shown with their certificates.
-  const shown = files.filter((file) => file.kind !== 'key' || !files.some(({ key }) => key === file.path));
-  for (const [index, file] of shown.entries()) {
-    if (index > 0) terminal.result('');
-    terminal.table(fileRows(file, now()));
-  }
+  return {
+    json: () => ({ files }),
+    text() {
+      if (given.pem === true)
+        return terminal.result(pemOf(files.flatMap(({ certificates }) => certificates)).trimEnd());
+      // Keys are shown with their certificates.
+      const shown = files.filter((file) => file.kind !== 'key' || !files.some(({ key }) => key === file.path));
+      for (const [index, file] of shown.entries()) {
+        if (index > 0) terminal.result('');
+        terminal.table(fileRows(file, now()));
+      }
+    },
+  };
 }

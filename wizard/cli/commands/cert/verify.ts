@@ -24,20 +24,21 @@ import {
 } from '../../../certificates/verify/verify.js';
 import { type DoctorFinding, explainFinding, findingJson, severityLabels } from '../../../doctor/finding.js';
 import { caFileKeyTypeFindings } from '../../../doctor/key-type.js';
-import { type ExitCode, WizardError } from '../../../errors/errors.js';
+import { WizardError } from '../../../errors/errors.js';
 import type { SkippedCheck } from '../../../errors/skipped.js';
 import { usageError } from '../../../errors/usage.js';
 import type { Plan } from '../../../plan/plan.js';
 import { mapConcurrent } from '../../../util/concurrent.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import { printSkippedChecks } from '../../skipped.js';
 import type { Terminal } from '../../terminal.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
-import { reportFindingTotals } from './lint.js';
+import { findingTotals } from './lint.js';
 
 /** Runs `quorate cert verify`. Exits with 1 if it finds errors. */
-export async function certVerifyCommand(context: Context, given: Options<'cert verify'>): Promise<ExitCode> {
+export async function certVerifyCommand(context: Context, given: Options<'cert verify'>): Promise<CommandResult> {
   const { terminal, dir, now } = context;
   const options = { dir, now: now() };
   const paths = given.paths ?? [];
@@ -56,7 +57,7 @@ export async function certVerifyCommand(context: Context, given: Options<'cert v
   // Skip the CA in DIR: `doctor` already reports its key type, and says how to replace it.
   const others = [...caFiles].flatMap((path) => (path === undefined || path.startsWith(dir + sep) ? [] : path));
   const notes = (await mapConcurrent(others, caFileKeyTypeFindings)).flat();
-  return conclude(terminal, verified, notes, [...verified.flatMap((each) => each.skipped ?? []), ...skipped], given);
+  return resultOf(terminal, verified, notes, [...verified.flatMap((each) => each.skipped ?? []), ...skipped], given);
 }
 
 /**
@@ -146,26 +147,26 @@ async function givenCredentials({
 
 const colors = { error: 'red', warning: 'yellow', info: 'green' } as const;
 
-/** Prints all findings, and returns the exit code. */
-function conclude(
+function resultOf(
   terminal: Terminal,
   verified: readonly VerificationResult[],
   notes: readonly DoctorFinding[],
   skipped: readonly SkippedCheck[],
   given: Options<'cert verify'>,
-): ExitCode {
+): CommandResult {
   const count = (severity: string): number =>
     verified.flatMap(({ findings }) => findings).filter((finding) => finding.severity === severity).length;
   const errors = count('error');
   const warnings = count('warning');
-  if (given.json === true)
-    terminal.json({ errors, warnings, verified: verified.map(plain), notes: notes.map(findingJson), skipped });
-  else {
-    for (const each of verified) sayVerified(terminal, each);
-    for (const each of notes) sayNote(terminal, each);
-    printSkippedChecks(terminal, skipped);
-  }
-  return reportFindingTotals(terminal, given, verified.length, errors, warnings, skipped.length);
+  return {
+    json: () => ({ errors, warnings, verified: verified.map(plain), notes: notes.map(findingJson), skipped }),
+    text() {
+      for (const each of verified) sayVerified(terminal, each);
+      for (const each of notes) sayNote(terminal, each);
+      printSkippedChecks(terminal, skipped);
+    },
+    ...findingTotals(terminal, given, verified.length, errors, warnings, skipped.length),
+  };
 }
 
 const plain = ({ title, where, findings }: VerificationResult) => ({

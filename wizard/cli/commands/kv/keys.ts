@@ -15,13 +15,18 @@ import { escapeInvisibleInJson } from '../../../util/format.js';
 import { readAtMost } from '../../../util/input.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context, Operands } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
 import { withKvClient } from './connection.js';
 
 /** Runs `quorate kv get`. As in etcdctl, a key that does not exist is not an error. */
-export async function kvGetCommand(context: Context, given: Options<'kv get'>, operands: Operands): Promise<void> {
+export async function kvGetCommand(
+  context: Context,
+  given: Options<'kv get'>,
+  operands: Operands,
+): Promise<CommandResult> {
   const { terminal, signal } = context;
-  const { keysOnly, printValueOnly, json } = given;
+  const { keysOnly, printValueOnly } = given;
   const asOf = revisionOf(given);
   const range = {
     ...rangeOf(operands, given),
@@ -30,33 +35,39 @@ export async function kvGetCommand(context: Context, given: Options<'kv get'>, o
     ...(asOf === undefined ? {} : { revision: asOf }),
   };
   const { kvs, count, more, header } = await withKvClient(context, given, (client) => client.range(range, { signal }));
-  if (json === true) return terminal.json({ revision: header.revision, count, more, keys: kvs.map(keyValueJson) });
-  const lines = kvs.flatMap(({ key, value }) => [
-    ...(printValueOnly === true ? [] : [key]),
-    ...(keysOnly === true ? [] : [value]),
-  ]);
-  printLines(terminal, lines);
-  if (kvs.length === 0 && terminal.isOnScreen) terminal.say('no key was found');
+  return {
+    json: () => ({ revision: header.revision, count, more, keys: kvs.map(keyValueJson) }),
+    text() {
+      const lines = kvs.flatMap(({ key, value }) => [
+        ...(printValueOnly === true ? [] : [key]),
+        ...(keysOnly === true ? [] : [value]),
+      ]);
+      printLines(terminal, lines);
+      if (kvs.length === 0 && terminal.isOnScreen) terminal.say('no key was found');
+    },
+  };
 }
 
 export async function kvPutCommand(
   context: Context,
   given: Options<'kv put'>,
   [key = '', value]: Operands,
-): Promise<void> {
+): Promise<CommandResult> {
   const { terminal, signal } = context;
   const bytes = value ?? (await readValue(context));
   const { header } = await withKvClient(context, given, (client) => client.put(key, bytes, { signal }));
-  if (given.json === true) terminal.json({ revision: header.revision });
-  else terminal.result('OK');
+  return { json: () => ({ revision: header.revision }), text: () => terminal.result('OK') };
 }
 
-export async function kvDelCommand(context: Context, given: Options<'kv del'>, operands: Operands): Promise<void> {
+export async function kvDelCommand(
+  context: Context,
+  given: Options<'kv del'>,
+  operands: Operands,
+): Promise<CommandResult> {
   const { terminal, signal } = context;
   const range = rangeOf(operands, given);
   const { deleted, header } = await withKvClient(context, given, (client) => client.delete(range, { signal }));
-  if (given.json === true) terminal.json({ revision: header.revision, deleted });
-  else terminal.result(String(deleted));
+  return { json: () => ({ revision: header.revision, deleted }), text: () => terminal.result(String(deleted)) };
 }
 
 /** Runs `quorate kv watch`, until Ctrl-C. */

@@ -21,7 +21,7 @@ import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { confirmChange } from '../../prompts/ask.js';
 import { canDeployOverSsh } from '../../prompts/offers.js';
-import { printSummary, type Summary } from '../../result.js';
+import { type CommandResult, printSummary, type Summary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
@@ -37,11 +37,9 @@ import {
 } from './address.js';
 
 /** `quorate member list` */
-export async function listMembersCommand(context: Context, given: Options<'member list'>): Promise<void> {
+export async function listMembersCommand(context: Context, given: Options<'member list'>): Promise<CommandResult> {
   const { terminal, signal } = context;
   const members = await withClient(context, given, (client) => client.memberList({ signal }));
-  if (given.json === true)
-    return terminal.json({ members: members.map((member) => ({ ...member, id: formatHexId(member.id) })) });
   const rows = members.map(({ id, name, learner, clientUrls, peerUrls }) => [
     name || '(never started)',
     learner ? 'learner' : 'voter',
@@ -49,7 +47,10 @@ export async function listMembersCommand(context: Context, given: Options<'membe
     clientUrls.join(', ') || '-',
     peerUrls.join(', '),
   ]);
-  terminal.table([['MEMBER', 'ROLE', 'ID', 'CLIENT URLS', 'PEER URLS'], ...rows], ['ID']);
+  return {
+    json: () => ({ members: members.map((member) => ({ ...member, id: formatHexId(member.id) })) }),
+    text: () => void terminal.table([['MEMBER', 'ROLE', 'ID', 'CLIENT URLS', 'PEER URLS'], ...rows], ['ID']),
+  };
 }
 
 /** `quorate member add` */
@@ -102,7 +103,7 @@ function conclude({ terminal }: Context, result: Summary): ExitCode {
   return result.isDone === false ? exitCodes.pending : exitCodes.done;
 }
 
-/** Returns the command's result. For a learner, it also suggests how to start and promote it. */
+/** Returns the command's summary. For a learner, it also suggests how to start and promote it. */
 async function describeAdding(
   context: Context,
   given: Options<'member add' | 'member replace'>,

@@ -4,11 +4,11 @@ import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../acces
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { portalUrl } from '../../../plan/plan.js';
-import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import { readPlan } from '../plan-file.js';
 
-export async function portalAdminCommand(context: Context, given: Options<'portal admin'>): Promise<void> {
+export async function portalAdminCommand(context: Context): Promise<CommandResult> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))
@@ -18,9 +18,13 @@ export async function portalAdminCommand(context: Context, given: Options<'porta
     createAdminLink(store, currentUsername(), context.now()),
   );
   const link = `${portalUrl(plan.portal)}/people/link#${token}`;
-  if (given.json === true) return terminal.json({ link });
-  terminal.result(link);
-  terminal.say(
-    `the link works once, within ${adminLinkMinutes} minutes; anyone who has it can approve requests, so do not send it`,
-  );
+  return {
+    json: () => ({ link }),
+    text() {
+      terminal.result(link);
+      terminal.say(
+        `the link works once, within ${adminLinkMinutes} minutes; anyone who has it can approve requests, so do not send it`,
+      );
+    },
+  };
 }

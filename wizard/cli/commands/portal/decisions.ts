@@ -7,7 +7,7 @@ import { pendingInvitations, withDecisionContext } from '../../../access/records
 import { describeProof, type InvitationWithId } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { describeRole } from '../../../access/resulting.js';
-import { type ExitCode, WizardError } from '../../../errors/errors.js';
+import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { observeUserAccess, watchAccess } from '../../../operations/credentials/observe.js';
@@ -22,7 +22,7 @@ import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printSummary } from '../../result.js';
+import type { CommandResult } from '../../result.js';
 import { confirmKeyFingerprint, confirmRoleRequest } from '../confirm-request.js';
 import { readPlan } from '../plan-file.js';
 import { chooseEndDate } from '../resulting-access.js';
@@ -47,7 +47,7 @@ function waitingOf(pending: readonly InvitationWithId[], name: string): Invitati
 }
 
 /** Runs `quorate access requests`. */
-export async function listAccessRequests(context: Context, given: Options<'access requests'>): Promise<void> {
+export async function listAccessRequests(context: Context): Promise<CommandResult> {
   const { terminal } = context;
   const plan = await readPlan(context);
   const waiting = (await readPending(context, plan)).pending.filter(({ state }) => state === 'waiting').toReversed();
@@ -67,25 +67,30 @@ export async function listAccessRequests(context: Context, given: Options<'acces
     proposedUntil: access?.of(name).proposedUntil,
     at,
   }));
-  if (given.json === true) return terminal.json({ requests: rows });
-  if (rows.length === 0)
-    return terminal.say(
-      `no one waits for approval${plan.portal?.requests === undefined ? '; portal.requests in the plan lets new users request access' : ''}`,
-    );
-  terminal.table([
-    ['USER', 'ROLE', 'SINCE (UTC)', 'FINGERPRINT', 'REASON'],
-    ...rows.map(({ name, roles, until, at, fingerprint, proof, reason }) => [
-      name,
-      roles.map(quoteIfNeeded).join(', ') + (until === undefined ? '' : ` (until ${endDateFormatOf(terminal)(until)})`),
-      formatTimestamp(at),
-      fingerprint ?? `(proven by ${proof})`,
-      reason ?? '(invited)',
-    ]),
-  ]);
-  for (const { name, proposedUntil } of rows)
-    if (proposedUntil !== undefined)
-      terminal.say(`the access of ${name} was granted ${formatGrantExpiry(proposedUntil)}`);
-  terminal.say(`to answer: ${command('user approve NAME')}, or ${command('user reject NAME')}`);
+  return {
+    json: () => ({ requests: rows }),
+    text() {
+      if (rows.length === 0)
+        return terminal.say(
+          `no one waits for approval${plan.portal?.requests === undefined ? '; portal.requests in the plan lets new users request access' : ''}`,
+        );
+      terminal.table([
+        ['USER', 'ROLE', 'SINCE (UTC)', 'FINGERPRINT', 'REASON'],
+        ...rows.map(({ name, roles, until, at, fingerprint, proof, reason }) => [
+          name,
+          roles.map(quoteIfNeeded).join(', ') +
+            (until === undefined ? '' : ` (until ${endDateFormatOf(terminal)(until)})`),
+          formatTimestamp(at),
+          fingerprint ?? `(proven by ${proof})`,
+          reason ?? '(invited)',
+        ]),
+      ]);
+      for (const { name, proposedUntil } of rows)
+        if (proposedUntil !== undefined)
+          terminal.say(`the access of ${name} was granted ${formatGrantExpiry(proposedUntil)}`);
+      terminal.say(`to answer: ${command('user approve NAME')}, or ${command('user reject NAME')}`);
+    },
+  };
 }
 
 /**
@@ -119,7 +124,7 @@ export async function approvePendingRequest(
   context: Context,
   plan: Plan,
   given: Options<'user approve'>,
-): Promise<ExitCode> {
+): Promise<CommandResult> {
   const { terminal, dir } = context;
   const name = given.file;
   const hasEndDate = parseUntilOption(given, context) !== undefined;
@@ -146,21 +151,18 @@ export async function approvePendingRequest(
   const probes = waiting.request === undefined ? [] : [userRolesProbe(name, 'granted', roles)];
   const verifications = await probeMembers(workspace, probes);
   const spoken = publicKey && shortFingerprint(publicKey);
-  if (given.json === true)
-    terminal.json({
+  warnOfNewEndDates(terminal, difference);
+  return {
+    json: () => ({
       name,
       roles,
       spoken,
       until: terms.until,
       difference,
       verifications: verificationsJson(verifications),
-    });
-  warnOfNewEndDates(terminal, difference);
-  return printSummary(terminal, {
-    headline: describeApproval(approval),
-    notes: describeDifference(difference),
-    verifications,
-  });
+    }),
+    summary: { headline: describeApproval(approval), notes: describeDifference(difference), verifications },
+  };
 }
 
 interface Approval {
@@ -222,17 +224,19 @@ function describeApproval(approval: Approval): string {
 }
 
 /** Runs `quorate user reject`. */
-export async function rejectAccessRequest(context: Context, given: Options<'user reject'>): Promise<void> {
-  const { terminal, dir } = context;
+export async function rejectAccessRequest(context: Context, given: Options<'user reject'>): Promise<CommandResult> {
+  const { dir } = context;
   const plan = await readPlan(context);
   const { pending, desk } = await readPending(context, plan);
   const waiting = waitingOf(pending, given.name);
   await withDecisionContext(plan, dir, desk, (at) => withdrawInvitation(at, waiting, given.reason));
-  terminal.done(`rejected the ${waiting.request === undefined ? 'key' : 'request'} of ${waiting.name}`);
+  return {
+    summary: { headline: `rejected the ${waiting.request === undefined ? 'key' : 'request'} of ${waiting.name}` },
+  };
 }
 
 /** Runs `quorate invite --withdraw`. */
-export async function withdrawInvitations(context: Context, given: Options<'invite'>): Promise<void> {
+export async function withdrawInvitations(context: Context, given: Options<'invite'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const { name, role, from, until } = given;
   if (name === undefined || (role ?? from ?? until ?? given.read ?? given.write ?? given.readwrite) !== undefined)
@@ -247,11 +251,13 @@ export async function withdrawInvitations(context: Context, given: Options<'invi
   await withDecisionContext(plan, dir, desk, async (at) => {
     for (const each of own) await withdrawInvitation(at, each);
   });
-  if (given.json === true) return terminal.json({ name, withdrawn: own.length });
   // Don't suggest removing a user who has a kit: the invitation may have been for another person with the same name.
   const hasKit =
     devices.some(({ user }) => user === name) ||
     plan.access.users.some((user) => user.name === name && user.key !== 'portal');
   const rest = hasKit ? 'keeps their other kits' : `is still a user: ${command('user remove', name)}`;
-  terminal.done(`withdrew ${pluralize(own.length, 'invitation')}; ${name} ${rest}`);
+  return {
+    json: () => ({ name, withdrawn: own.length }),
+    text: () => terminal.done(`withdrew ${pluralize(own.length, 'invitation')}; ${name} ${rest}`),
+  };
 }

@@ -10,11 +10,13 @@ import { endCredentials } from '../../../operations/credentials/end.js';
 import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
 import { readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { scriptUpgradeCommand } from '../../../operations/portal/script.js';
+import type { Plan } from '../../../plan/plan.js';
 import { verificationsJson } from '../../../probes/verification.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { concludeRevocation } from '../open-connections.js';
 import { readPlan } from '../plan-file.js';
@@ -23,7 +25,7 @@ const shortId = ({ id }: Device): string => id.slice(0, 8);
 const title = (device: Device): string =>
   `${quoteIfNeeded(device.name ?? 'unnamed')} (${shortId(device)}) of ${device.user}`;
 
-export async function deviceListCommand(context: Context, given: Options<'device list'>): Promise<void> {
+export async function deviceListCommand(context: Context, given: Options<'device list'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const view = await synchronizePortal(plan, dir, context.now());
@@ -32,7 +34,14 @@ export async function deviceListCommand(context: Context, given: Options<'device
   const devices = view.devices
     .filter(({ user }) => given.user === undefined || user === given.user)
     .map((device) => ({ ...device, overdue: hasStoppedRenewing(device, context.now()) }));
-  if (given.json === true) return terminal.json({ devices });
+  return { json: () => ({ devices }), text: () => printDevices(context, plan, devices) };
+}
+
+async function printDevices(
+  { terminal, dir }: Context,
+  plan: Plan,
+  devices: readonly (Device & { readonly overdue: boolean })[],
+): Promise<void> {
   if (devices.length === 0 || plan.portal === undefined)
     return terminal.say('no device has a certificate from the portal');
   const time = (at: string | undefined): string => (at === undefined ? '-' : formatTimestamp(at));

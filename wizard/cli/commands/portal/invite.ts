@@ -24,7 +24,7 @@ import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printSummary } from '../../result.js';
+import { type CommandResult, printSummary } from '../../result.js';
 import { changesOfExistingUsers, warnOfKeptRoles } from '../resulting-access.js';
 import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
@@ -71,7 +71,7 @@ function printInvitedAccess(context: Context, users: readonly UserAccess[]): voi
   for (const [lines, names] of groups) context.terminal.say(`roles of ${names.join(', ')}:\n${lines}`);
 }
 
-export async function inviteCommand(context: Context, given: Options<'invite'>): Promise<void> {
+export async function inviteCommand(context: Context, given: Options<'invite'>): Promise<CommandResult> {
   if (given.withdraw === true) return withdrawInvitations(context, given);
   const { terminal, dir } = context;
   const lifeMs = parseLinkLifetime(given.for);
@@ -108,15 +108,16 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
 
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const links = linksOf(contact, invitations, approve);
-  if (given.json === true)
-    return terminal.json(
-      given.from === undefined ? { ...links[0], difference } : { invitations: links, skipped, difference },
-    );
-  sayWhichWereReplaced(context, invitations);
-  printLinks(context, given, links, access, contact);
-  explainBrowserWarning(context, given, contact);
-  await explainReach(terminal, contact, isRunning);
-  if (failure !== undefined) throw failure;
+  return {
+    json: () => (given.from === undefined ? { ...links[0], difference } : { invitations: links, skipped, difference }),
+    async text() {
+      sayWhichWereReplaced(context, invitations);
+      printLinks(context, given, links, access, contact);
+      explainBrowserWarning(context, given, contact);
+      await explainReach(terminal, contact, isRunning);
+      if (failure !== undefined) throw failure;
+    },
+  };
 }
 
 /**

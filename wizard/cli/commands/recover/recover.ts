@@ -4,7 +4,7 @@ import { findLostInvitations } from '../../../access/records/administration.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { verifyWrites } from '../../../client/verify-writes.js';
 import { waitOptions } from '../../../dir/session.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { reconcileUsersAndReport } from '../../../operations/credentials/reconcile-report.js';
@@ -23,7 +23,7 @@ import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printSummary, type Summary } from '../../result.js';
+import { type CommandResult, printSummary, type Summary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
@@ -33,7 +33,7 @@ import { warnOfPendingAccess } from './pending-access.js';
 import { readReplacements } from './replacements.js';
 
 /** Runs `quorate recover`. Exits with 2 if a dry run finds a problem. */
-export async function recoverCommand(context: Context, given: Options<'recover'>): Promise<ExitCode> {
+export async function recoverCommand(context: Context, given: Options<'recover'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   await refuseOnHost(context);
   const plan = await readPlan(context);
@@ -62,16 +62,17 @@ export async function recoverCommand(context: Context, given: Options<'recover'>
     },
     describe: (state) => ({ headline: state }),
   }).finally(() => removeBackupCopies(dir));
-  if (given.json === true)
-    terminal.json({ problems: [...new Set(repairs.map(({ problem }) => problem))], isRepaired: given.dryRun !== true });
-  return given.dryRun === true && repairs.length > 0 ? exitCodes.pending : exitCodes.done;
+  return {
+    json: () => ({ problems: [...new Set(repairs.map(({ problem }) => problem))], isRepaired: given.dryRun !== true }),
+    exitCode: given.dryRun === true && repairs.length > 0 ? exitCodes.pending : exitCodes.done,
+  };
 }
 
 interface ReviewedRecovery extends Pick<RecoveryRequest, 'replacements' | 'restores' | 'findBackup' | 'onRestored'> {
   /** Shows a repair, and asks for confirmation. Reject to abort. */
   review(recovery: PlannedRecovery): Promise<void>;
   /**
-   * Builds the command's result.
+   * Builds the command's summary.
    * @param state - A sentence about the cluster's health after the recovery.
    */
   describe(state: string): Summary;

@@ -19,7 +19,7 @@ import { quoteIfNeeded } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printSummary } from '../../result.js';
+import { type CommandResult, printResult, type Summary } from '../../result.js';
 import { offerToCloseConnections } from '../open-connections.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
 import { hasChanged, summaryWithoutChange } from '../resulting-access.js';
@@ -40,27 +40,27 @@ function roleFrom(context: Context, given: Options<'role add' | 'role grant' | '
 }
 
 /**
- * Verifies the role's permissions at the members, and prints the result.
+ * Verifies the role's permissions at the members, and builds the command's result.
  * @param kind - Undefined for a new role, which is not verified because it has no users yet.
  */
-async function verifyAndPrint(
+async function verifyRole(
   context: Context,
-  { name, json }: Options<'role add' | 'role grant' | 'role revoke'>,
+  { name }: Options<'role add' | 'role grant' | 'role revoke'>,
   result: AccessResult,
   kind?: 'granted' | 'revoked',
-): Promise<ExitCode> {
+): Promise<CommandResult> {
   const { terminal } = context;
   const { workspace, after, difference } = result;
   const allowed = effectiveRolePermissions(after.facts.store, name);
   const permissions = formatPermissions(allowed);
   const verifications = await probeMembers(workspace, kind ? [rolePermissionsProbe(name, kind, allowed)] : []);
-  if (json === true) terminal.json({ name, permissions, difference, verifications: verificationsJson(verifications) });
+  const json = (): object => ({ name, permissions, difference, verifications: verificationsJson(verifications) });
   const role = `role ${quoteIfNeeded(name)}: ${permissions.join(', ') || 'no permissions'}`;
   if (!hasChanged(result))
-    return printSummary(terminal, { ...summaryWithoutChange({ ...result, verifications }), notes: [role] });
+    return { json, summary: { ...summaryWithoutChange({ ...result, verifications }), notes: [role] } };
   warnOfNewEndDates(terminal, difference);
   const headline = `${kind === undefined ? 'added' : 'changed'} the ${role}`;
-  return printSummary(terminal, { headline, notes: describeDifference(difference), verifications });
+  return { json, summary: { headline, notes: describeDifference(difference), verifications } };
 }
 
 /** Opens the workspace, and holds back later messages until the result is printed. */
@@ -70,28 +70,33 @@ async function beginChange(context: Context): Promise<Workspace> {
   return workspace;
 }
 
-export async function roleAddCommand(context: Context, given: Options<'role add'>): Promise<void> {
+const describePlannedRole = (name: string, { after }: AccessResult): Summary => ({
+  headline: `added the role ${quoteIfNeeded(name)} to the plan`,
+  notes: [
+    after.isRunning
+      ? `the store lacks it (${after.unreachable}); once it can be read: ${command('bootstrap')}`
+      : `no member responds, so the store lacks it; once the cluster runs: ${command('bootstrap')}`,
+  ],
+});
+
+export async function roleAddCommand(context: Context, given: Options<'role add'>): Promise<CommandResult> {
   const role = roleFrom(context, given);
   const result = await addRole(await beginChange(context), role);
   // With `filesOnly`, DIR is prepared before the cluster exists, so an unreachable store is not an error.
-  if (result.after.unreachable !== undefined && isFilesOnly(result.workspace.plan) && given.json !== true) {
-    printSummary(context.terminal, {
-      headline: `added the role ${quoteIfNeeded(given.name)} to the plan`,
-      notes: [
-        result.after.isRunning
-          ? `the store lacks it (${result.after.unreachable}); once it can be read: ${command('bootstrap')}`
-          : `no member responds, so the store lacks it; once the cluster runs: ${command('bootstrap')}`,
-      ],
-    });
-  } else await verifyAndPrint(context, given, requireInStore(result));
+  const isOnlyPlanned =
+    result.after.unreachable !== undefined && isFilesOnly(result.workspace.plan) && given.json !== true;
+  const added = isOnlyPlanned
+    ? { summary: describePlannedRole(given.name, result) }
+    : await verifyRole(context, given, requireInStore(result));
   context.terminal.next('to give it to a new user', command('user add NAME --role', given.name));
   context.terminal.next('to an existing one', command('user grant NAME', given.name));
+  return added;
 }
 
-export async function roleGrantCommand(context: Context, given: Options<'role grant'>): Promise<ExitCode> {
+export async function roleGrantCommand(context: Context, given: Options<'role grant'>): Promise<CommandResult> {
   const role = roleFrom(context, given);
   const result = await grantPermissions(await beginChange(context), role);
-  return verifyAndPrint(context, given, result, 'granted');
+  return verifyRole(context, given, result, 'granted');
 }
 
 export async function roleRevokeCommand(context: Context, given: Options<'role revoke'>): Promise<ExitCode> {
@@ -100,14 +105,14 @@ export async function roleRevokeCommand(context: Context, given: Options<'role r
   const allowed = effectiveRolePermissions(result.after.facts.store, role.name);
   const kept = formatPermissions(intersectPermissions(rightsIn(role.permissions), allowed));
   if (kept.length > 0) context.terminal.warn(`the role keeps what was granted separately: ${kept.join(', ')}`);
-  const code = await verifyAndPrint(context, given, result, 'revoked');
+  const code = await printResult(context.terminal, given, await verifyRole(context, given, result, 'revoked'));
   await offerToCloseConnections(context, given, result.workspace.plan);
   return code;
 }
 
-export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<void> {
+export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<CommandResult> {
   await removeRole(await beginChange(context), name);
-  printSummary(context.terminal, { headline: `removed the role ${quoteIfNeeded(name)}` });
+  return { summary: { headline: `removed the role ${quoteIfNeeded(name)}` } };
 }
 
 function storeState(planned: EffectivePermissions | undefined, stored: EffectivePermissions | undefined): string {
@@ -118,7 +123,7 @@ function storeState(planned: EffectivePermissions | undefined, stored: Effective
 
 const maxUsersShown = 5;
 
-export async function roleListCommand(context: Context, given: Options<'role list'>): Promise<void> {
+export async function roleListCommand(context: Context): Promise<CommandResult> {
   const { terminal, dir, signal } = context;
   const plan = await readPlan(context);
   const declared = toUsersAndRoles(plan.access, context.now());
@@ -138,18 +143,22 @@ export async function roleListCommand(context: Context, given: Options<'role lis
     };
   });
   if ('unknown' in live) terminal.say(`the store was not checked: ${live.unknown}`);
-  if (given.json === true) return terminal.json({ roles });
-  const usersText = (users: readonly string[]): string =>
-    users.length > maxUsersShown ? `${users.length} users` : users.map(quoteIfNeeded).join(', ') || '-';
-  terminal.table([
-    ['ROLE', 'STORE', 'USERS', 'PERMISSIONS'],
-    ...roles.map(({ name, store, users, permissions }) => [
-      quoteIfNeeded(name),
-      store,
-      usersText(users),
-      permissions.join(', ') || '-',
-    ]),
-  ]);
-  if (roles.some(({ store }) => ['missing', 'differs'].includes(store)))
-    terminal.say(`${command('access plan')} shows the differences`);
+  return {
+    json: () => ({ roles }),
+    text() {
+      const usersText = (users: readonly string[]): string =>
+        users.length > maxUsersShown ? `${users.length} users` : users.map(quoteIfNeeded).join(', ') || '-';
+      terminal.table([
+        ['ROLE', 'STORE', 'USERS', 'PERMISSIONS'],
+        ...roles.map(({ name, store, users, permissions }) => [
+          quoteIfNeeded(name),
+          store,
+          usersText(users),
+          permissions.join(', ') || '-',
+        ]),
+      ]);
+      if (roles.some(({ store }) => ['missing', 'differs'].includes(store)))
+        terminal.say(`${command('access plan')} shows the differences`);
+    },
+  };
 }

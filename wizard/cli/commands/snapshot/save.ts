@@ -12,12 +12,12 @@ import { hostOfUrl, httpsPortOf } from '../../../plan/address.js';
 import { formatFileSize, pluralize } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printSummary } from '../../result.js';
+import type { CommandResult } from '../../result.js';
 import { findHostInstallation, hostConnectionOptions } from '../on-host.js';
 import { readPlan } from '../plan-file.js';
 import { openStore, withClient } from '../store-connection.js';
 
-export async function snapshotSaveCommand(context: Context, given: Options<'snapshot save'>): Promise<void> {
+export async function snapshotSaveCommand(context: Context, given: Options<'snapshot save'>): Promise<CommandResult> {
   const { terminal, signal, now } = context;
   const installation = await findHostInstallation(context, given);
   const cluster =
@@ -29,13 +29,15 @@ export async function snapshotSaveCommand(context: Context, given: Options<'snap
     installation !== undefined && obstacle !== undefined
       ? await saveFromDisk(context, installation, target, obstacle)
       : await withClient(context, given, (client) => saveRunning(context, client, given.endpoint, target));
-  if (given.json === true) terminal.json({ file: target.path, endpoint, ...statusJson(status) });
-  else terminal.resultForScripts(target.path);
   const { revision, keys, size } = status;
   terminal.detail(`it has revision ${revision}, and is from ${endpoint}`);
-  printSummary(terminal, {
-    headline: `saved ${terminal.path(target.path)} (${pluralize(keys, 'key')}, ${formatFileSize(size)}, verified)`,
-  });
+  return {
+    json: () => ({ file: target.path, endpoint, ...statusJson(status) }),
+    text: () => terminal.resultForScripts(target.path),
+    summary: {
+      headline: `saved ${terminal.path(target.path)} (${pluralize(keys, 'key')}, ${formatFileSize(size)}, verified)`,
+    },
+  };
 }
 
 type Target = Parameters<typeof saveSnapshotFromDataDir>[1];
@@ -100,14 +102,18 @@ const statusJson = ({ hash, revision, keys, rows, size, version, hasDigest }: Sn
 
 export async function snapshotStatusCommand(
   { terminal, signal }: Context,
-  { file, json }: Options<'snapshot status'>,
-): Promise<void> {
+  { file }: Options<'snapshot status'>,
+): Promise<CommandResult> {
   const path = resolve(file);
   const progress = (done: number, whole: number): void =>
     terminal.progress(`checking ${formatFileSize(done)} of ${formatFileSize(whole)}`);
   const status = await statusOf(path, { signal, progress });
-  if (json === true) terminal.json(statusJson(status));
-  else for (const line of lines(status)) terminal.result(line);
+  return {
+    json: () => statusJson(status),
+    text() {
+      for (const line of lines(status)) terminal.result(line);
+    },
+  };
 }
 
 function lines({ hash, revision, keys, rows, size, version, hasDigest }: SnapshotStatus): readonly string[] {

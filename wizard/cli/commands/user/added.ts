@@ -7,7 +7,6 @@ import { describeDifference, warnOfNewEndDates } from '../../../access/differenc
 import { resultingAccess, type UserAccess } from '../../../access/resulting.js';
 import { applicationFiles } from '../../../artifacts/application-kit.js';
 import { kitFiles, kitFolder } from '../../../dir/layout.js';
-import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { describeCertificatesOutsideKit } from '../../../operations/credentials/certificates.js';
 import { type AddedUser, type AddedUsers, notInStoreHint } from '../../../operations/users/add.js';
@@ -17,7 +16,7 @@ import type { Verification } from '../../../probes/verification.js';
 import { formatNames } from '../../../util/format.js';
 import type { Context } from '../../command.js';
 import type { Fact } from '../../layout.js';
-import { printSummary, type Summary } from '../../result.js';
+import type { Summary } from '../../result.js';
 import { accessFact, changesOfExistingUsers, hasChanged, warnOfKeptRoles } from '../resulting-access.js';
 import { formatGrantExpiry } from '../until.js';
 
@@ -84,12 +83,13 @@ function notesOn({ workspace: { plan }, after }: AddedUsers, { user, others }: A
   return [...notes, ...describeCertificatesOutsideKit(user.name, others)];
 }
 
-export async function printAdded(
+/** Reports the warnings about the added users, and returns the command's summary. */
+export async function summarizeAdded(
   context: Context,
   result: AddedUsers,
   verifications: readonly Verification[],
   headline = headlineOf(result),
-): Promise<ExitCode> {
+): Promise<Summary> {
   const { terminal } = context;
   const { added, steps } = result;
   const changes = changesOfExistingUsers(result);
@@ -97,5 +97,5 @@ export async function printAdded(
   for (const { user } of added) warnOfKeptRoles(context, accessOf(result, user.name));
   warnOfNewEndDates(terminal, changes);
   const notes = [...describeDifference(changes), ...new Set(added.flatMap((each) => notesOn(result, each)))];
-  return printSummary(terminal, { ...headline, facts: await factsOf(context, result), notes, verifications });
+  return { ...headline, facts: await factsOf(context, result), notes, verifications };
 }

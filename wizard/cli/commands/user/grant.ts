@@ -11,7 +11,7 @@ import { verificationsJson } from '../../../probes/verification.js';
 import { formatNames, quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { printSummary, type Summary } from '../../result.js';
+import { type CommandResult, printResult, type Summary } from '../../result.js';
 import { offerToCloseConnections } from '../open-connections.js';
 import { readWorkspace } from '../plan-file.js';
 import { accessFact, chooseEndDate, hasChanged, summaryWithoutChange } from '../resulting-access.js';
@@ -28,17 +28,14 @@ function parseRequest(context: Context, given: Options<'user grant' | 'user revo
   );
 }
 
-function printJson({ terminal }: Context, { user, until }: GrantRequest, result: GrantResult): void {
-  const { after, difference, verifications } = result;
-  terminal.json({
-    name: user,
-    roles: after.facts.store.users.get(user) ?? [],
-    until,
-    access: resultingAccess(after.facts, user).roles,
-    difference,
-    verifications: verificationsJson(verifications),
-  });
-}
+const grantJson = ({ user, until }: GrantRequest, { after, difference, verifications }: GrantResult): object => ({
+  name: user,
+  roles: after.facts.store.users.get(user) ?? [],
+  until,
+  access: resultingAccess(after.facts, user).roles,
+  difference,
+  verifications: verificationsJson(verifications),
+});
 
 /** Says which of the requested roles were granted or revoked. Undefined if the user has the same ones as before. */
 function describeRoleChange({ user, roles }: GrantRequest, { before, after }: GrantResult): string | undefined {
@@ -52,10 +49,10 @@ function describeRoleChange({ user, roles }: GrantRequest, { before, after }: Gr
 }
 
 /**
- * Builds the result, which says what the user gains or loses. If that is nothing, the user's roles are listed to show
+ * Builds the summary, which says what the user gains or loses. If that is nothing, the user's roles are listed to show
  * why.
  */
-function describeResult(request: GrantRequest, result: GrantResult): Summary {
+function summarize(request: GrantRequest, result: GrantResult): Summary {
   const { user } = request;
   const { after, steps, difference, verifications } = result;
   const facts = [accessFact(resultingAccess(after.facts, user).roles)];
@@ -67,15 +64,13 @@ function describeResult(request: GrantRequest, result: GrantResult): Summary {
   return { headline, notes, facts: lines.length === 0 ? facts : [], verifications };
 }
 
-function printChange(context: Context, request: GrantRequest, result: GrantResult, asJson = false): ExitCode {
-  const { terminal } = context;
-  if (asJson) printJson(context, request, result);
+function reportChange({ terminal }: Context, request: GrantRequest, result: GrantResult): CommandResult {
   if (result.difference.length > 0) result.steps.forEach(terminal.detail);
   warnOfNewEndDates(terminal, result.difference);
-  return printSummary(terminal, describeResult(request, result));
+  return { json: () => grantJson(request, result), summary: summarize(request, result) };
 }
 
-export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<ExitCode> {
+export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<CommandResult> {
   const access = parseRequest(context, given, 'grant');
   const workspace = await readWorkspace(context);
   const asks = context.terminal.interactive && given.yes !== true && given.until === undefined;
@@ -84,7 +79,7 @@ export async function userGrantCommand(context: Context, given: Options<'user gr
   const request = { ...access, until: await chooseEndDate(context, given, present) };
   context.terminal.holdMessages();
   const result = await grantAccess(workspace, request, asks || given.until === noEndDate);
-  return printChange(context, request, result, given.json);
+  return reportChange(context, request, result);
 }
 
 export async function userRevokeCommand(context: Context, given: Options<'user revoke'>): Promise<ExitCode> {
@@ -95,7 +90,7 @@ export async function userRevokeCommand(context: Context, given: Options<'user r
   const workspace = await readWorkspace(context);
   context.terminal.holdMessages();
   const result = await revokeAccess(workspace, request);
-  const code = printChange(context, request, result, given.json);
+  const code = await printResult(context.terminal, given, reportChange(context, request, result));
   await offerToCloseConnections(context, given, result.workspace.plan, [given.name]);
   return code;
 }

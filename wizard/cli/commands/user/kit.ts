@@ -12,7 +12,7 @@ import {
 } from '#pki';
 import { loadKitLine, quoteShellIfNeeded } from '#templates';
 import { kitFolder } from '../../../dir/layout.js';
-import { type ExitCode, exitCodes } from '../../../errors/errors.js';
+import { exitCodes } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { packedKitFolderName } from '../../../operations/portal/kit-name.js';
 import { testKitAndSettings } from '../../../operations/users/application-login.js';
@@ -21,13 +21,14 @@ import { requestAccess } from '../../../operations/users/request.js';
 import { quoteValue } from '../../../util/format.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import { readSecret } from '../../secret-input.js';
 import { connectWithKit, printKitChecks } from '../kit-checks.js';
 
 const maxArchiveBytes = 1024 * 1024;
 
 /** Runs `quorate user kit`. Exits with 1 if a test fails. */
-export async function userKitCommand(context: Context, given: Options<'user kit'>): Promise<ExitCode> {
+export async function userKitCommand(context: Context, given: Options<'user kit'>): Promise<CommandResult> {
   const { terminal, signal } = context;
   const givenPath = await kitPathOf(context, given.kit ?? '.');
   const found = await findKit((await isFolder(givenPath)) ? givenPath : await unpacked(context, givenPath, given));
@@ -35,11 +36,13 @@ export async function userKitCommand(context: Context, given: Options<'user kit'
   const { name, folder } = found;
   const client = await connectWithKit(context, found);
   const trials = await testKitAndSettings(client, found, signal).finally(() => client.close());
-  if (given.json === true) terminal.json({ name, folder, trials });
-  else printKitChecks(terminal, trials);
-  if (trials.some(({ outcome }) => outcome === 'failed')) return exitCodes.failed;
-  terminal.say(`next: ${loadKitLine(folder, found.shellFile)}`);
-  return exitCodes.done;
+  const works = trials.every(({ outcome }) => outcome !== 'failed');
+  return {
+    json: () => ({ name, folder, trials }),
+    text: () => printKitChecks(terminal, trials),
+    footer: works ? [`next: ${loadKitLine(folder, found.shellFile)}`] : [],
+    exitCode: works ? exitCodes.done : exitCodes.failed,
+  };
 }
 
 /** Resolves the kit argument to a path. If no such path exists, the argument may be the name of a user in DIR. */
@@ -76,7 +79,7 @@ async function unpacked({ terminal }: Context, file: string, given: Options<'use
   return folder;
 }
 
-export async function userRequestCommand(context: Context, given: Options<'user request'>): Promise<void> {
+export async function userRequestCommand(context: Context, given: Options<'user request'>): Promise<CommandResult> {
   if ((given.role ?? given.reason ?? given.until) !== undefined)
     return (await import('./request-role.js')).requestRoleCommand(context, given);
   const { terminal } = context;
@@ -89,14 +92,18 @@ export async function userRequestCommand(context: Context, given: Options<'user 
   if (keyFile !== undefined && given.keyType !== undefined)
     throw usageError('--key and --key-type exclude each other: an existing key has a type');
   const { keyPath, csrPath, fingerprint, spoken } = await requestAccess({ name, folder, keyType, keyFile });
-  if (given.json === true) return terminal.json({ name, key: keyPath, csr: csrPath, fingerprint, spoken });
-  terminal.result(csrPath);
-  const file = quoteShellIfNeeded(`${name}.csr`);
-  const typed =
-    keyFile === undefined
-      ? `quorate user approve ${file} --role ROLE`
-      : `quorate user renew ${quoteShellIfNeeded(name)} --request ${file}`;
-  terminal.say(`send it to the administrator of the cluster, who runs: ${typed}`);
-  terminal.say(`tell them the fingerprint of your key by phone: ${spoken} (complete: ${fingerprint})`);
-  terminal.say(`${keyPath} is your private key: keep it, and never send it`);
+  return {
+    json: () => ({ name, key: keyPath, csr: csrPath, fingerprint, spoken }),
+    text() {
+      terminal.result(csrPath);
+      const file = quoteShellIfNeeded(`${name}.csr`);
+      const typed =
+        keyFile === undefined
+          ? `quorate user approve ${file} --role ROLE`
+          : `quorate user renew ${quoteShellIfNeeded(name)} --request ${file}`;
+      terminal.say(`send it to the administrator of the cluster, who runs: ${typed}`);
+      terminal.say(`tell them the fingerprint of your key by phone: ${spoken} (complete: ${fingerprint})`);
+      terminal.say(`${keyPath} is your private key: keep it, and never send it`);
+    },
+  };
 }

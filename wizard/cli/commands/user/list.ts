@@ -16,13 +16,14 @@ import type { EndDateFormat } from '../../../plan/until.js';
 import { pluralize, quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import { readWorkspace } from '../plan-file.js';
 import { endDateFormatOf } from '../until.js';
 
 const expiringDays = 30;
 const maxDays = 36_500;
 
-export async function userListCommand(context: Context, given: Options<'user list'>): Promise<void> {
+export async function userListCommand(context: Context, given: Options<'user list'>): Promise<CommandResult> {
   const { terminal } = context;
   const now = context.now();
   const workspace = await readWorkspace(context);
@@ -59,24 +60,28 @@ export async function userListCommand(context: Context, given: Options<'user lis
     : await withDirLedger(context, (ledger) => listWith(certifications(ledger, now)));
   const soonest = expiringOf(given, now);
   const shown = users.filter(({ validUntil }) => soonest === undefined || (validUntil ?? '') < soonest);
-  if (given.json === true) return terminal.json({ users: shown });
-  const rows = shown.map((user) => [
-    user.name,
-    rolesText(user, report.unknown === undefined, endDateFormatOf(terminal)) || '-',
-    user.key,
-    user.passwordUnknown ? 'unknown' : user.password ? 'yes' : 'no',
-    certificateWords(user, now, adopted.has(user.name) || user.key === 'existing' ? 'unknown' : 'none'),
-  ]);
-  terminal.table([['USER', 'ROLES', 'KEY', 'PASSWORD', 'CERTIFICATE'], ...rows]);
-  if (shown.some(({ needsInvitation }) => needsInvitation))
-    terminal.say(`to invite a user again: ${command('invite NAME')}`);
-  const waiting = (view.invitations ?? []).filter(
-    (each) => each.request !== undefined && isAwaitingApproval(each, now),
-  );
-  if (waiting.length > 0)
-    terminal.say(
-      `${pluralize(waiting.length, 'request waits', 'requests wait')} for approval: ${command('access requests')}`,
-    );
+  return {
+    json: () => ({ users: shown }),
+    text() {
+      const rows = shown.map((user) => [
+        user.name,
+        rolesText(user, report.unknown === undefined, endDateFormatOf(terminal)) || '-',
+        user.key,
+        user.passwordUnknown ? 'unknown' : user.password ? 'yes' : 'no',
+        certificateWords(user, now, adopted.has(user.name) || user.key === 'existing' ? 'unknown' : 'none'),
+      ]);
+      terminal.table([['USER', 'ROLES', 'KEY', 'PASSWORD', 'CERTIFICATE'], ...rows]);
+      if (shown.some(({ needsInvitation }) => needsInvitation))
+        terminal.say(`to invite a user again: ${command('invite NAME')}`);
+      const waiting = (view.invitations ?? []).filter(
+        (each) => each.request !== undefined && isAwaitingApproval(each, now),
+      );
+      if (waiting.length > 0)
+        terminal.say(
+          `${pluralize(waiting.length, 'request waits', 'requests wait')} for approval: ${command('access requests')}`,
+        );
+    },
+  };
 }
 
 /**

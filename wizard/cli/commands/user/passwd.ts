@@ -1,5 +1,4 @@
 import { newPasswordOf } from '../../../access/difference.js';
-import type { ExitCode } from '../../../errors/errors.js';
 import { changePassword } from '../../../operations/users/change-password.js';
 import { applicationUsersOf } from '../../../plan/applications.js';
 import { verificationsJson } from '../../../probes/verification.js';
@@ -7,11 +6,11 @@ import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { readPasswordFromStdin } from '../../given-password.js';
-import { printSummary } from '../../result.js';
+import type { CommandResult } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
 import { readWorkspace } from '../plan-file.js';
 
-export async function userPasswdCommand(context: Context, given: Options<'user passwd'>): Promise<ExitCode> {
+export async function userPasswdCommand(context: Context, given: Options<'user passwd'>): Promise<CommandResult> {
   const { terminal } = context;
   const { name } = given;
   const who = quoteIfNeeded(name);
@@ -28,19 +27,22 @@ export async function userPasswdCommand(context: Context, given: Options<'user p
   terminal.holdMessages();
   const { password, file, verifications } = await changePassword(workspace, name, chosen);
   const shown = chosen === undefined && file === undefined ? password : undefined;
-  if (given.json === true)
-    terminal.json({
-      name,
-      file,
-      password: shown,
-      difference: [newPasswordOf(name)],
-      verifications: verificationsJson(verifications),
-    });
-  else if (shown !== undefined) terminal.result(shown);
   const place = file === undefined ? 'not stored, as the user has no client kit' : `in ${terminal.path(file)}`;
   terminal.say(`it is ${place}`);
   terminal.say('clients that have the old password fail until they get the new one');
   if (!workspace.engine.closesRevokedConnections)
     terminal.say('watches that were opened with the old password continue until the members restart');
-  return printSummary(terminal, { headline: `set the password of ${who}`, verifications });
+  return {
+    json: () => ({
+      name,
+      file,
+      password: shown,
+      difference: [newPasswordOf(name)],
+      verifications: verificationsJson(verifications),
+    }),
+    text() {
+      if (shown !== undefined) terminal.result(shown);
+    },
+    summary: { headline: `set the password of ${who}`, verifications },
+  };
 }

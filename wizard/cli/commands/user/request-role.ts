@@ -6,13 +6,14 @@ import { requestRole } from '../../../portal/client/request-role.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import { formatGrantExpiry, parseUntilOption } from '../until.js';
 
 /** Runs `quorate user request KIT --role ROLE`. */
 export async function requestRoleCommand(
   { terminal, signal, now }: Context,
   given: Options<'user request'>,
-): Promise<void> {
+): Promise<CommandResult> {
   const folder = resolve(given.name);
   const [role, ...more] = given.role ?? [];
   const { reason = '' } = given;
@@ -38,13 +39,17 @@ export async function requestRoleCommand(
     { role, reason, until: parseUntilOption(given, { now, report: terminal }) ?? '' },
     signal,
   );
-  if (given.json === true) return terminal.json(sent);
-  const until = sent.until === undefined ? '' : ` ${formatGrantExpiry(sent.until)}`;
-  terminal.done(`requested the role ${quoteIfNeeded(sent.role)} for ${quoteIfNeeded(sent.name)}${until}`);
-  const contact = sent.contact === undefined ? '' : ` (${quoteIfNeeded(sent.contact)})`;
-  terminal.say(`once an administrator${contact} has approved it, your kit has the role; it needs no renewal`);
-  terminal.next(
-    'to see the decision',
-    withoutCaller(() => command('user renew', terminal.path(folder))),
-  );
+  return {
+    json: () => sent,
+    text() {
+      const until = sent.until === undefined ? '' : ` ${formatGrantExpiry(sent.until)}`;
+      terminal.done(`requested the role ${quoteIfNeeded(sent.role)} for ${quoteIfNeeded(sent.name)}${until}`);
+      const contact = sent.contact === undefined ? '' : ` (${quoteIfNeeded(sent.contact)})`;
+      terminal.say(`once an administrator${contact} has approved it, your kit has the role; it needs no renewal`);
+      terminal.next(
+        'to see the decision',
+        withoutCaller(() => command('user renew', terminal.path(folder))),
+      );
+    },
+  };
 }

@@ -26,11 +26,12 @@ import { probeRevocations } from '../../../probes/revocations.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
 import { readWorkspace } from '../plan-file.js';
 import { type ListedUser, listedUsers, rolesText } from './list.js';
 import { failingChecksWarning, printUser, type StoreProblem } from './user-facts.js';
 
-export async function userShowCommand(context: Context, given: Options<'user show'>): Promise<void> {
+export async function userShowCommand(context: Context, given: Options<'user show'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const now = context.now();
   const workspace = await readWorkspace(context);
@@ -51,24 +52,31 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   const isOwn = ({ subject }: { readonly subject: string }): boolean => subject === name;
   const revocations = (await probeRevocations(workspace, isOwn)).filter(isOwn);
   const credentials = [...(await listCredentials(workspace, users, view)), ...acceptedCertificates(revocations)];
-  if (given.json === true) return terminal.json({ ...user, may, certificates, devices, credentials, store });
-
-  const storeProblem = findStoreProblem(store, user, findEditedRoles(toUsersAndRoles(plan.access, now), held, roles));
-  if (terminal.isBrief) {
-    const permissionsOf = (role: string) => formatPermissions(effectiveRolePermissions(held, role));
-    const ended = endedRoleLines(user, view, formatEndDate);
-    return printUser(context, { user, permissionsOf, ended, credentials, storeProblem });
-  }
-  const rolesHeld = rolesText(user, report.unknown === undefined, formatExactEndDate) || 'no role';
-  terminal.result(`${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesHeld}`);
-  const lines = [
-    ...(may.length === 0 ? ['no permissions'] : may),
-    ...endedRoleLines(user, view, formatExactEndDate),
-    ...keyLines(user),
-    ...(credentials.length === 0 ? ['no valid credentials'] : credentials.map(describeCredential)),
-    `store: ${storeProblem?.state ?? 'up to date'}`,
-  ];
-  for (const line of lines) terminal.result(`  ${line}`);
+  return {
+    json: () => ({ ...user, may, certificates, devices, credentials, store }),
+    text() {
+      const storeProblem = findStoreProblem(
+        store,
+        user,
+        findEditedRoles(toUsersAndRoles(plan.access, now), held, roles),
+      );
+      if (terminal.isBrief) {
+        const permissionsOf = (role: string) => formatPermissions(effectiveRolePermissions(held, role));
+        const ended = endedRoleLines(user, view, formatEndDate);
+        return printUser(context, { user, permissionsOf, ended, credentials, storeProblem });
+      }
+      const rolesHeld = rolesText(user, report.unknown === undefined, formatExactEndDate) || 'no role';
+      terminal.result(`${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesHeld}`);
+      const lines = [
+        ...(may.length === 0 ? ['no permissions'] : may),
+        ...endedRoleLines(user, view, formatExactEndDate),
+        ...keyLines(user),
+        ...(credentials.length === 0 ? ['no valid credentials'] : credentials.map(describeCredential)),
+        `store: ${storeProblem?.state ?? 'up to date'}`,
+      ];
+      for (const line of lines) terminal.result(`  ${line}`);
+    },
+  };
 }
 
 const readCertificatesJson = (dir: string, name: string, now: Date): Promise<readonly object[]> =>
