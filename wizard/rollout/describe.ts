@@ -3,7 +3,7 @@
 import { formatRelease } from '../packaging/release.js';
 import type { MinorChange, RolloutStep } from '../runtime/driver.js';
 import { pluralize } from '../util/format.js';
-import type { DeferredStep, Rollout } from './planner.js';
+import type { DeferredStep, Rollout } from './model.js';
 
 export const stepTexts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inProgress: string]>> = {
   'stage-release': ['upload and test release', 'uploading the release to'],

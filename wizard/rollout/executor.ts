@@ -22,9 +22,10 @@ import { combineSignals } from '../util/combine-signals.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import type { Workspace } from '../workspace.js';
 import { progressText } from './describe.js';
+import type { ObservedState, Rollout } from './model.js';
 import { observeCluster } from './observe.js';
-import { canRestart, hasQuorum, type ObservedState, type Rollout } from './planner.js';
 import { cancelDowngrade, preparations } from './preparation.js';
+import { canRestart, hasQuorum } from './quorum.js';
 import { rollbackError } from './rollback-error.js';
 
 /** The client is recreated after this time, because the route to members may be known only once they listen. */

@@ -9,7 +9,7 @@ import { type Member, quorumSize } from '../plan/plan.js';
 import type { MemberFacts } from '../runtime/driver.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import type { Workspace } from '../workspace.js';
-import type { ObservedMember, ObservedState } from './planner.js';
+import type { ObservedMember, ObservedState } from './model.js';
 
 export interface Observation {
   readonly members: ObservedState;

@@ -18,7 +18,7 @@ import type { MinorChange, RolloutDriver, RolloutStep } from '../runtime/driver.
 import { mapConcurrent } from '../util/concurrent.js';
 import { formatNames } from '../util/format.js';
 import type { Workspace } from '../workspace.js';
-import type { Rollout } from './planner.js';
+import type { Rollout } from './model.js';
 
 /** etcd's leader decides the cluster version every 4 s, and each member then migrates its storage within 4 s. */
 const versionTimeoutMs = 60_000;

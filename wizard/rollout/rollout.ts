@@ -9,16 +9,11 @@ import { withSshPool } from '../runtime/ssh/ssh-pool.js';
 import type { Workspace } from '../workspace.js';
 import { deferredLines } from './describe.js';
 import { RolloutExecutor } from './executor.js';
+import type { DeferredStep, DesiredState, ObservedState, Rollout } from './model.js';
 import { observeUntilStable, offlineObservation } from './observe.js';
-import {
-  type DeferredStep,
-  type DesiredState,
-  hasQuorum,
-  type ObservedState,
-  planRollout,
-  type Rollout,
-} from './planner.js';
+import { planRollout } from './planner.js';
 import { withPreparations } from './preparation.js';
+import { hasQuorum } from './quorum.js';
 import { recordSettingsInEffect } from './settings-in-effect.js';
 import { mayHaveUnseenQuorum } from './unseen-quorum.js';
 

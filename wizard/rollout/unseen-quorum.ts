@@ -9,7 +9,7 @@ import type { HostState } from '../runtime/driver.js';
 import { votersForRestart } from '../runtime/restart-quorum.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import type { Workspace } from '../workspace.js';
-import type { ObservedState } from './planner.js';
+import type { ObservedState } from './model.js';
 
 /** Whether a status request that failed in this way leaves open that the member serves other clients. */
 function isInconclusive({ engine }: Workspace, error: ClusterError): boolean {

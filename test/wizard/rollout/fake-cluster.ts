@@ -2,7 +2,7 @@
 
 import assert from 'node:assert';
 import type { ReleaseName } from '../../../wizard/packaging/release.js';
-import type { DesiredState, ObservedState } from '../../../wizard/rollout/planner.js';
+import type { DesiredState, ObservedState } from '../../../wizard/rollout/model.js';
 import type { ChangeScope, FileChange, HostState, RolloutStep } from '../../../wizard/runtime/driver.js';
 
 export const oldRelease: ReleaseName = { id: 'old', version: '1.0.0' };

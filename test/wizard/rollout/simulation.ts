@@ -2,7 +2,8 @@
 // any step.
 
 import assert from 'node:assert';
-import { planRollout, type Rollout } from '../../../wizard/rollout/planner.js';
+import type { Rollout } from '../../../wizard/rollout/model.js';
+import { planRollout } from '../../../wizard/rollout/planner.js';
 import { type ChangeScope, changeScopes, type FileChange, type RolloutStep } from '../../../wizard/runtime/driver.js';
 import { FakeCluster, type FakeMember, newRelease, oldRelease } from './fake-cluster.js';
 import { Random } from './random.js';

@@ -3,8 +3,9 @@
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { type Member, quorumSize } from '../../plan/plan.js';
+import type { ObservedState } from '../../rollout/model.js';
 import { observeCluster } from '../../rollout/observe.js';
-import { canRestart, hasQuorum, type ObservedState } from '../../rollout/planner.js';
+import { canRestart, hasQuorum } from '../../rollout/quorum.js';
 import { type PlannedRollout, rollOut, startsMember } from '../../rollout/rollout.js';
 import type { ChangeScope, MinorChange } from '../../runtime/driver.js';
 import { votersForRestart } from '../../runtime/restart-quorum.js';

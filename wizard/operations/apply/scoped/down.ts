@@ -3,8 +3,9 @@
 import { withLock } from '../../../dir/lock.js';
 import { WizardError } from '../../../errors/errors.js';
 import type { Member } from '../../../plan/plan.js';
+import type { ObservedState } from '../../../rollout/model.js';
 import { observeCluster } from '../../../rollout/observe.js';
-import { canStop, hasQuorum, type ObservedState } from '../../../rollout/planner.js';
+import { canStop, hasQuorum } from '../../../rollout/quorum.js';
 import { stopMembers } from '../../../runtime/local/member-process.js';
 import { formatNames } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
