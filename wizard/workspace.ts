@@ -16,12 +16,23 @@ export interface Workspace extends Session {
   readonly runtime: Runtime;
 }
 
-/** Open it again after the plan has changed. */
-export function openWorkspace(
+/**
+ * Opens a workspace with the plan that a command has read. Settings that the session leaves pending are replaced with
+ * those in effect. Open it again after the plan has changed.
+ */
+export function openWorkspace(session: Session, plan: Plan): Workspace {
+  const { keptSettings } = session;
+  return withPlan(session, keptSettings === undefined ? plan : withSettings(plan, keptSettings.settings));
+}
+
+/**
+ * Returns a workspace with exactly this plan, such as one with only the members that respond. Use it instead of
+ * `{ ...workspace, plan }`, which would keep the runtime of the other plan.
+ */
+export function withPlan(
   { dir, signal, now, passphrases, confirm, report, planView, keptSettings }: Session,
-  given: Plan,
+  plan: Plan,
 ): Workspace {
-  const plan = keptSettings === undefined ? given : withSettings(given, keptSettings.settings);
   return {
     dir,
     signal,

@@ -13,6 +13,7 @@ import { testEngine } from '../support/engines.js';
 import { findEtcdutl } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
+import { testWorkspace } from '../support/workspace.js';
 import { eventually } from './node.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
 import { fromRunbook } from './runbook.js';
@@ -93,15 +94,7 @@ onServers.test(`recover repairs expired certificates, a full store and single me
   );
   await writeFile(file, text);
   const longAgo = new Date(Date.now() - 400 * dayMs);
-  const { signal } = new AbortController();
-  await applyArtifacts({
-    plan: parsePlanText(text, file).plan,
-    dir,
-    now: () => longAgo,
-    signal,
-    say: () => {},
-    progress: () => {},
-  });
+  await applyArtifacts(testWorkspace(dir, parsePlanText(text, file).plan, { now: () => longAgo }));
   const expired = await readFile(join(dir, 'members/m1/etc/quorate/server.crt'));
   await done('cert', 'renew', '--all', '--yes');
   await done('deploy', '--yes', ...programOf(engine));

@@ -11,6 +11,7 @@ import { stopAllMembers } from '../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from './folders.js';
 import { freePort } from './ports.js';
 import { type Ended, quorate, type Running, runHere, start } from './quorate.js';
+import { testWorkspace } from './workspace.js';
 
 /** False for a zombie, too: who has lost its parent waits for an init that may take its time. */
 export const isAlive = (pid: number): boolean => mayBeAlive({ pid, host: hostname(), started: '' });
@@ -119,7 +120,6 @@ export async function appliedCluster(t: ExecutionContext, options: ClusterOption
   const cluster = await plannedCluster(t, options);
   const { now = new Date(), keyType } = options;
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml', keyType);
-  const { signal } = new AbortController();
-  await applyArtifacts({ plan, dir: cluster.dir, now: () => now, signal, say: () => {}, progress: () => {} });
+  await applyArtifacts(testWorkspace(cluster.dir, plan, { now: () => now }));
   return cluster;
 }

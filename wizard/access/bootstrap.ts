@@ -1,9 +1,8 @@
 import type { EtcdClient } from '#cluster';
 import { isAdopted } from '../dir/adoption.js';
 import { hasRestoredAccess, recordAccessReconciled } from '../dir/restore-record.js';
-import type { Session } from '../dir/session.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
-import type { Plan } from '../plan/plan.js';
+import type { Workspace } from '../workspace.js';
 import { type AccessFacts, planFacts } from './desired/facts.js';
 import { openWritingSite } from './dir-writer.js';
 import { canEnableAuth, enableAuth, recordAdditions, settleAuth } from './enable-auth.js';
@@ -12,10 +11,6 @@ import { findPasswordDifferences, updatePasswords } from './passwords.js';
 import { describeRestoredAccess, formatAccessSteps } from './step-lines.js';
 import { flattenPhases } from './steps.js';
 import { applyAccessUpdate, planAccessUpdate } from './sync.js';
-
-export interface PlannedCluster extends Pick<Session, 'dir' | 'signal' | 'now'> {
-  readonly plan: Plan;
-}
 
 interface BootstrapOptions {
   /**
@@ -51,18 +46,18 @@ interface BootstrapOutcome {
  */
 export async function bootstrapUsersAndRoles(
   client: EtcdClient,
-  { plan, dir, signal, now }: PlannedCluster,
+  workspace: Workspace,
   { enablesAuth = 'if-safe', level = 'update', announce = () => {}, announceStep = announce }: BootstrapOptions = {},
 ): Promise<BootstrapOutcome> {
   const { auth } = client;
-  const cluster = { plan, dir, signal };
-  await settleAuth(client, cluster);
+  const { plan, dir, signal } = workspace;
+  await settleAuth(client, workspace);
   const { enabled } = await auth.status({ signal });
   const startsAuth =
-    !enabled && (enablesAuth === 'if-safe' ? await canEnableAuth(client, cluster) : enablesAuth === 'confirmed');
+    !enabled && (enablesAuth === 'if-safe' ? await canEnableAuth(client, workspace) : enablesAuth === 'confirmed');
   const override = { plan: planFacts(plan.access, await recordDeclaredAccess(dir, plan.access)) };
   const isRestored = await hasRestoredAccess(dir);
-  const site = await openWritingSite(client, { ...cluster, now: now(), override, recordsEndDates: true });
+  const site = await openWritingSite(client, workspace, { override, recordsEndDates: true });
   const update = await planAccessUpdate(site, { level: isRestored && !(await isAdopted(dir)) ? 'restored' : level });
   const summary = isRestored ? describeRestoredAccess(update) : [];
   const steps = formatAccessSteps(flattenPhases(update.phases), update.facts.store);
@@ -76,7 +71,7 @@ export async function bootstrapUsersAndRoles(
   const last: string[] = [];
   if (startsAuth) {
     if (signal.aborted) throw new WizardError('cancelled', 'interrupted before auth was enabled', { hint: resumeHint });
-    await enableAuth(client, cluster);
+    await enableAuth(client, workspace);
     last.push('enabled auth');
   }
   last.push(

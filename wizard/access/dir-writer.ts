@@ -9,6 +9,7 @@ import { readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { type Plan, type User, usersOf } from '../plan/plan.js';
+import type { Workspace } from '../workspace.js';
 import { type DirSiteOptions, openDirSite } from './dir-site.js';
 import { publishEndDatesFromDir } from './end-dates.js';
 import { unknownAuthor } from './history/events.js';
@@ -19,9 +20,9 @@ import { readAccess } from './live.js';
 import { operatorOfDir } from './operator.js';
 import { type AccessSite, type AccessUpdate, logEvents, syncAccess } from './sync.js';
 
-export interface AccessJob extends Omit<DirSiteOptions, 'copies'> {
+export interface WritingSiteOptions extends Omit<DirSiteOptions, 'copies'> {
   /**
-   * Whether the job runs without an administrator. The changes that it observes are then recorded without an author.
+   * Whether the update runs without an administrator. The changes that it observes are then recorded without an author.
    */
   readonly isUnattended?: boolean;
   /**
@@ -32,13 +33,18 @@ export interface AccessJob extends Omit<DirSiteOptions, 'copies'> {
 }
 
 /** Opens the site for one update, because the first one of a history is treated differently. */
-export async function openWritingSite(client: EtcdClient, job: AccessJob): Promise<AccessSite> {
-  const { plan, dir, isUnattended = false, recordsEndDates = false } = job;
+export async function openWritingSite(
+  client: EtcdClient,
+  workspace: Workspace,
+  options: WritingSiteOptions = {},
+): Promise<AccessSite> {
+  const { plan, dir } = workspace;
+  const { isUnattended = false, recordsEndDates = false } = options;
   const hasBegun = await openHistoryFile(dir).exists();
-  const override = { redated: recordsEndDates ? undefined : new Map(), ...job.override };
+  const override = { redated: recordsEndDates ? undefined : new Map(), ...options.override };
   const administrator = isUnattended ? unknownAuthor : currentUsername();
   const site: AccessSite = {
-    ...(await openDirSite(client, { ...job, override, copies: 'all' })),
+    ...(await openDirSite(client, workspace, { ...options, override, copies: 'all' })),
     operator: await operatorOfDir(dir),
     authorOf: (user, { named }) => (hasBegun || named?.includes(user) ? administrator : unknownAuthor),
     passwordsOf: (update) => passwordsOfNewUsers(plan, dir, update),

@@ -3,6 +3,7 @@ import { withRootClient } from '../client/client.js';
 import { acceptsConnections } from '../client/health.js';
 import { hasAdminFiles } from '../dir/admin-files.js';
 import type { Plan } from '../plan/plan.js';
+import type { Workspace } from '../workspace.js';
 import type { AccessFacts } from './desired/facts.js';
 import { observeAccess } from './dir-site.js';
 import { findPasswordDifferences, type PasswordDifference, toPasswordChanges } from './passwords.js';
@@ -26,13 +27,9 @@ export type AccessDrift =
   { readonly changes: readonly UserOrRoleChange[]; readonly authIsOn: boolean } | { readonly unknown: string };
 
 /** Compares the running cluster's users and roles with the plan. Returns undefined if root has no certificate yet. */
-export async function detectAccessDrift(
-  plan: Plan,
-  dir: string,
-  signal: AbortSignal,
-): Promise<AccessDrift | undefined> {
-  if (!(await hasAdminFiles(dir))) return undefined;
-  return computeDrift(await readLiveAccess(plan, dir, signal, plan.access.users));
+export async function detectAccessDrift(workspace: Workspace): Promise<AccessDrift | undefined> {
+  if (!(await hasAdminFiles(workspace.dir))) return undefined;
+  return computeDrift(await readLiveAccess(workspace, workspace.plan.access.users));
 }
 
 export function computeDrift(live: LiveAccess): AccessDrift {
@@ -46,19 +43,15 @@ export function computeDrift(live: LiveAccess): AccessDrift {
  * @param asked - The users whose passwords are compared, which takes up to 0.1 s for each.
  * @throws {@link WizardError} `files-refused` if a file in DIR is damaged.
  */
-export async function readLiveAccess(
-  plan: Plan,
-  dir: string,
-  signal: AbortSignal,
-  asked: Plan['access']['users'] = [],
-): Promise<LiveAccess> {
+export async function readLiveAccess(workspace: Workspace, asked: Plan['access']['users'] = []): Promise<LiveAccess> {
+  const { plan, dir, signal } = workspace;
   // Test the ports first, because the etcd client would wait for members that are still starting.
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
   try {
     return await withRootClient(plan, dir, async (client) => {
       const { enabled, revision } = await client.auth.status({ signal });
-      const facts = await observeAccess(client, plan, dir, signal);
+      const facts = await observeAccess(client, workspace);
       const passwords = await findPasswordDifferences(client.auth, asked, dir, signal);
       return { authIsOn: enabled, facts, passwords, revision };
     });

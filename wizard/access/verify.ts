@@ -10,6 +10,7 @@ import { type Member, type Plan, rootUserAndRole, type User } from '../plan/plan
 import { noCertificate, tryAs } from '../probes/admission.js';
 import { isDenial, probeTimeoutMs } from '../probes/members.js';
 import { quoteIfNeeded } from '../util/format.js';
+import type { Workspace } from '../workspace.js';
 import type { AccessFacts } from './desired/facts.js';
 import { observeAccess } from './dir-site.js';
 import { formatPermissions } from './format-keys.js';
@@ -30,16 +31,9 @@ export interface AccessCheck {
  * rejected: one without a certificate, and one without permission.
  * @throws {@link WizardError} `unverified` if a check fails.
  */
-export async function verifyAccess(
-  client: EtcdClient,
-  plan: Plan,
-  dir: string,
-  signal: AbortSignal,
-): Promise<AccessCheck> {
-  const [facts, { enabled }] = await Promise.all([
-    observeAccess(client, plan, dir, signal),
-    client.auth.status({ signal }),
-  ]);
+export async function verifyAccess(client: EtcdClient, workspace: Workspace): Promise<AccessCheck> {
+  const { plan, dir, signal } = workspace;
+  const [facts, { enabled }] = await Promise.all([observeAccess(client, workspace), client.auth.status({ signal })]);
   if (!enabled)
     throw unverified('auth is disabled again', `${command('bootstrap')} enables it; was it disabled by someone else?`);
   const preview = previewAccess(facts);

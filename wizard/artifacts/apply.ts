@@ -10,10 +10,10 @@ import { resumeHint, WizardError } from '../errors/errors.js';
 import { beginWork } from '../errors/work.js';
 import type { Plan } from '../plan/plan.js';
 import { checkNamelessCertificate } from '../probes/gateway-user.js';
-import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { ignoredModes, ignoresModes } from '../util/file-modes.js';
 import { pluralize } from '../util/format.js';
+import type { Workspace } from '../workspace.js';
 import { type ArtifactChange, artifactPhases, createChange } from './artifact.js';
 import { updateBundles } from './bundles.js';
 import { desiredArtifacts } from './desired.js';
@@ -21,7 +21,7 @@ import { type Artifact, handlerOf } from './kinds.js';
 import { requirePeerDomainKept } from './members.js';
 import { needsCaImport } from './missing-ca.js';
 import { readPkiState } from './reference.js';
-import { ArtifactRunContext, type ArtifactRunOptions } from './run-context.js';
+import { ArtifactRunContext } from './run-context.js';
 import { artifactsInScope, type FileScope } from './scope.js';
 import { findSurplusArtifacts } from './surplus.js';
 
@@ -30,8 +30,9 @@ export interface ApplyStep extends ArtifactChange {
   readonly artifact: Artifact;
 }
 
-export interface ApplyOptions extends ArtifactRunOptions {
-  readonly plan: Plan;
+export interface ArtifactOptions {
+  /** Passwords chosen by the caller, by user; others are generated. */
+  readonly passwords?: ReadonlyMap<string, string>;
   /** By default, all files are written. */
   readonly scope?: FileScope | undefined;
   /** Keeps files that the plan no longer needs; otherwise they are moved to DIR/retired. */
@@ -40,14 +41,10 @@ export interface ApplyOptions extends ArtifactRunOptions {
   readonly keepUserFiles?: boolean;
   /** Called once all checks have passed, before the first file is written. */
   readonly beforeWriting?: () => Promise<void>;
-  /** Stops the run between two steps. */
-  readonly signal: AbortSignal;
-  /** Prints where an unneeded file was moved; by default, `say` does. */
+  /** Prints where an unneeded file was moved; by default, the reporter's `say` does. */
   readonly detail?: (text: string) => void;
-  /** Prints a note for the user. */
-  readonly say: (text: string) => void;
   /** Called before and after each step. */
-  readonly progress: (done: number, all: number, step: ApplyStep) => void;
+  readonly progress?: (done: number, all: number, step: ApplyStep) => void;
 }
 
 /** The steps that apply would take, and how many files and folders are up to date. */
@@ -66,7 +63,7 @@ export async function computePendingChanges(plan: Plan, dir: string, now: Date):
 export const computePendingSteps = async (plan: Plan, dir: string, now: Date): Promise<readonly ApplyStep[]> =>
   (await computePendingChanges(plan, dir, now)).steps;
 
-async function artifactsOf(plan: Plan, dir: string, { keepSurplus, keepUserFiles, scope }: Partial<ApplyOptions> = {}) {
+async function artifactsOf(plan: Plan, dir: string, { keepSurplus, keepUserFiles, scope }: ArtifactOptions = {}) {
   if (await needsCaImport(plan, dir)) return [];
   const selected = scope && (await artifactsInScope(plan, dir, scope));
   if (selected !== undefined) return selected;
@@ -122,42 +119,51 @@ function cancelled(done: number, all: number): WizardError {
 
 /**
  * Makes DIR match the plan and returns the steps it took, none if DIR was up to date. If it is killed, the next run
- * continues.
+ * continues. The workspace's signal stops it between two steps.
  *
  * @throws {@link WizardError} `busy`, `cancelled`, `authority-incomplete`
  * @throws {@link PkiError}
  */
-export async function applyArtifacts(options: ApplyOptions): Promise<readonly ApplyStep[]> {
-  const lock = await takeLock(options.dir);
+export async function applyArtifacts(
+  workspace: Workspace,
+  options: ArtifactOptions = {},
+): Promise<readonly ApplyStep[]> {
+  const lock = await takeLock(workspace.dir);
   try {
-    return await work(options, lock.interrupted?.pid);
+    return await work(workspace, options, lock.interrupted?.pid);
   } finally {
     await lock.release();
   }
 }
 
-async function work(options: ApplyOptions, interruptedPid: number | undefined): Promise<readonly ApplyStep[]> {
-  const { plan, dir, now, signal, say, detail = say } = options;
+async function work(
+  workspace: Workspace,
+  options: ArtifactOptions,
+  interruptedPid: number | undefined,
+): Promise<readonly ApplyStep[]> {
+  const { plan, dir, now, signal, runtime } = workspace;
+  const { say } = workspace.report;
+  const { detail = say, progress } = options;
   await finishCaSwap(dir);
-  await checkMemberSettings(options);
+  await checkMemberSettings(workspace, options);
   const artifacts = await artifactsOf(plan, dir, options);
   const swept = await sweep(dir, artifacts);
   const steps = [...(await stepsFor(artifacts, dir, now()))];
   if (interruptedPid !== undefined || swept > 0) say(describeInterruption(interruptedPid, steps.length, options));
-  const run = new ArtifactRunContext(options);
+  const run = new ArtifactRunContext(workspace, options.passwords);
   let done = 0;
   const take = async (step: ApplyStep): Promise<void> => {
-    options.progress(done, steps.length, step);
+    progress?.(done, steps.length, step);
     const notes = await handlerOf(step.artifact).take(run, step.action);
     done += 1;
-    options.progress(done, steps.length, step);
+    progress?.(done, steps.length, step);
     for (const note of notes) (step.artifact.kind === 'surplus' ? detail : say)(note);
   };
   try {
-    await prepare(options, run, steps);
+    await prepare(workspace, run, steps);
     if (steps.length > 0) beginWork();
     await options.beforeWriting?.();
-    await protectKeys(options, steps);
+    await protectKeys(workspace, steps);
     for (const phase of Object.values(artifactPhases)) {
       if (phase === artifactPhases.revocations && run.hasNewCrl) {
         const copies = artifacts.filter(
@@ -170,7 +176,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
       if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);
     }
     await updateBundles(plan, dir);
-    if (options.scope === undefined && !runtimeFor(plan).layout.hasMemberFiles)
+    if (options.scope === undefined && !runtime.layout.hasMemberFiles)
       await recordAdoptedMembers(
         dir,
         plan.members.map(({ name }) => name),
@@ -181,35 +187,33 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   }
 }
 
-async function protectKeys({ plan, dir, say }: ApplyOptions, steps: readonly ApplyStep[]): Promise<void> {
+async function protectKeys({ plan, dir, report }: Workspace, steps: readonly ApplyStep[]): Promise<void> {
   const wasUnprotected = await protectFromGit(dir, plan);
   const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
   const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;
-  if (warning !== undefined) say(warning);
-  if (createsKeys && ignoresModes(dir)) say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
+  if (warning !== undefined) report.say(warning);
+  if (createsKeys && ignoresModes(dir)) report.say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
 }
 
-type CheckOptions = Omit<ApplyOptions, 'say' | 'progress'>;
-
-async function checkMemberSettings({ plan, dir, scope }: CheckOptions): Promise<void> {
+async function checkMemberSettings({ plan, dir, runtime }: Workspace, { scope }: ArtifactOptions): Promise<void> {
   if (scope !== undefined) return;
   await requirePeerDomainKept(plan, dir);
-  await runtimeFor(plan).driver.checkSettings?.(dir);
+  await runtime.driver.checkSettings?.(dir);
 }
 
 /**
  * Runs only the checks of `applyArtifacts`, which then does not ask for the passphrase again. Needs DIR's lock.
  * @param newCsr - the path of a request that will be replaced before then
  */
-export async function checkArtifacts(options: CheckOptions, newCsr?: string): Promise<void> {
-  const { plan, dir, now } = options;
+export async function checkArtifacts(workspace: Workspace, options: ArtifactOptions, newCsr?: string): Promise<void> {
+  const { plan, dir, now } = workspace;
   await finishCaSwap(dir);
-  await checkMemberSettings(options);
+  await checkMemberSettings(workspace, options);
   const artifacts = await artifactsOf(plan, dir, options);
   const settled = artifacts.filter((each) => !('csrPath' in each && each.csrPath === newCsr));
   const steps = await stepsFor(settled, dir, now());
-  const run = new ArtifactRunContext(options);
-  await prepare(options, run, steps).finally(() => run.close());
+  const run = new ArtifactRunContext(workspace, options.passwords);
+  await prepare(workspace, run, steps).finally(() => run.close());
 }
 
 const createsNamelessCertificate = ({ action, artifact }: ApplyStep): boolean =>
@@ -218,8 +222,8 @@ const createsNamelessCertificate = ({ action, artifact }: ApplyStep): boolean =>
 /**
  * Before anything is written: checks that the certificates can be issued, and asks for the passphrase of the CA key.
  */
-async function prepare(options: CheckOptions, run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {
-  if (steps.some(createsNamelessCertificate)) await checkNamelessCertificate(options);
+async function prepare(workspace: Workspace, run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {
+  if (steps.some(createsNamelessCertificate)) await checkNamelessCertificate(workspace);
   const made = steps.filter(({ action }) => action !== 'restrict').map(({ artifact }) => handlerOf(artifact));
   const written = new Set(
     steps.flatMap(({ artifact }) => ('keyPath' in artifact ? [artifact.path, artifact.keyPath] : artifact.path)),
@@ -233,7 +237,7 @@ async function prepare(options: CheckOptions, run: ArtifactRunContext, steps: re
   await made.find(({ prepare }) => prepare !== undefined)?.prepare?.(run);
 }
 
-function describeInterruption(pid: number | undefined, left: number, { scope }: ApplyOptions): string {
+function describeInterruption(pid: number | undefined, left: number, { scope }: ArtifactOptions): string {
   const run = pid === undefined ? 'an earlier run' : `an earlier run (process ${pid})`;
   // A command with a scope writes only its own files.
   if (scope !== undefined) return `${run} was interrupted; if that was another command, run it again`;

@@ -1,17 +1,8 @@
 import type { Authority } from '#pki';
-import { noPassphrases, openDirAuthority, type PassphraseSource } from '../dir/authority.js';
+import { openDirAuthority, type PassphraseSource } from '../dir/authority.js';
 import { pkiFolder } from '../dir/layout.js';
 import { readTrustBundle, serverCaFolder } from '../dir/rotation-stage.js';
-
-export interface ArtifactRunOptions {
-  /** Absolute. */
-  readonly dir: string;
-  readonly now: () => Date;
-  /** Passwords chosen by the caller, by user; others are generated. */
-  readonly passwords?: ReadonlyMap<string, string>;
-  /** Supplies the passphrase of the CA key; without it the key has to be unencrypted. */
-  readonly passphrases?: PassphraseSource;
-}
+import type { Session } from '../dir/session.js';
 
 /** What the steps of one run share. */
 export class ArtifactRunContext {
@@ -27,7 +18,10 @@ export class ArtifactRunContext {
   #outgoing: Promise<Authority> | undefined;
   #trust: Promise<string> | undefined;
 
-  constructor({ dir, now, passwords = new Map(), passphrases = noPassphrases }: ArtifactRunOptions) {
+  constructor(
+    { dir, now, passphrases }: Pick<Session, 'dir' | 'now' | 'passphrases'>,
+    passwords: ReadonlyMap<string, string> = new Map(),
+  ) {
     this.dir = dir;
     this.now = now;
     this.passwords = passwords;

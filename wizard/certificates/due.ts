@@ -1,7 +1,6 @@
 // An entry of the inventory, and the rule for what is due. Pure.
 
 import { type Certificate, dayMs, earlyRenewalTime, renewalTime } from '#pki';
-import type { Session } from '../dir/session.js';
 import { command } from '../errors/hints.js';
 import type { Member } from '../plan/plan.js';
 
@@ -58,8 +57,6 @@ export interface InventoryEntry extends Observation {
   readonly standing: RenewalState | 'unknown';
   readonly dueAt: Date | undefined;
 }
-
-export type InventoryContext = Pick<Session, 'dir' | 'now' | 'signal'>;
 
 const hourMs = 3_600_000;
 

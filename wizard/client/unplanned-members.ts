@@ -12,11 +12,6 @@ import { hasResponded, type MemberResponse, type RespondingMember, type SurveySi
 export type UnplannedMember =
   { readonly name: string; readonly member: Member } | { readonly name: string; readonly unreachable: string };
 
-export interface MemberQuery extends SurveySite {
-  /** Leaves out the plan's other members, for example because they are known to be down. */
-  readonly only?: readonly Member[];
-}
-
 /** One entry for each HTTPS address that the member advertises to clients. */
 const advertisedAddresses = ({ name, clientUrls }: MemberInfo): readonly Member[] =>
   clientUrls
@@ -59,11 +54,14 @@ export function findUnreachedEntries(
 
 /**
  * Merges the lists of all members that respond, because one of them may lag behind. It needs no quorum.
+ * @param only - The plan's members to ask. The others may be known to be down.
  * @returns undefined if no member returns its list, or if root's kit can't be used
  */
-export async function locateUnplannedMembers(query: MemberQuery): Promise<readonly UnplannedMember[] | undefined> {
-  const { plan, only = plan.members } = query;
-  const responses = await surveyMembers(query, only, { list: 'serializable' }).catch(
+export async function locateUnplannedMembers(
+  site: SurveySite,
+  only = site.plan.members,
+): Promise<readonly UnplannedMember[] | undefined> {
+  const responses = await surveyMembers(site, only, { list: 'serializable' }).catch(
     (error): readonly MemberResponse[] => {
       if (error instanceof WizardError && error.code === 'files-refused') return [];
       throw error;
@@ -73,5 +71,7 @@ export async function locateUnplannedMembers(query: MemberQuery): Promise<readon
   const merged = new Map(responding.flatMap(({ list = [] }) => list).map((entry) => [entry.id, entry]));
   if (merged.size === 0) return undefined;
   const ids = new Map(responding.map(({ member, status }) => [member.name, status.header.memberId]));
-  return mapConcurrent(findUnreachedEntries(plan.members, [...merged.values()], ids), (entry) => locate(query, entry));
+  return mapConcurrent(findUnreachedEntries(site.plan.members, [...merged.values()], ids), (entry) =>
+    locate(site, entry),
+  );
 }

@@ -16,6 +16,7 @@ import { WizardError } from '../errors/errors.js';
 import type { SkippedCheck } from '../errors/skipped.js';
 import { type Plan, peerEndpoint, rootUserAndRole } from '../plan/plan.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
+import type { Workspace } from '../workspace.js';
 import { accessDriftFindings, userCertificateFindings } from './access.js';
 import { unusablePrefixFindings } from './applications.js';
 import { isOfOtherCa } from './connection.js';
@@ -39,7 +40,7 @@ import {
 } from './finding.js';
 import { exposedGatewayFindings } from './gateway.js';
 import { keyTypeFindings } from './key-type.js';
-import { type DoctorContext, examineLive, type OfAccess } from './live.js';
+import { examineLive, type OfAccess } from './live.js';
 import { withIntendedRevocations } from './revoked.js';
 import { servedFindings } from './served.js';
 import { unneededCertificateFindings } from './unneeded.js';
@@ -47,12 +48,12 @@ import { unneededCertificateFindings } from './unneeded.js';
 /**
  * The slower checks of DIR's certificates, this machine, and the cluster if it runs. `findProblems` adds the others.
  */
-export async function examineManagedCluster(plan: Plan, around: DoctorContext): Promise<readonly DoctorFinding[]> {
-  const { dir, now } = around;
-  if (await needsCaImport(plan, dir)) return examineWithoutCa(plan, around);
+export async function examineManagedCluster(workspace: Workspace): Promise<readonly DoctorFinding[]> {
+  const { plan, dir, now } = workspace;
+  if (await needsCaImport(plan, dir)) return examineWithoutCa(workspace);
   if (!(await pathExists(join(dir, pkiFolder))))
     return [doctorSkippedFinding(dir, 'certificates, this machine and the members', 'it has no CA yet')];
-  const found = await asFarAsReadable(() => inspectOwn(plan, around));
+  const found = await asFarAsReadable(() => inspectOwn(workspace));
   const host = await Promise.all([
     (await runtimeFor(plan).driver.manager(dir)) === 'adopted-local' ? [] : portFindings(plan, dir),
     writablePathFindings(dir),
@@ -70,13 +71,13 @@ export async function examineManagedCluster(plan: Plan, around: DoctorContext): 
 }
 
 /** An adopted DIR has no files of its own yet. */
-async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<readonly DoctorFinding[]> {
-  const { dir, now } = around;
+async function examineWithoutCa(workspace: Workspace): Promise<readonly DoctorFinding[]> {
+  const { plan, dir, now } = workspace;
   const found = await Promise.all([
-    asFarAsReadable(() => servedOf(plan, around, undefined)),
+    asFarAsReadable(() => servedOf(workspace, undefined)),
     asFarAsReadable(() =>
-      examineOwn(plan, around, async (client, signal) =>
-        accessDriftFindings(await observeAccess(client, plan, dir, signal)),
+      examineOwn(workspace, async (client, signal) =>
+        accessDriftFindings(await observeAccess(client, { ...workspace, signal })),
       ),
     ),
     writablePathFindings(dir),
@@ -91,8 +92,8 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
 }
 
 /** Checks certificates in DIR, those that members present, and the cluster if it runs. */
-function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]> {
-  const { dir, now } = around;
+function inspectOwn(workspace: Workspace): Promise<DoctorFinding[]> {
+  const { plan, dir, now } = workspace;
   const notes: DoctorFinding[] = [];
   const note = ({ why }: SkippedCheck): void => void notes.push(doctorInfoFinding('ledger-unread', dir, why));
   return withOptionalLedger(dir, note, async (register) => {
@@ -100,10 +101,10 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
     const obstacle = await findLiveObstacle(plan, dir);
     const down = obstacle !== undefined;
     if (down) notes.push(doctorSkippedFinding('the members', 'TLS, status and data', obstacle));
-    const served = down ? [] : servedOf(plan, around, register);
+    const served = down ? [] : servedOf(workspace, register);
     const ofAccess: OfAccess = (client, signal) =>
       asFarAsReadable(async () => {
-        const facts = await observeAccess(client, plan, dir, signal);
+        const facts = await observeAccess(client, { ...workspace, signal });
         const ofCertificates = await withDirLedger({ dir }, (ledger) =>
           userCertificateFindings(facts.store, ledger, plan, now()),
         );
@@ -111,10 +112,10 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
           ...accessDriftFindings(facts),
           ...ofCertificates,
           ...(await unusablePrefixFindings(facts.store, plan, dir)),
-          ...(await exposedGatewayFindings({ ...around, plan })),
+          ...(await exposedGatewayFindings(workspace)),
         ];
       });
-    const live = down ? [] : examineOwn(plan, around, ofAccess);
+    const live = down ? [] : examineOwn(workspace, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
     const found = [...toDoctorFindings(ofFiles).map(markFixable), ...ofServed, ...ofLive, ...notes];
     return withIntendedRevocations(found, plan, dir, register);
@@ -128,18 +129,15 @@ async function findLiveObstacle(plan: Plan, dir: string): Promise<string | undef
 }
 
 /** Checks the certificates that members serve. Adopted members have certificates that are not in the plan. */
-async function servedOf(
-  plan: Plan,
-  around: DoctorContext,
-  register: LedgerLookup | undefined,
-): Promise<DoctorFinding[]> {
-  const { driver } = runtimeFor(plan);
-  const foreign = await driver.foreignMembers(around.dir);
+async function servedOf(workspace: Workspace, register: LedgerLookup | undefined): Promise<DoctorFinding[]> {
+  const { plan, dir } = workspace;
+  const { driver } = workspace.runtime;
+  const foreign = await driver.foreignMembers(dir);
   const endpointsOf = (isForeign: boolean) =>
     memberTlsEndpoints({ ...plan, members: plan.members.filter(({ name }) => foreign.includes(name) === isForeign) });
   const [own, others] = await Promise.all([
-    verifyServedCertificates(endpointsOf(false), { ...around, plan, register }),
-    verifyServedCertificates(endpointsOf(true), { ...around, plan: undefined, register: undefined }),
+    verifyServedCertificates(endpointsOf(false), { ...workspace, register }),
+    verifyServedCertificates(endpointsOf(true), { ...workspace, plan: undefined, register: undefined }),
   ]);
   const isPeerPort = (where: string): boolean =>
     plan.members.some((member) => endpointText(peerEndpoint(member)) === where);
@@ -150,7 +148,7 @@ async function servedOf(
       .filter(({ where }) => plan.members.length > 1 || !isPeerPort(where))
       .map((each) => (isPeerPort(each.where) ? withoutPeerChain(each) : each)),
   ];
-  return servedFindings(results, plan.members, (await driver.manager(around.dir)) !== 'user');
+  return servedFindings(results, plan.members, (await driver.manager(dir)) !== 'user');
 }
 
 /** Members may use a separate peer CA, as in k3s. */
@@ -190,7 +188,9 @@ async function asFarAsReadable(look: () => Promise<DoctorFinding[]>): Promise<Do
 const markFixable = (found: DoctorFinding): DoctorFinding =>
   found.code === 'key-exposed' || found.command?.[0] === 'apply' ? { ...found, fixedByApply: true } : found;
 
-async function examineOwn(plan: Plan, around: DoctorContext, ofAccess: OfAccess): Promise<DoctorFinding[]> {
-  const { dir } = around;
-  return withRootClient(plan, dir, async (client) => examineLive(client, await rootTls(dir), plan, around, ofAccess));
+async function examineOwn(workspace: Workspace, ofAccess: OfAccess): Promise<DoctorFinding[]> {
+  const { plan, dir } = workspace;
+  return withRootClient(plan, dir, async (client) =>
+    examineLive(client, await rootTls(dir), plan, workspace, ofAccess),
+  );
 }

@@ -5,9 +5,9 @@ import { withTimeout } from '#cluster';
 import { fetchPage, type TlsCredentials } from '../client/pages.js';
 import { renderHint } from '../errors/hints.js';
 import { verifyGatewayNeedsPassword } from '../probes/gateway-user.js';
-import type { RevocationTarget } from '../probes/members.js';
 import { summarizeVerifications } from '../probes/verification.js';
 import { parseJson } from '../util/input.js';
+import type { Workspace } from '../workspace.js';
 import {
   type DoctorFinding,
   doctorErrorFinding,
@@ -56,8 +56,8 @@ export async function gatewayFindings(
   return [doctorInfoFinding('gateway-unusable', endpoint, what, hint)];
 }
 
-export async function exposedGatewayFindings(target: RevocationTarget): Promise<DoctorFinding[]> {
-  return summarizeVerifications(await verifyGatewayNeedsPassword(target)).map((summary) =>
+export async function exposedGatewayFindings(workspace: Workspace): Promise<DoctorFinding[]> {
+  return summarizeVerifications(await verifyGatewayNeedsPassword(workspace)).map((summary) =>
     summary.outcome === 'refuted'
       ? doctorErrorFinding('gateway-exposed', 'the cluster', summary.text, renderHint(summary.hint))
       : doctorWarningFinding('gateway-exposed', 'the cluster', summary.text),

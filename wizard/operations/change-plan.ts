@@ -44,7 +44,7 @@ export async function checkPlanChange(
   const next = openWorkspace(session, files.scope === undefined ? plan : await viewPlan(session, plan));
   if (files.scope === undefined) throwRefusals(await findRefusedEdits(next));
   if (text !== undefined && !files.scope?.endsAccess) await requireIssuable(dir, before, plan, now());
-  await checkArtifacts({ ...next, ...files }, newCsr);
+  await checkArtifacts(next, files, newCsr);
   return { next, edit, files };
 }
 

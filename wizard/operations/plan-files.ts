@@ -8,7 +8,7 @@ import { findExistingPortalFolder } from '../access/records/existing-portal.js';
 import { plannedUsers } from '../access/records/roster.js';
 import { synchronizePortal } from '../access/records/synchronize.js';
 import { warnOfUnusablePrefixes } from '../artifacts/application-warnings.js';
-import type { ApplyOptions, ApplyStep } from '../artifacts/apply.js';
+import type { ApplyStep, ArtifactOptions } from '../artifacts/apply.js';
 import { applyArtifacts } from '../artifacts/apply.js';
 import { artifactTitle } from '../artifacts/kinds.js';
 import { hasMemberFiles, planInScope } from '../artifacts/scope.js';
@@ -18,7 +18,7 @@ import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { recordSettingsInEffect } from '../rollout/settings-in-effect.js';
 import type { Workspace } from '../workspace.js';
-import { openWorkspace } from '../workspace.js';
+import { openWorkspace, withPlan } from '../workspace.js';
 import { revokeMissingUsers, warnOfMissingUsers } from './credentials/missing-users.js';
 import { recordPlannedUsers } from './credentials/revoke.js';
 import { markAddedMembers } from './member-state/added.js';
@@ -35,7 +35,7 @@ const rootAside = (dir: string): string =>
 export const createsAuthority = (steps: readonly ApplyStep[]): boolean =>
   steps.some(({ action, artifact }) => artifact.kind === 'authority' && action === 'create');
 
-export interface FileOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'scope'>> {
+export interface FileOptions extends Pick<ArtifactOptions, 'passwords' | 'keepSurplus' | 'scope'> {
   /**
    * The users who are missing from the plan and whose revocation was confirmed. Set only by commands that apply the
    * whole plan.
@@ -91,15 +91,10 @@ export async function applyPlanFiles(
       if (appliesPlan && plan.portal === undefined) await synchronizePortal(plan, dir, now());
       await revokeMissingUsers(workspace, revoke ?? [], deletesUsers);
       await warnOfMissingUsers(workspace);
-      const taken = await applyArtifacts({
-        plan: appliesPlan ? plan : await withAppliedAdmins(plan, dir),
-        dir,
-        now,
+      const rendered = withPlan(before, appliesPlan ? plan : await withAppliedAdmins(plan, dir));
+      const taken = await applyArtifacts(rendered, {
         ...options,
         keepUserFiles: !appliesPlan,
-        passphrases,
-        signal,
-        say: report.say,
         detail: (text) => report.detail(text),
         async beforeWriting() {
           await recordPlannedUsers(workspace, plannedUsers(written), now());

@@ -16,14 +16,8 @@ import { isGatewayUser } from '../plan/applications.js';
 import { clientUrl, type Member, usersOf } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { quoteIfNeeded } from '../util/format.js';
-import {
-  maxProbes,
-  type Probe,
-  type ProbedMember,
-  probeMembers,
-  probeTimeoutMs,
-  type RevocationTarget,
-} from './members.js';
+import type { Workspace } from '../workspace.js';
+import { maxProbes, type Probe, type ProbedMember, probeMembers, probeTimeoutMs } from './members.js';
 import { readRolesAt } from './users.js';
 import { confirmed, isRefuted, refuted, unverified, type Verification } from './verification.js';
 
@@ -39,7 +33,7 @@ async function readGatewayUser({ host, clientPort }: Member, signal: AbortSignal
 }
 
 /** A member that is down may present any known certificate for its address. */
-async function listGatewayUsers({ plan, dir, signal, now }: RevocationTarget): Promise<ReadonlySet<string>> {
+async function listGatewayUsers({ plan, dir, signal, now }: Workspace): Promise<ReadonlySet<string>> {
   const names = await mapConcurrent(plan.members, async (member) => {
     const presented = await readGatewayUser(member, signal);
     if (presented !== undefined) return [presented];
@@ -49,13 +43,13 @@ async function listGatewayUsers({ plan, dir, signal, now }: RevocationTarget): P
   return new Set(names.flat().filter((name) => name !== ''));
 }
 
-const isAffected = async ({ plan, dir }: RevocationTarget): Promise<boolean> =>
+const isAffected = async ({ plan, dir }: Workspace): Promise<boolean> =>
   plan.cluster.engine === 'etcd' && (await authorityState(join(dir, pkiFolder))).state === 'whole';
 
 /** The serial numbers of the certificates without a common name that a member may still admit. */
-async function listNamelessSerials(target: RevocationTarget): Promise<readonly string[]> {
-  const { dir, now } = target;
-  if (!(await isAffected(target))) return [];
+async function listNamelessSerials(workspace: Workspace): Promise<readonly string[]> {
+  const { dir, now } = workspace;
+  if (!(await isAffected(workspace))) return [];
   const valid = await withDirLedgers({ dir }, (ledgers) =>
     ledgers.flatMap((ledger) => [...ledger.select({ now: now(), subject: '', states: ['issued'] })]),
   );
@@ -76,9 +70,9 @@ export const gatewayUserRemedy = (user: string): readonly NextStep[] => [
   { text: 'then', command: ['user', 'remove', user] },
 ];
 
-async function hasRole(target: RevocationTarget, user: string): Promise<boolean> {
-  if (usersOf(target.plan).some(({ name, roles }) => name === user && roles.length > 0)) return true;
-  const results = await probeMembers(target, [
+async function hasRole(workspace: Workspace, user: string): Promise<boolean> {
+  if (usersOf(workspace.plan).some(({ name, roles }) => name === user && roles.length > 0)) return true;
+  const results = await probeMembers(workspace, [
     {
       statement: { claim: 'gateway-needs-password', subject: user },
       run: async (at) =>
@@ -92,10 +86,10 @@ async function hasRole(target: RevocationTarget, user: string): Promise<boolean>
  * Call it before a certificate without a common name is issued.
  * @throws {@link WizardError} `answer-refused`
  */
-export async function checkNamelessCertificate(target: RevocationTarget): Promise<void> {
-  if (!(await isAffected(target))) return;
-  for (const user of await listGatewayUsers(target))
-    if (await hasRole(target, user))
+export async function checkNamelessCertificate(workspace: Workspace): Promise<void> {
+  if (!(await isAffected(workspace))) return;
+  for (const user of await listGatewayUsers(workspace))
+    if (await hasRole(workspace, user))
       throw new WizardError('answer-refused', `can't issue a certificate for the gateway: ${explain(user)}`, {
         hint: gatewayUserRemedy(user),
       });
@@ -105,10 +99,10 @@ export async function checkNamelessCertificate(target: RevocationTarget): Promis
  * Call it before these users get a role.
  * @throws {@link WizardError} `answer-refused`
  */
-export async function checkGatewayUsers(target: RevocationTarget, names: readonly string[]): Promise<void> {
-  const serials = names.length === 0 ? [] : await listNamelessSerials(target);
+export async function checkGatewayUsers(workspace: Workspace, names: readonly string[]): Promise<void> {
+  const serials = names.length === 0 ? [] : await listNamelessSerials(workspace);
   if (serials.length === 0) return;
-  const presented = await listGatewayUsers(target);
+  const presented = await listGatewayUsers(workspace);
   const user = names.find((name) => presented.has(name));
   if (user === undefined) return;
   throw new WizardError('answer-refused', `${quoteIfNeeded(user)} can't have a role: ${explain(user)}`, {
@@ -137,7 +131,7 @@ export async function findBorrowedUser(at: ProbedMember, candidate: KeyPair): Pr
 }
 
 /** Those in kits, those of `cert issue`, and the stand-ins for revoked ones. */
-async function readNamelessKeyPairs({ plan, dir, now }: RevocationTarget): Promise<readonly KeyPair[]> {
+async function readNamelessKeyPairs({ plan, dir, now }: Workspace): Promise<readonly KeyPair[]> {
   const kits = plan.access.users.filter(isGatewayUser).map(({ name }) => kitFolder(name));
   const standIns = (await readUnconfirmedRevocations(dir, now())).filter(({ subject }) => subject === '');
   const pairs: KeyPair[] = standIns.map(({ cert, key }) => ({ cert, key }));
@@ -151,19 +145,19 @@ async function readNamelessKeyPairs({ plan, dir, now }: RevocationTarget): Promi
 }
 
 /** Tests for that state, however it came about. Returns nothing for a member that is safe or down. */
-export async function verifyGatewayNeedsPassword(target: RevocationTarget): Promise<readonly Verification[]> {
-  if ((await listNamelessSerials(target)).length === 0) return [];
+export async function verifyGatewayNeedsPassword(workspace: Workspace): Promise<readonly Verification[]> {
+  if ((await listNamelessSerials(workspace)).length === 0) return [];
   const exposed = new Set<string | undefined>();
   const probe: Probe = {
-    statement: { claim: 'gateway-needs-password', subject: target.plan.cluster.name },
+    statement: { claim: 'gateway-needs-password', subject: workspace.plan.cluster.name },
     async run(at) {
       const user = await findPrivilegedUser(at);
       if (user === undefined || !(await at.root.auth.status(at.call)).enabled) return confirmed;
       exposed.add(at.member.name);
-      for (const pair of await readNamelessKeyPairs(target))
+      for (const pair of await readNamelessKeyPairs(workspace))
         if (await isServedAs(at, pair, user)) return refuted(explain(user), gatewayUserRemedy(user));
       return unverified(`DIR has no certificate that it admits, but ${explain(user)}`);
     },
   };
-  return (await probeMembers(target, [probe])).filter(({ member }) => exposed.has(member));
+  return (await probeMembers(workspace, [probe])).filter(({ member }) => exposed.has(member));
 }

@@ -3,15 +3,11 @@
 import { type CallOptions, type ClientTls, ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { type ClientFiles, PkiError } from '#pki';
 import { connectToMembers, type LoadedKit, loadKit, readAdminTls } from '../client/client.js';
-import { locateUnplannedMembers, type MemberQuery } from '../client/unplanned-members.js';
-import type { Session } from '../dir/session.js';
+import { locateUnplannedMembers } from '../client/unplanned-members.js';
 import { type Member, rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent, successfulResults } from '../util/concurrent.js';
+import type { Workspace } from '../workspace.js';
 import { type Claim, type Outcome, type Statement, unverified, type Verification } from './verification.js';
-
-export type ProbeTarget = MemberQuery;
-
-export type RevocationTarget = ProbeTarget & Pick<Session, 'now'>;
 
 /** One member, as a probe sees it. */
 export interface ProbedMember {
@@ -115,15 +111,16 @@ const untried = (probes: readonly Probe[], why: string): Verification[] =>
 
 /** @returns undefined if the cluster's member list is unknown */
 async function probeUnplannedMembers(
-  target: ProbeTarget,
+  workspace: Workspace,
+  only: readonly Member[],
   kit: Promise<LoadedKit>,
   probes: readonly Probe[],
 ): Promise<readonly Verification[] | undefined> {
-  const unplanned = probes.length === 0 ? [] : await locateUnplannedMembers(target);
+  const unplanned = probes.length === 0 ? [] : await locateUnplannedMembers(workspace, only);
   if (unplanned === undefined) return undefined;
   const results = await mapConcurrent(unplanned, async (each) =>
     'member' in each
-      ? probeMember(each.member, kit, probes, target.signal)
+      ? probeMember(each.member, kit, probes, workspace.signal)
       : untried(probes, each.unreachable).map((result) => ({ ...result, member: each.name })),
   );
   return results.flat();
@@ -132,16 +129,21 @@ async function probeUnplannedMembers(
 /**
  * Runs the probes at the plan's members in parallel. A probe of ended access also runs at every other member that the
  * cluster lists. Probes beyond the limit are unverified.
+ * @param only - Leaves out the plan's other members, for example because they are known to be down.
  */
-export async function probeMembers(target: ProbeTarget, probes: readonly Probe[]): Promise<readonly Verification[]> {
-  const { plan, dir, signal, only = plan.members } = target;
+export async function probeMembers(
+  workspace: Workspace,
+  probes: readonly Probe[],
+  only = workspace.plan.members,
+): Promise<readonly Verification[]> {
+  const { dir, signal } = workspace;
   if (probes.length === 0 || only.length === 0) return [];
   const kit = loadKit(rootUserAndRole, dir);
   const tried = probes.slice(0, maxProbes);
   const clusterWide = tried.filter(({ statement }) => clusterWideClaims.includes(statement.claim));
   const [ofPlanned, ofUnplanned] = await Promise.all([
     Promise.all(only.map((member) => probeMember(member, kit, tried, signal))),
-    probeUnplannedMembers(target, kit, clusterWide),
+    probeUnplannedMembers(workspace, only, kit, clusterWide),
   ]);
   const results = ofPlanned.flat();
   const hasResponse = results.some(({ outcome }) => outcome !== 'unverified');
@@ -151,11 +153,14 @@ export async function probeMembers(target: ProbeTarget, probes: readonly Probe[]
 }
 
 /** The members that serve a client without a certificate. Such an etcd can't have --client-cert-auth. */
-export async function membersWithoutClientCertificates({ plan, dir, signal }: ProbeTarget): Promise<string[]> {
+export async function membersWithoutClientCertificates(
+  { plan, dir, signal }: Workspace,
+  among = plan.members,
+): Promise<string[]> {
   const { ca = '' } = await readAdminTls(dir);
   const tryMember = async (member: Member): Promise<string> => {
     await withNewConnection(member, { ca }, (client) => tryRead(client, { signal, timeoutMs: probeTimeoutMs }));
     return member.name;
   };
-  return successfulResults(plan.members.map(tryMember), signal);
+  return successfulResults(among.map(tryMember), signal);
 }

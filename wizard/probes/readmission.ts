@@ -3,9 +3,8 @@
 import { findNameRisks } from '../dir/name-risks.js';
 import { WizardError } from '../errors/errors.js';
 import { command, renderHint } from '../errors/hints.js';
-import { runtimeFor } from '../runtime/runtimes.js';
 import { quoteIfNeeded } from '../util/format.js';
-import type { RevocationTarget } from './members.js';
+import type { Workspace } from '../workspace.js';
 import { enforcementSteps, isAccepted, probeRevocations } from './revocations.js';
 import { membersOf } from './verification.js';
 
@@ -19,8 +18,8 @@ const refusal = (name: string, why: string, otherwise: string): WizardError =>
  * Quorate provides its files.
  * @throws {@link WizardError} `answer-refused`
  */
-export async function refuseReadmission(target: RevocationTarget, names: readonly string[]): Promise<void> {
-  const { plan, dir, now } = target;
+export async function refuseReadmission(workspace: Workspace, names: readonly string[]): Promise<void> {
+  const { plan, dir, now, runtime } = workspace;
   const risks = await findNameRisks(dir, names, now());
   if (risks.length === 0) return;
   const adopted = risks.find(({ hasUnknownCertificate }) => hasUnknownCertificate);
@@ -37,8 +36,8 @@ export async function refuseReadmission(target: RevocationTarget, names: readonl
     risks.flatMap(({ name, unconfirmed }) => unconfirmed.map(({ serial }) => [serial, name])),
   );
   const isNamed = ({ serial = '' }: { readonly serial?: string }): boolean => nameBySerial.has(serial);
-  const foreign = await runtimeFor(plan).driver.foreignMembers(dir);
-  const results = (await probeRevocations(target, isNamed)).filter(isNamed);
+  const foreign = await runtime.driver.foreignMembers(dir);
+  const results = (await probeRevocations(workspace, isNamed)).filter(isNamed);
   const accepted = results.filter(isAccepted);
   const provided = plan.members.map(({ name }) => name).filter((name) => !foreign.includes(name));
   const unknown = results.filter(
@@ -53,6 +52,6 @@ export async function refuseReadmission(target: RevocationTarget, names: readonl
   throw refusal(
     nameBySerial.get(first.serial ?? '') ?? first.subject,
     why,
-    renderHint(await enforcementSteps(target, first.member ?? '')),
+    renderHint(await enforcementSteps(workspace, first.member ?? '')),
   );
 }

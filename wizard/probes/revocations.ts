@@ -8,28 +8,18 @@ import { type RejectionTest, recordRejectionTests } from '../dir/late-rejections
 import { pkiFolder } from '../dir/layout.js';
 import { rosterSection } from '../dir/roster-section.js';
 import { listCaFolders } from '../dir/rotation-stage.js';
-import type { Session } from '../dir/session.js';
 import {
   readUnconfirmedRevocations,
   type UnconfirmedRevocation,
   updateUnconfirmedRevocations,
 } from '../dir/unconfirmed-revocations.js';
-import { engineFor } from '../engine/engines.js';
 import { command, type Hint, type NextStep } from '../errors/hints.js';
-import { hasCluster, type Plan, rootUserAndRole } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
+import { hasCluster, type Member, rootUserAndRole } from '../plan/plan.js';
 import { quoteIfNeeded } from '../util/format.js';
+import type { Workspace } from '../workspace.js';
 import { type Admission, isAdmitted, noCertificate, tryAdmission } from './admission.js';
 import { findBorrowedUser, gatewayUserRemedy } from './gateway-user.js';
-import {
-  maxProbes,
-  membersWithoutClientCertificates,
-  type Probe,
-  type ProbedMember,
-  type ProbeTarget,
-  probeMembers,
-  type RevocationTarget,
-} from './members.js';
+import { maxProbes, membersWithoutClientCertificates, type Probe, type ProbedMember, probeMembers } from './members.js';
 import { readRolesAt } from './users.js';
 import { confirmed, refuted, type Verification } from './verification.js';
 
@@ -50,8 +40,8 @@ async function groupByCaFolder(dir: string, entries: readonly LedgerEntry[]): Pr
  * Records revoked certificates as unconfirmed, which needs the CA key and DIR's lock. Of many, only some are recorded:
  * they are all in one revocation list.
  */
-export async function expectRejection(session: Session, plan: Plan, revoked: readonly LedgerEntry[]): Promise<void> {
-  const { dir, now } = session;
+export async function expectRejection(workspace: Workspace, revoked: readonly LedgerEntry[]): Promise<void> {
+  const { plan, dir, now } = workspace;
   const known = new Set((await readUnconfirmedRevocations(dir, now())).map(({ serial }) => serial));
   const entries = revoked.filter(({ serial, notAfter }) => !known.has(serial) && Date.parse(notAfter) > +now());
   if (entries.length === 0 || !hasCluster(plan)) return;
@@ -59,7 +49,7 @@ export async function expectRejection(session: Session, plan: Plan, revoked: rea
   const added: UnconfirmedRevocation[] = [];
   for (const [folder, own] of await groupByCaFolder(dir, entries.slice(0, maxProbes))) {
     if (own.length === 0) continue;
-    await withDirAuthority(session, folder, async (authority) => {
+    await withDirAuthority(workspace, folder, async (authority) => {
       for (const { serial, subject, notAfter } of own) {
         const cert = await authority.standInFor({ serial, subject, notAfter }, key);
         added.push({ serial, subject, notAfter, cert, key: keyToPem(key) });
@@ -69,24 +59,23 @@ export async function expectRejection(session: Session, plan: Plan, revoked: rea
   await updateUnconfirmedRevocations(dir, now(), (present) => [...added, ...present]);
 }
 
-function unplannedMemberSteps({ plan, dir }: ProbeTarget, member: string): readonly NextStep[] {
+function unplannedMemberSteps({ dir, runtime }: Workspace, member: string): readonly NextStep[] {
   const crl = join(dir, pkiFolder, authorityFiles.crlDer);
   const byHand = { text: `if you run ${member} yourself, give it a copy of ${crl} as its --client-crl-file` };
-  if (!runtimeFor(plan).layout.hasMemberFiles)
-    return [{ text: `to add ${member} to the plan`, command: ['adopt'] }, byHand];
+  if (!runtime.layout.hasMemberFiles) return [{ text: `to add ${member} to the plan`, command: ['adopt'] }, byHand];
   return [{ text: `the plan lacks ${member}, so put its entry back, and run`, command: ['apply', '--live'] }, byHand];
 }
 
 /** How to make a member read the revocation list. */
-export async function enforcementSteps(target: ProbeTarget, member: string): Promise<readonly NextStep[]> {
-  const { plan, dir } = target;
-  if (!plan.members.some(({ name }) => name === member)) return unplannedMemberSteps(target, member);
-  const { driver, texts } = runtimeFor(plan);
+export async function enforcementSteps(workspace: Workspace, member: string): Promise<readonly NextStep[]> {
+  const { plan, dir } = workspace;
+  if (!plan.members.some(({ name }) => name === member)) return unplannedMemberSteps(workspace, member);
+  const { driver, texts } = workspace.runtime;
   const deliver = texts.deliver(dir);
   if (!(await driver.foreignMembers(dir)).includes(member))
     return [deliver === undefined ? { command: ['doctor'] } : { text: `to install the revocation list: ${deliver}` }];
   const crl = join(dir, pkiFolder, authorityFiles.crlDer);
-  const flags = (await asksForCertificate(target, member))
+  const flags = (await asksForCertificate(workspace, member))
     ? ''
     : ', together with --client-cert-auth and --trusted-ca-file, which lock out clients without a certificate';
   const byHand = {
@@ -96,9 +85,9 @@ export async function enforcementSteps(target: ProbeTarget, member: string): Pro
   return driver.control === 'ssh' ? [byHand, takeover] : [byHand];
 }
 
-async function asksForCertificate({ plan, ...target }: ProbeTarget, member: string): Promise<boolean> {
-  const members = plan.members.filter(({ name }) => name === member);
-  return (await membersWithoutClientCertificates({ ...target, plan: { ...plan, members } })).length === 0;
+async function asksForCertificate(workspace: Workspace, member: string): Promise<boolean> {
+  const members = workspace.plan.members.filter(({ name }) => name === member);
+  return (await membersWithoutClientCertificates(workspace, members)).length === 0;
 }
 
 const ignoredList: NextStep = {
@@ -111,10 +100,15 @@ const closingStep: NextStep = { text: 'then, to close the connections that it ha
  * Removing the user ends the access on any etcd, if auth is enabled.
  * @param user - empty if the certificate signs in as none
  */
-async function remedies(target: ProbeTarget, { member }: ProbedMember, user: string, authIsOn: boolean): Promise<Hint> {
-  const closing = engineFor(target.plan).closesRevokedConnections ? [] : [closingStep];
-  const enforce = [...(await enforcementSteps(target, member.name)), ...closing];
-  const isForeign = (await runtimeFor(target.plan).driver.foreignMembers(target.dir)).includes(member.name);
+async function remedies(
+  workspace: Workspace,
+  { member }: ProbedMember,
+  user: string,
+  authIsOn: boolean,
+): Promise<Hint> {
+  const closing = workspace.engine.closesRevokedConnections ? [] : [closingStep];
+  const enforce = [...(await enforcementSteps(workspace, member.name)), ...closing];
+  const isForeign = (await workspace.runtime.driver.foreignMembers(workspace.dir)).includes(member.name);
   if (!isForeign) return enforce;
   if (user === '' || user === rootUserAndRole) return [...enforce, ignoredList];
   const text = authIsOn
@@ -146,7 +140,7 @@ async function findUse(
   return usesPasswords && !(await isRemovedUser(dir, subject)) ? 'with-password' : 'none';
 }
 
-function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: UnconfirmedRevocation): Probe {
+function revocationProbe(workspace: Workspace, { serial, subject, cert, key }: UnconfirmedRevocation): Probe {
   const owner = subject === '' ? `serial ${serial}` : quoteIfNeeded(subject);
   return {
     statement: { claim: 'certificate-rejected', subject: subject || serial, serial },
@@ -154,7 +148,7 @@ function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: Un
       const admission = await tryAdmission(at, { cert, key });
       if (admission === 'rejected') return confirmed;
       const works = `the revoked certificate of ${owner} still works`;
-      if (admission === 'allowed') return refuted(works, await remedies(target, at, subject, false));
+      if (admission === 'allowed') return refuted(works, await remedies(workspace, at, subject, false));
       if (await isAdmitted(at, noCertificate)) return { ...confirmed, claim: 'certificate-ignored' };
       const borrowed = subject === '' ? await findBorrowedUser(at, { cert, key }) : undefined;
       if (borrowed !== undefined)
@@ -162,10 +156,10 @@ function revocationProbe(target: ProbeTarget, { serial, subject, cert, key }: Un
           `${works} without a password, as the user ${quoteIfNeeded(borrowed)}`,
           gatewayUserRemedy(borrowed),
         );
-      const use = await findUse(target.dir, at, subject, admission);
+      const use = await findUse(workspace.dir, at, subject, admission);
       if (use === 'none') return { ...confirmed, claim: 'certificate-unusable' };
-      if (use === 'as-user') return refuted(works, await remedies(target, at, subject, true));
-      return refuted(`${works} with any user's valid password`, await remedies(target, at, '', true));
+      if (use === 'as-user') return refuted(works, await remedies(workspace, at, subject, true));
+      return refuted(`${works} with any user's valid password`, await remedies(workspace, at, '', true));
     },
   };
 }
@@ -180,21 +174,27 @@ export const isStillValid = ({ claim, outcome }: Verification): boolean =>
 
 type Filter = (revocation: UnconfirmedRevocation) => boolean;
 
+interface RevocationProbeOptions {
+  /** Other probes, which share the connections. */
+  readonly more?: readonly Probe[];
+  /** Leaves out the plan's other members. */
+  readonly only?: readonly Member[];
+}
+
 /**
  * Tries the unconfirmed revocations, and changes nothing.
  * @param first - those that matter most, if there are many
- * @param more - other probes, which share the connections
  */
 export async function probeRevocations(
-  target: RevocationTarget,
+  workspace: Workspace,
   first: Filter,
-  more: readonly Probe[] = [],
+  { more = [], only }: RevocationProbeOptions = {},
 ): Promise<readonly Verification[]> {
-  const all = await readUnconfirmedRevocations(target.dir, target.now());
+  const all = await readUnconfirmedRevocations(workspace.dir, workspace.now());
   const others = all.filter((each) => !first(each));
   const preferred = all.filter(first);
   const tried = [...preferred, ...others.slice(0, Math.max(0, maxProbes - more.length - preferred.length))];
-  return probeMembers(target, [...more, ...tried.map((each) => revocationProbe(target, each))]);
+  return probeMembers(workspace, [...more, ...tried.map((each) => revocationProbe(workspace, each))], only);
 }
 
 /**
@@ -202,12 +202,12 @@ export async function probeRevocations(
  * list, unless it runs on this machine, and reads the list in DIR.
  */
 async function recordLateRejections(
-  { plan, dir, now }: RevocationTarget,
+  { plan, dir, now, engine, runtime }: Workspace,
   results: readonly Verification[],
 ): Promise<void> {
   const revocations = await readUnconfirmedRevocations(dir, now());
-  if (revocations.length === 0 || engineFor(plan).closesRevokedConnections) return;
-  const readsDir = (await runtimeFor(plan).driver.manager(dir)) === 'local';
+  if (revocations.length === 0 || engine.closesRevokedConnections) return;
+  const readsDir = (await runtime.driver.manager(dir)) === 'local';
   const tests = revocations.flatMap(({ serial, subject: user, notAfter }): RejectionTest[] =>
     results
       .filter((result) => result.serial === serial && user !== '')
@@ -221,9 +221,9 @@ async function recordLateRejections(
 }
 
 /** Tries the unconfirmed revocations, and records which members reject them by now. */
-export async function observeRejections(target: RevocationTarget): Promise<readonly Verification[]> {
-  const results = await probeRevocations(target, () => true);
-  await recordLateRejections(target, results);
+export async function observeRejections(workspace: Workspace): Promise<readonly Verification[]> {
+  const results = await probeRevocations(workspace, () => true);
+  await recordLateRejections(workspace, results);
   return results;
 }
 
@@ -232,14 +232,14 @@ export async function observeRejections(target: RevocationTarget): Promise<reado
  * @returns the wanted ones, and `more`
  */
 export async function confirmRevocations(
-  target: RevocationTarget,
+  workspace: Workspace,
   wanted: Filter,
   more: readonly Probe[] = [],
 ): Promise<readonly Verification[]> {
-  const { dir, now } = target;
+  const { dir, now } = workspace;
   const serials = new Set((await readUnconfirmedRevocations(dir, now())).filter(wanted).map(({ serial }) => serial));
-  const results = await probeRevocations(target, wanted, more);
-  await recordLateRejections(target, results);
+  const results = await probeRevocations(workspace, wanted, { more });
+  await recordLateRejections(workspace, results);
   const isEnforced = (serial: string): boolean => {
     const own = results.filter((each) => each.serial === serial);
     return own.length > 0 && own.every((each) => each.outcome === 'confirmed' && !isAccepted(each));

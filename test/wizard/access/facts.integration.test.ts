@@ -11,6 +11,7 @@ import { journalFolderIn } from '../../../wizard/access/records/journal.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { plannedCluster, rootClient } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 test("a reused name does not inherit the former user's roles, even if the log lacks the removal", (t) => {
   const approval = (role: string, at: string): AccessEvent[] =>
@@ -49,8 +50,7 @@ test("while the portal is stopped, the log is current only if DIR has the portal
   t.like(await cluster.run(['apply', '--yes']), { code: 0 });
   t.like(await cluster.run(['up', '--detach']), { code: 0 });
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const { signal } = new AbortController();
-  const site = await openDirSite(rootClient(t, cluster), { plan, dir, signal, copies: 'all' });
+  const site = await openDirSite(rootClient(t, cluster), testWorkspace(dir, plan), { copies: 'all' });
   t.like(await site.read(), { isLogCurrent: false });
   mkdirSync(journalFolderIn(dir), { recursive: true });
   t.like(await site.read(), { isLogCurrent: true });

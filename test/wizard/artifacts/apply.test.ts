@@ -5,11 +5,13 @@ import { compare } from 'bcrypt';
 import { PkiError } from '#pki';
 import { type ApplyStep, applyArtifacts, computePendingSteps } from '../../../wizard/artifacts/apply.js';
 import { validatePassword } from '../../../wizard/dir/passwords.js';
+import { silentReporter, withSay } from '../../../wizard/dir/session.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
 import { filesBelow, keysBelow, temporaryFolder } from '../../support/folders.js';
 import { samplePlan } from '../../support/plans.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 interface Session {
   readonly dir: string;
@@ -25,19 +27,11 @@ function session(t: ExecutionContext, days = 0): Session {
   const dir = join(temporaryFolder(t), 'quorate');
   const said: string[] = [];
   const now = (): Date => new Date(start + days * dayMs);
+  const report = withSay(silentReporter, (text) => said.push(text));
   return {
     dir,
     said,
-    run: (plan, passwords = new Map()) =>
-      applyArtifacts({
-        plan,
-        dir,
-        now,
-        passwords,
-        signal: new AbortController().signal,
-        say: (text) => said.push(text),
-        progress: () => {},
-      }),
+    run: (plan, passwords = new Map()) => applyArtifacts(testWorkspace(dir, plan, { now, report }), { passwords }),
     outstanding: async (plan) => lines(await computePendingSteps(plan, dir, now())),
   };
 }
@@ -172,14 +166,7 @@ test('certificates are renewed in their last 30 days, under the same keys', asyn
     (await computePendingSteps(plan, dir, new Date(start + days * dayMs))).length;
   t.is(await due(334), 0);
   t.is(await due(336), 10);
-  await applyArtifacts({
-    plan,
-    dir,
-    now: () => new Date(start + 340 * dayMs),
-    signal: new AbortController().signal,
-    say: () => {},
-    progress: () => {},
-  });
+  await applyArtifacts(testWorkspace(dir, plan, { now: () => new Date(start + 340 * dayMs) }));
   t.is(await due(340), 0);
   t.deepEqual(keysBelow(dir), keys);
 });
@@ -296,12 +283,8 @@ test('apply refuses to create a new CA while certificates of a lost one exist', 
 test('a cancelled run reports its progress and how to resume, and the next run finishes', async (t) => {
   const { run, outstanding, dir } = session(t);
   const controller = new AbortController();
-  const interrupted = applyArtifacts({
-    plan,
-    dir,
-    now: () => new Date(start),
-    signal: controller.signal,
-    say: () => {},
+  const workspace = testWorkspace(dir, plan, { now: () => new Date(start), signal: controller.signal });
+  const interrupted = applyArtifacts(workspace, {
     progress: (done) => {
       if (done === 7) controller.abort();
     },
@@ -340,14 +323,7 @@ test('a DIR with a hostile name is filled and recognized like any other', async 
     { version: 1, cluster: { name: 'demo' }, members: [{ name: 'm1', host: '127.0.0.1' }] },
     'a plan',
   ).plan;
-  const options = {
-    plan: small,
-    dir,
-    now: () => new Date(),
-    signal: new AbortController().signal,
-    say: () => {},
-    progress: () => {},
-  };
-  await applyArtifacts(options);
-  t.deepEqual(await applyArtifacts(options), []);
+  const workspace = testWorkspace(dir, small);
+  await applyArtifacts(workspace);
+  t.deepEqual(await applyArtifacts(workspace), []);
 });

@@ -7,6 +7,7 @@ import { isRenewalDue } from '../../../wizard/operations/health/report.js';
 import { certificateMetrics } from '../../../wizard/operations/upkeep/metrics.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { plannedCluster } from '../../support/local-cluster.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 const dayMs = 86_400_000;
 
@@ -25,11 +26,7 @@ for (const [days, left] of [
 
     const dueAt = async (now: Date) => {
       const steps = await computePendingSteps(plan, dir, now);
-      const held = await collectInventory(plan, {
-        dir,
-        now: () => now,
-        signal: new AbortController().signal,
-      });
+      const held = await collectInventory(testWorkspace(dir, plan, { now: () => now }));
       const [, since = ''] =
         /renewal_timestamp_seconds\{[^}]*name="app"[^}]*\} (\S+)/.exec(await certificateMetrics(held, dir, now)) ?? [];
       return {

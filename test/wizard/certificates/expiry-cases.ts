@@ -12,12 +12,13 @@ import { readManagedCertificates } from '../../../wizard/certificates/managed.js
 import { renewManagedCertificates } from '../../../wizard/certificates/renew.js';
 import { updateCrl } from '../../../wizard/certificates/revoking.js';
 import { parseIssueArguments } from '../../../wizard/certificates/single-request.js';
-import { noPassphrases, withDirAuthority } from '../../../wizard/dir/authority.js';
+import { withDirAuthority } from '../../../wizard/dir/authority.js';
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { daysAgo } from '../../support/dates.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { type Ended, runHere } from '../../support/quorate.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 export interface Site {
   readonly dir: string;
@@ -47,24 +48,17 @@ export const siteAt = (dir: string): Site => ({
 });
 
 const planOf = (dir: string) => parsePlanText(readFileSync(join(dir, 'quorate.yaml'), 'utf8'), 'a plan').plan;
-const inThePast = (dir: string) => ({
-  dir,
-  now: () => daysAgo(360),
-  passphrases: noPassphrases,
-  signal: new AbortController().signal,
-  progress: () => {},
-  say: () => {},
-});
+const inThePast = (dir: string) => testWorkspace(dir, planOf(dir), { now: () => daysAgo(360) });
 
 /** With `applyLongAgo`, the CA has 80 days left. */
 export const shortCa = 'pki: { caDays: 440 }\n';
 
 /** Creates what DIR lacks, with 5 days left. */
-export const applyLongAgo = (dir: string) => applyArtifacts({ ...inThePast(dir), plan: planOf(dir) });
+export const applyLongAgo = (dir: string) => applyArtifacts(inThePast(dir));
 
 async function ageFile(dir: string, name: string): Promise<void> {
   const held = (await readManagedCertificates(planOf(dir), dir, new Date())).filter((each) => each.name === name);
-  await renewManagedCertificates({ ...inThePast(dir), held, days: undefined, newKey: false });
+  await renewManagedCertificates({ ...inThePast(dir), held, days: undefined, newKey: false, progress: () => {} });
 }
 
 const issueLongAgo = (dir: string, name: string, folder: string) =>

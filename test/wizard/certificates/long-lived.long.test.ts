@@ -5,6 +5,7 @@ import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { daysAgo } from '../../support/dates.js';
 import { plannedCluster, type TestCluster } from '../../support/local-cluster.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 const read = ({ at }: TestCluster, path: string): X509Certificate => new X509Certificate(readFileSync(at(path)));
 const longLived = (plan: string): string =>
@@ -27,8 +28,7 @@ async function createdAt(t: ExecutionContext, then: Date, edit: (plan: string) =
   const cluster = await plannedCluster(t);
   cluster.writePlan(edit);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const { signal } = new AbortController();
-  await applyArtifacts({ plan, dir: cluster.dir, now: () => then, signal, say: () => {}, progress: () => {} });
+  await applyArtifacts(testWorkspace(cluster.dir, plan, { now: () => then }));
   return cluster;
 }
 

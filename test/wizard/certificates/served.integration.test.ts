@@ -4,14 +4,14 @@ import { collectInventory } from '../../../wizard/certificates/inventory/invento
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import type { Member } from '../../../wizard/plan/plan.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 test('the inventory notices another certificate than the one in DIR at either port of a member', async (t) => {
   const { dir, at, run } = await appliedCluster(t);
   t.like(await run(['up', '--detach']), { code: 0 });
   const { plan } = parsePlanText(readFileSync(at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const context = { dir, now: () => new Date(), signal: new AbortController().signal };
   const differing = async (members: readonly Member[]): Promise<string[]> => {
-    const entries = await collectInventory({ ...plan, members }, context, { only: 'live' });
+    const entries = await collectInventory(testWorkspace(dir, { ...plan, members }), { only: 'live' });
     return entries
       .filter(({ kind, certificate }) => kind === 'served' && certificate !== undefined)
       .map(({ name }) => name);

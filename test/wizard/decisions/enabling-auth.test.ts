@@ -13,7 +13,9 @@ import {
 } from '../../../wizard/access/enable-auth.js';
 import { fallbackLogin } from '../../../wizard/dir/admin-login.js';
 import { checkApiServerUser } from '../../../wizard/operations/apply/scoped/bootstrap.js';
+import { withPlan } from '../../../wizard/workspace.js';
 import { freePort } from '../../support/ports.js';
+import { testWorkspace } from '../../support/workspace.js';
 import { createPlan, membersAt, prepareDir, serverTls, signal, startStore, userTls } from './fixtures.js';
 
 const copyDir = prepareDir(createPlan({ access: { users: [{ name: 'app' }] } }));
@@ -68,7 +70,7 @@ async function startMembers(t: ExecutionContext, behaviours: readonly Behaviour[
     roles: await root.auth.roleList(),
     isPending: await isEnablingAuth(dir),
   });
-  return { root, target: { plan, dir, signal }, observe };
+  return { root, workspace: testWorkspace(dir, plan), observe };
 }
 
 const enabled = { enabled: true, users: ['app', 'root'], roles: ['root'], isPending: false };
@@ -95,9 +97,9 @@ const signInCases: readonly (readonly [members: readonly Behaviour[], reason?: R
 
 for (const [members, reason] of signInCases)
   test.serial(`auth ${reason ? 'is undone' : 'stays enabled'} with the members: ${members.join(', ')}`, async (t) => {
-    const { root, target, observe } = await startMembers(t, members);
-    if (reason === undefined) await enableAuth(root, target);
-    else await t.throwsAsync(enableAuth(root, target), { code: 'unverified', message: reason });
+    const { root, workspace, observe } = await startMembers(t, members);
+    if (reason === undefined) await enableAuth(root, workspace);
+    else await t.throwsAsync(enableAuth(root, workspace), { code: 'unverified', message: reason });
     t.deepEqual(await observe(), reason ? undone : enabled);
   });
 
@@ -106,27 +108,27 @@ for (const [member, expected] of [
   ['ignores', undone],
 ] as const)
   test.serial(`if all members are down, the next run decides, with one that ${member} the certificate`, async (t) => {
-    const { root, target, observe } = await startMembers(t, ['down', member]);
-    const allDown = { ...target, plan: { ...target.plan, members: target.plan.members.slice(0, 1) } };
+    const { root, workspace, observe } = await startMembers(t, ['down', member]);
+    const allDown = withPlan(workspace, { ...workspace.plan, members: workspace.plan.members.slice(0, 1) });
     await t.throwsAsync(enableAuth(root, allDown), { code: 'unverified', message: /auth may be enabled/ });
     t.like(await observe(), { enabled: true, isPending: true });
-    if (expected.enabled) await settleAuth(root, target);
-    else await t.throwsAsync(settleAuth(root, target), { message: /auth stays disabled/ });
+    if (expected.enabled) await settleAuth(root, workspace);
+    else await t.throwsAsync(settleAuth(root, workspace), { message: /auth stays disabled/ });
     t.deepEqual(await observe(), expected);
   });
 
 test.serial('the additions of a run that was interrupted before it enabled auth can still be undone', async (t) => {
-  const { root, target, observe } = await startMembers(t, ['ignores']);
-  await fallbackLogin.write(target.dir, { user: 'quorate-enabling-auth', password: 'saved-before' });
-  await settleAuth(root, target);
-  await t.throwsAsync(enableAuth(root, target), { message: /auth stays disabled/ });
+  const { root, workspace, observe } = await startMembers(t, ['ignores']);
+  await fallbackLogin.write(workspace.dir, { user: 'quorate-enabling-auth', password: 'saved-before' });
+  await settleAuth(root, workspace);
+  await t.throwsAsync(enableAuth(root, workspace), { message: /auth stays disabled/ });
   t.deepEqual(await observe(), undone);
 });
 
 test.serial('auth that was enabled earlier is never undone', async (t) => {
-  const { root, target, observe } = await startMembers(t, ['denies']);
+  const { root, workspace, observe } = await startMembers(t, ['denies']);
   await root.auth.enable();
-  await settleAuth(root, target);
+  await settleAuth(root, workspace);
   t.deepEqual(await observe(), enabled);
 });
 
@@ -138,7 +140,7 @@ for (const [members, message] of [
   test.serial(
     `the check for client certificates ${message ? 'fails' : 'passes'} with: ${members.join(', ')}`,
     async (t) => {
-      const checked = requireClientCertificates((await startMembers(t, members)).target);
+      const checked = requireClientCertificates((await startMembers(t, members)).workspace);
       await (message ? t.throwsAsync(checked, { code: 'unverified', message }) : t.notThrowsAsync(checked));
     },
   );

@@ -14,6 +14,7 @@ import { startMember } from '../../cluster/api/member.js';
 import type { TlsFiles } from '../../support/certificates.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 export const { signal } = new AbortController();
 
@@ -33,7 +34,7 @@ export const writePlan = (dir: string, plan: Plan): void => writeFileSync(join(d
 /** Writes the plan and its files. */
 export async function writeDir(dir: string, plan: Plan): Promise<void> {
   writePlan(dir, plan);
-  await applyArtifacts({ plan, dir, now: () => new Date(), signal, say: () => {}, progress: () => {} });
+  await applyArtifacts(testWorkspace(dir, plan));
 }
 
 /**

@@ -4,18 +4,16 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { createCaCsr } from '../../../wizard/certificates/ca.js';
-import { noPassphrases } from '../../../wizard/dir/authority.js';
 import { takeLock, withLock } from '../../../wizard/dir/lock.js';
 import { processIdentity } from '../../../wizard/dir/process-identity.js';
-import { silentReporter } from '../../../wizard/dir/session.js';
 import { deploy, removeFromHosts } from '../../../wizard/operations/deploy/deploy.js';
 import { addMember } from '../../../wizard/operations/members/add.js';
 import { runCaRotation } from '../../../wizard/operations/rotation/rotate.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
 import { defaultPlan } from '../../../wizard/plan/plan.js';
-import { openWorkspace } from '../../../wizard/workspace.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 test('users that are added at the same time are all there, and none of their kits is set aside', async (t) => {
   const cluster = await appliedCluster(t);
@@ -61,10 +59,9 @@ test('an operation that a program calls waits for DIR as a command does', async 
   const lock = await takeLock(dir);
   t.teardown(() => lock.release());
   const nothing = async (): Promise<void> => {};
-  const session = { dir, signal: AbortSignal.timeout(300), now: () => new Date(), passphrases: noPassphrases };
   const agree = async (): Promise<boolean> => true;
   const plan: Plan = { ...defaultPlan, cluster: { ...defaultPlan.cluster, run: 'systemd' } };
-  const workspace = openWorkspace({ ...session, report: silentReporter, confirm: agree }, plan);
+  const workspace = testWorkspace(dir, plan, { signal: AbortSignal.timeout(300) });
   const operations: readonly Promise<unknown>[] = [
     addMember(workspace, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, {}),
     runCaRotation(workspace, {

@@ -16,20 +16,14 @@ import { samplePlan } from '../../support/plans.js';
 import { freePort } from '../../support/ports.js';
 import { requires } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
+import { testWorkspace } from '../../support/workspace.js';
 import { verified } from '../../templates/systemd.js';
 
 // What apply writes is read by those it is for.
 
 async function applied(t: ExecutionContext, plan: Plan): Promise<string> {
   const dir = join(temporaryFolder(t), "it's a folder");
-  await applyArtifacts({
-    plan,
-    dir,
-    now: () => new Date(),
-    signal: new AbortController().signal,
-    say: () => {},
-    progress: () => {},
-  });
+  await applyArtifacts(testWorkspace(dir, plan));
   return dir;
 }
 

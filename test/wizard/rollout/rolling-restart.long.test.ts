@@ -1,20 +1,17 @@
 import test from 'ava';
-import { noPassphrases } from '../../../wizard/dir/authority.js';
 import { previewPlanEdit } from '../../../wizard/dir/plan-store.js';
-import { silentReporter } from '../../../wizard/dir/session.js';
 import { RolloutExecutor } from '../../../wizard/rollout/executor.js';
 import { observeCluster } from '../../../wizard/rollout/observe.js';
 import { LocalDriver } from '../../../wizard/runtime/local/driver.js';
-import { openWorkspace } from '../../../wizard/workspace.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 test('a restart is refused if the leader has failed since it was planned, and the error names the leader', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'included', count: 3 });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const { dir } = cluster;
   const plan = await previewPlanEdit(dir, (text) => text);
-  const session = { dir, signal: new AbortController().signal, now: () => new Date(), passphrases: noPassphrases };
-  const workspace = openWorkspace({ ...session, report: silentReporter, confirm: async () => true }, plan);
+  const workspace = testWorkspace(dir, plan);
   const { members: observed } = await observeCluster(workspace, plan.members, []);
   const driver = new LocalDriver(workspace, plan, { members: plan.members, scopes: new Set(['settings']) });
   const executor = new RolloutExecutor(workspace, driver, await driver.inspect(), observed);

@@ -6,10 +6,10 @@ import { certificateDeviceId, type Device, listDevices } from '../../access/reco
 import type { IssuedCertificate, PortalRecords } from '../../access/records/invitations.js';
 import { hasPortal, withPortalRecords } from '../../access/records/synchronize.js';
 import { command } from '../../errors/hints.js';
-import type { Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import { dueTime, type InventoryContext, type Observation, parseValidity, type Validity } from '../due.js';
+import type { Workspace } from '../../workspace.js';
+import { dueTime, type Observation, parseValidity, type Validity } from '../due.js';
 import { unobserved } from './unobserved.js';
 
 export const renewDeviceHint =
@@ -77,8 +77,7 @@ async function readLatestRecords(
 
 /** @param isStoreDown - avoids waiting for a cluster that is known not to respond */
 export async function observeDevices(
-  plan: Plan,
-  { dir, now }: InventoryContext,
+  { plan, dir, now }: Workspace,
   isStoreDown: boolean,
 ): Promise<readonly Observation[]> {
   const { portal } = plan;

@@ -20,7 +20,8 @@ import { command } from '../../errors/hints.js';
 import { hasCluster, type Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { type InventoryContext, type InventoryEntry, type Observation, toEntry } from '../due.js';
+import type { Workspace } from '../../workspace.js';
+import { type InventoryEntry, type Observation, toEntry } from '../due.js';
 import { type CertificateRef, isLeftBehind, listCertificates, type ManagedCertificate } from '../managed.js';
 import { extendCaLine } from '../resign-ca.js';
 import { readRevokedSerials } from './revoked.js';
@@ -53,10 +54,10 @@ async function extendCaHint(plan: Plan, dir: string): Promise<string | undefined
   return `${advice}: ${lines.join(' && ')}`;
 }
 
-async function replaceCaHint(plan: Plan, chain: readonly Certificate[], { dir }: InventoryContext): Promise<string> {
+async function replaceCaHint({ plan, dir, runtime }: Workspace, chain: readonly Certificate[]): Promise<string> {
   if (plan.pki.authority === 'offline-root')
     return `renew its certificate with the offline root, then run ${command('cert ca-install FILE --root FILE')}`;
-  if (!runtimeFor(plan).layout.hasMemberFiles) return 'replace the CA with the tool that runs the members';
+  if (!runtime.layout.hasMemberFiles) return 'replace the CA with the tool that runs the members';
   if (!hasCluster(plan)) return 'create or import a CA in a new folder, and issue the certificates again from it';
   const isAdoptedRoot = chain.length === 1 && chain.every(isRoot) && (await isAdopted(dir));
   const extension = isAdoptedRoot ? await extendCaHint(plan, dir) : undefined;
@@ -68,8 +69,8 @@ async function replaceCaHint(plan: Plan, chain: readonly Certificate[], { dir }:
 }
 
 /** The signing CA, then the one that members still use during a rotation. Each lasts as long as its whole chain. */
-export async function observeCas(plan: Plan, context: InventoryContext): Promise<readonly Observation[]> {
-  const { dir } = context;
+export async function observeCas(workspace: Workspace): Promise<readonly Observation[]> {
+  const { plan, dir } = workspace;
   const lacksCa = await needsCaImport(plan, dir);
   return mapConcurrent([...new Set([pkiFolder, await serverCaFolder(dir)])], async (folder): Promise<Observation> => {
     const where = lacksCa ? (await adminFiles(dir)).ca : join(folder, authorityFiles.certificate);
@@ -85,7 +86,7 @@ export async function observeCas(plan: Plan, context: InventoryContext): Promise
       title: `the ${isOld ? 'old CA' : 'CA certificate'} ${certificate.commonName}`,
       next: isOld
         ? `distribute the new client kits, then run ${command('cert rotate-ca --finish')}`
-        : await replaceCaHint(plan, chain, context),
+        : await replaceCaHint(workspace, chain),
     };
   });
 }
@@ -95,7 +96,7 @@ const uploadOption = async (plan: Plan, dir: string): Promise<string[]> =>
   (await runtimeFor(plan).driver.manager(dir)) === 'ssh' ? ['--yes'] : [];
 
 /** The portal's CA, and its HTTPS certificate if the plan supplies one. */
-export async function observePortalFiles(plan: Plan, { dir }: InventoryContext): Promise<readonly Observation[]> {
+export async function observePortalFiles({ plan, dir }: Workspace): Promise<readonly Observation[]> {
   const { portal } = plan;
   const at = (file: string): string => join(portalFolder(portal?.member), file);
   if (portal === undefined || !(await pathExists(join(dir, at(portalFiles.authority))))) return [];
@@ -125,10 +126,10 @@ export async function observeAdoptedClient(dir: string): Promise<readonly Observ
 
 /** @param managed - if the caller has read them with their keys; otherwise only the certificates are read */
 export async function readFileEntries(
-  plan: Plan,
-  { dir, now }: InventoryContext,
+  workspace: Workspace,
   managed: readonly ManagedCertificate[] | undefined,
 ): Promise<readonly InventoryEntry[]> {
+  const { plan, dir, now } = workspace;
   const next = command('cert renew', ...(await uploadOption(plan, dir)));
   const entryOf = ({ name, artifact }: CertificateRef, found: Pick<Observation, 'certificate' | 'reason'>) => {
     const member = plan.members.find((each) => name.startsWith(`${each.name}/`));
@@ -143,7 +144,7 @@ export async function readFileEntries(
       const entry = entryOf(each, { certificate });
       return { ...entry, standing, ...(entry.standing === 'current' && standing === 'due' && { hasOldCa: true }) };
     });
-  const revoked = await readRevokedSerials({ dir, now });
+  const revoked = await readRevokedSerials(workspace);
   const { certificate: ca } = await readFile(dir, join(pkiFolder, authorityFiles.certificate));
   return mapConcurrent(await listCertificates(plan, dir), async (each): Promise<InventoryEntry> => {
     const found = await readFile(dir, each.artifact.path);

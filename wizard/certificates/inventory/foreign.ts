@@ -5,10 +5,10 @@ import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { controlPlaneCopiesInUse, manualCopyHost } from '../../dir/control-plane.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
+import type { Member } from '../../plan/plan.js';
 import { openRootShell, type RootShell, readHostFiles } from '../../runtime/ssh/root-shell.js';
-import { type InventoryContext, type Observation, parseValidity } from '../due.js';
+import type { Workspace } from '../../workspace.js';
+import { type Observation, parseValidity } from '../due.js';
 import { kubeadmProfiles } from '../kubeadm-profiles.js';
 import { fetchServedCertificates } from './served.js';
 import { unobserved } from './unobserved.js';
@@ -35,13 +35,12 @@ function parseHostFile(pem: Buffer, where: string): Pick<Observation, 'certifica
 
 /** @param mayAsk - whether ssh and sudo may prompt */
 export async function observeForeignMember(
-  plan: Plan,
-  context: InventoryContext,
+  workspace: Workspace,
   member: Member,
   mayAsk: boolean,
 ): Promise<readonly Observation[]> {
-  const { dir, signal } = context;
-  const { layout, texts } = runtimeFor(plan);
+  const { plan, dir, signal } = workspace;
+  const { layout, texts } = workspace.runtime;
   const folder = layout.kubeadmPki;
   const ownWay = folder === undefined ? texts.deliver(dir) : command('cert renew --yes');
   const otherWay =
@@ -57,7 +56,7 @@ export async function observeForeignMember(
     .filter(isUsed)
     .map((each): Observation => ({ ...each, ...renewal, kind: 'served' }));
   if (folder === undefined) return served;
-  const files = await openRootShell(plan, member, context, mayAsk)
+  const files = await openRootShell(plan, member, workspace, mayAsk)
     .then((shell) => readKubeadmFiles(shell, folder, member, signal))
     .catch(unobserved);
   const onHost = Object.entries(kubeadmProfiles).flatMap(([path, profile]): Observation[] => {
@@ -75,7 +74,7 @@ export async function observeForeignMember(
 }
 
 /** The copies of the API server's certificate, as recorded when they were delivered. */
-export async function observeControlPlane(plan: Plan, { dir }: InventoryContext): Promise<Observation[]> {
+export async function observeControlPlane({ plan, dir }: Workspace): Promise<Observation[]> {
   const commands = `${command('cert renew')} && ${command('kubeadm')}`;
   return (await controlPlaneCopiesInUse(plan, dir)).map(([host, copy]) => ({
     kind: 'control-plane',

@@ -9,8 +9,9 @@ import type { Plan } from '../../plan/plan.js';
 import { kitUsersOf } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { quoteIfNeeded } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
 import { findExistingCertificates } from '../ca-history.js';
-import type { InventoryContext, InventoryEntry, Observation } from '../due.js';
+import type { InventoryEntry, Observation } from '../due.js';
 import { parseValidity } from '../due.js';
 import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
 
@@ -72,8 +73,7 @@ export async function observeFound(
  * @param known - the entries of DIR, which has a copy of the administrator's certificate
  */
 export async function observeUnrecorded(
-  plan: Plan,
-  { dir, now }: InventoryContext,
+  { plan, dir, now }: Workspace,
   known: readonly InventoryEntry[],
 ): Promise<Observation[]> {
   const cas = await readCertificates(join(dir, (await adminFiles(dir)).ca)).catch(() => []);

@@ -1,9 +1,8 @@
 // The certificates in use: when each expires, where that was observed, and what renews it.
 
 import { needsCaImport } from '../../artifacts/missing-ca.js';
-import type { Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
-import { type InventoryContext, type InventoryEntry, type Observation, toEntry } from '../due.js';
+import type { Workspace } from '../../workspace.js';
+import { type InventoryEntry, type Observation, toEntry } from '../due.js';
 import type { ManagedCertificate } from '../managed.js';
 import { observeDevices } from './devices.js';
 import { observeAdoptedClient, observeCas, observePortalFiles, readFileEntries } from './files.js';
@@ -23,25 +22,25 @@ export interface InventoryOptions {
 }
 
 async function observeLive(
-  plan: Plan,
-  context: InventoryContext,
+  workspace: Workspace,
   files: readonly InventoryEntry[],
   mayAsk: boolean,
 ): Promise<readonly Observation[]> {
-  const { driver } = runtimeFor(plan);
-  const foreign = await driver.foreignMembers(context.dir);
-  const stopped = await driver.stoppedMembers(context.dir);
+  const { plan, dir } = workspace;
+  const { driver } = workspace.runtime;
+  const foreign = await driver.foreignMembers(dir);
+  const stopped = await driver.stoppedMembers(dir);
   const others = plan.members.filter(({ name }) => foreign.includes(name));
   const own = plan.members.filter(({ name }) => !foreign.includes(name) && !stopped.includes(name));
   const servers = await Promise.all([
-    observeOwnMembers(plan, context, own, files),
-    ...others.map((member) => observeForeignMember(plan, context, member, mayAsk)),
-    observePortal(plan, context, files),
+    observeOwnMembers(workspace, own, files),
+    ...others.map((member) => observeForeignMember(workspace, member, mayAsk)),
+    observePortal(workspace, files),
   ]).then((found) => found.flat());
   const isStoreDown = [...own, ...others].every((member) =>
     servers.some(({ name, certificate }) => name.startsWith(`${member.name}/server`) && certificate === undefined),
   );
-  return [...servers, ...(await observeDevices(plan, context, isStoreDown))];
+  return [...servers, ...(await observeDevices(workspace, isStoreDown))];
 }
 
 /** The CA with which this certificate expires, so that renewing it would not help. */
@@ -52,30 +51,29 @@ const findLimitingCa = (cas: readonly InventoryEntry[], { kind, certificate }: I
 
 /** The signing CA comes first. A source that can't be read yields an entry with the standing `unknown`. */
 export async function collectInventory(
-  plan: Plan,
-  context: InventoryContext,
+  workspace: Workspace,
   { managed, only, mayAsk = false }: InventoryOptions = {},
 ): Promise<readonly InventoryEntry[]> {
-  const { dir, now, signal } = context;
+  const { plan, dir, now, signal, runtime } = workspace;
   const toEntries = (found: readonly Observation[]) => found.map((each) => toEntry(each, now()));
   const lacksCa = await needsCaImport(plan, dir);
-  const cas = toEntries(await observeCas(plan, context));
+  const cas = toEntries(await observeCas(workspace));
   const files = [
     ...cas,
-    ...toEntries(await observePortalFiles(plan, context)),
-    ...(lacksCa ? toEntries(await observeAdoptedClient(dir)) : await readFileEntries(plan, context, managed)),
+    ...toEntries(await observePortalFiles(workspace)),
+    ...(lacksCa ? toEntries(await observeAdoptedClient(dir)) : await readFileEntries(workspace, managed)),
   ];
   // Not concurrently: reading a large ledger would use up the timeouts of the handshakes.
-  const live = only === 'dir' ? [] : await observeLive(plan, context, files, mayAsk);
+  const live = only === 'dir' ? [] : await observeLive(workspace, files, mayAsk);
   const observeOthers = lacksCa ? observeUnrecorded : observeLedger;
-  const recorded = only === 'live' ? [] : await observeOthers(plan, context, files);
+  const recorded = only === 'live' ? [] : await observeOthers(workspace, files);
   signal.throwIfAborted();
-  const foreign = await runtimeFor(plan).driver.foreignMembers(dir);
+  const foreign = await runtime.driver.foreignMembers(dir);
   return [
     // Members that Quorate has not taken over do not use their files in DIR.
     ...files.filter(({ member }) => member === undefined || !foreign.includes(member.name)),
-    ...(await markRevokedServers(toEntries(live), context)),
-    ...toEntries([...(await observeControlPlane(plan, context)), ...recorded]),
+    ...(await markRevokedServers(toEntries(live), workspace)),
+    ...toEntries([...(await observeControlPlane(workspace)), ...recorded]),
   ].map((entry) => {
     const ca = findLimitingCa(cas, entry);
     return ca === undefined ? entry : { ...entry, renewedBy: ca.renewedBy, next: ca.next };

@@ -4,16 +4,14 @@ import { join } from 'node:path';
 import { authorityFiles, isSignedBy, readCertificate, readRevocationList } from '#pki';
 import { withDirLedger } from '../../dir/authority.js';
 import { pkiFolder } from '../../dir/layout.js';
-import { type InventoryContext, type InventoryEntry, needsRenewal } from '../due.js';
+import type { Workspace } from '../../workspace.js';
+import { type InventoryEntry, needsRenewal } from '../due.js';
 import { unobserved } from './unobserved.js';
 
 /**
  * The ledger stands in for a list that can't be read. If both fail, the inventory has an unknown entry for the ledger.
  */
-export async function readRevokedSerials({
-  dir,
-  now,
-}: Pick<InventoryContext, 'dir' | 'now'>): Promise<ReadonlySet<string>> {
+export async function readRevokedSerials({ dir, now }: Workspace): Promise<ReadonlySet<string>> {
   const found = await readRevocationList(join(dir, pkiFolder, authorityFiles.crlPem))
     .then(({ revoked = [] }) => revoked)
     .catch(() => withDirLedger({ dir }, (ledger) => [...ledger.select({ now: now(), states: ['revoked'] })]))
@@ -24,13 +22,13 @@ export async function readRevokedSerials({
 /** Marks the revoked certificates that servers present. Another CA may have used the same serial number. */
 export async function markRevokedServers(
   entries: readonly InventoryEntry[],
-  context: InventoryContext,
+  workspace: Workspace,
 ): Promise<readonly InventoryEntry[]> {
   const pemOf = ({ kind, certificate }: InventoryEntry) => (kind === 'served' ? certificate?.pem : undefined);
   if (!entries.some(pemOf)) return entries;
-  const ca = await readCertificate(join(context.dir, pkiFolder, authorityFiles.certificate)).catch(unobserved);
+  const ca = await readCertificate(join(workspace.dir, pkiFolder, authorityFiles.certificate)).catch(unobserved);
   if ('reason' in ca) return entries;
-  const revoked = await readRevokedSerials(context);
+  const revoked = await readRevokedSerials(workspace);
   return entries.map((entry) => {
     const pem = pemOf(entry);
     if (pem === undefined || !revoked.has(entry.certificate?.serial ?? '') || !isSignedBy({ pem }, ca)) return entry;

@@ -7,10 +7,10 @@ import { parseServedChain } from '#pki';
 import { type ConnectionAttempt, type Endpoint, tlsHandshake } from '../../client/handshake.js';
 import { portalFiles, portalFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
-import { hasPeerNetwork, type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
+import { hasPeerNetwork, type Member, peerEndpoint } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { dueTime, type InventoryContext, type InventoryEntry, type Observation } from '../due.js';
+import type { Workspace } from '../../workspace.js';
+import { dueTime, type InventoryEntry, type Observation } from '../due.js';
 import { endpointText } from '../verify/live.js';
 import { unobserved } from './unobserved.js';
 
@@ -63,7 +63,7 @@ interface Server extends Pick<Observation, 'name' | 'next' | 'member'> {
 async function compareWithFile(
   { endpoint, isManaged, ...server }: Server,
   file: InventoryEntry | undefined,
-  { dir, signal, now }: InventoryContext,
+  { dir, signal, now }: Workspace,
 ): Promise<Observation[]> {
   if (file?.certificate === undefined) return [];
   const changedAt = (await stat(join(dir, file.where)).catch(() => undefined))?.mtimeMs ?? 0;
@@ -84,13 +84,12 @@ async function compareWithFile(
 
 /** Compares members that should use files of DIR with those files. */
 export async function observeOwnMembers(
-  plan: Plan,
-  context: InventoryContext,
+  workspace: Workspace,
   members: readonly Member[],
   files: readonly InventoryEntry[],
 ): Promise<readonly Observation[]> {
-  const { dir } = context;
-  const { driver, texts } = runtimeFor(plan);
+  const { dir } = workspace;
+  const { driver, texts } = workspace.runtime;
   const manager = await driver.manager(dir);
   const servers = members.flatMap((member) => {
     const next =
@@ -100,17 +99,17 @@ export async function observeOwnMembers(
     return ports.map((port) => ({ ...port, member, next, isManaged: manager !== 'user' }));
   });
   const fileOf = (server: Server) => files.find(({ name }) => name === server.name);
-  return (await Promise.all(servers.map((server) => compareWithFile(server, fileOf(server), context)))).flat();
+  return (await Promise.all(servers.map((server) => compareWithFile(server, fileOf(server), workspace)))).flat();
 }
 
 /** Behind a reverse proxy, clients only see the proxy's certificate. */
 export async function observePortal(
-  { portal }: Plan,
-  context: InventoryContext,
+  workspace: Workspace,
   files: readonly InventoryEntry[],
 ): Promise<readonly Observation[]> {
+  const { portal } = workspace.plan;
   if (portal === undefined) return [];
-  const { signal } = context;
+  const { signal } = workspace;
   const { host, port, member, url } = portal;
   const path = join(portalFolder(member), portalFiles.certificate);
   const file = files.find(({ where }) => where === path);
@@ -122,7 +121,7 @@ export async function observePortal(
   }
   const next =
     member === undefined
-      ? `copy ${join(context.dir, portalFolder())} to where the portal runs, or restart it`
+      ? `copy ${join(workspace.dir, portalFolder())} to where the portal runs, or restart it`
       : command('deploy --certificates');
-  return compareWithFile({ name: 'portal/server', endpoint: { host, port }, next, isManaged: true }, file, context);
+  return compareWithFile({ name: 'portal/server', endpoint: { host, port }, next, isManaged: true }, file, workspace);
 }

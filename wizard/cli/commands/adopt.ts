@@ -120,7 +120,7 @@ async function adoptStore(
   await withLock(dir, context, () => importAndApply(context, given, plan, ca));
   await updateAdminKit(context);
   sayLostNames(context, lostNames);
-  for (const limit of await describeLimits({ ...context, plan }, login)) terminal.say(`note: ${limit}`);
+  for (const limit of await describeLimits(openWorkspace(context, plan), login)) terminal.say(`note: ${limit}`);
   if (await needsCaImport(plan, dir)) sayNext(context, given, store);
   else terminal.say(`next: ${command(ca === undefined ? 'apply' : 'user add NAME --role ROLE')}`);
   for (const line of runtimeFor(plan).texts.adoption(dir)) terminal.say(line);

@@ -85,11 +85,11 @@ interface FileComparison {
 }
 
 async function readFileComparison(workspace: Workspace, isOffline: boolean): Promise<FileComparison> {
-  const { plan, dir, now, signal } = workspace;
+  const { plan, dir, now } = workspace;
   const [{ steps, kept }, revocations, drift] = await Promise.all([
     computePendingChanges(plan, dir, now()),
     usersMissingFromPlan(plan, dir, now()),
-    isOffline ? undefined : detectAccessDrift(plan, dir, signal),
+    isOffline ? undefined : detectAccessDrift(workspace),
   ]);
   const planned = drift && (await listChanges(workspace, { depth: 'quick' }, steps));
   return { steps, kept, revocations, drift, planned, changes: planned?.changes ?? [] };

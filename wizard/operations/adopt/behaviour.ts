@@ -4,8 +4,9 @@ import { type EtcdClient, hasCode } from '#cluster';
 import { rootSignInProbe } from '../../access/enable-auth.js';
 import { adoptedLogin } from '../../dir/admin-login.js';
 import { command } from '../../errors/hints.js';
-import { isDenial, membersWithoutClientCertificates, type ProbeTarget, probeMembers } from '../../probes/members.js';
+import { isDenial, membersWithoutClientCertificates, probeMembers } from '../../probes/members.js';
 import { isRefuted } from '../../probes/verification.js';
+import type { Workspace } from '../../workspace.js';
 
 /**
  * What a client certificate achieves. `ignored` means that etcd does not treat its common name as a user name. `user`
@@ -32,19 +33,19 @@ export async function tryCertificateLogin({ auth }: EtcdClient, signal: AbortSig
  * Whether an adopted cluster ignores the user names in certificates. This is tested on every call, because the members
  * may have been restarted with --client-cert-auth since the adoption.
  */
-export async function ignoresCertificateNames(target: ProbeTarget): Promise<boolean> {
-  if ((await adoptedLogin.read(target.dir)) === undefined) return false;
-  const signIns = await probeMembers(target, [rootSignInProbe]);
+export async function ignoresCertificateNames(workspace: Workspace): Promise<boolean> {
+  if ((await adoptedLogin.read(workspace.dir)) === undefined) return false;
+  const signIns = await probeMembers(workspace, [rootSignInProbe]);
   return signIns.some(isRefuted) || signIns.every(({ outcome }) => outcome === 'unverified');
 }
 
 /** Describes what Quorate can't do on this cluster, and how to lift each limit. */
-export async function describeLimits(target: ProbeTarget, login: CertificateLogin): Promise<readonly string[]> {
+export async function describeLimits(workspace: Workspace, login: CertificateLogin): Promise<readonly string[]> {
   const flags = 'restart the members with --client-cert-auth and --trusted-ca-file';
   const limits: string[] = [];
   if (login === 'ignored')
     limits.push(`certificates do not sign in here, so new users get passwords; to invite users, ${flags}`);
-  if (login === 'auth-off' && (await membersWithoutClientCertificates(target)).length > 0)
+  if (login === 'auth-off' && (await membersWithoutClientCertificates(workspace)).length > 0)
     limits.push(`clients need no certificate here; before ${command('bootstrap')} can enable auth, ${flags}`);
   limits.push(
     `${command('cert revoke')} has no effect until the members read Quorate's revocation list (--client-crl-file); with auth enabled, ${command('user remove')} does not need it`,

@@ -11,7 +11,7 @@ import { withLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { isAdmitted } from '../../probes/admission.js';
-import { membersWithoutClientCertificates, type ProbeTarget, probeMembers } from '../../probes/members.js';
+import { membersWithoutClientCertificates, probeMembers } from '../../probes/members.js';
 import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
 import { confirmed, isRefuted, membersOf, refuted } from '../../probes/verification.js';
 import { quoteValue } from '../../util/format.js';
@@ -22,10 +22,11 @@ export const clientCaHint = (): string =>
   `import the CA in the members' --trusted-ca-file (kubeadm: pki/etcd/ca.crt; k3s: tls/etcd/server-ca.crt): ${command('cert ca-import CA-CERTIFICATE CA-KEY')}`;
 
 /** Returns the members that reject a client certificate from this CA, or undefined if no member could be tested. */
-async function findRejectingMembers(target: ProbeTarget, ca: SuppliedCa, now: Date) {
-  if (!(ca.key instanceof KeyObject) || (await membersWithoutClientCertificates(target)).length > 0) return undefined;
-  const tls = { ...(await readAdminTls(target.dir)), ...(await issueTemporaryClient(ca, now)) };
-  const results = await probeMembers(target, [
+async function findRejectingMembers(workspace: Workspace, ca: SuppliedCa, now: Date) {
+  if (!(ca.key instanceof KeyObject) || (await membersWithoutClientCertificates(workspace)).length > 0)
+    return undefined;
+  const tls = { ...(await readAdminTls(workspace.dir)), ...(await issueTemporaryClient(ca, now)) };
+  const results = await probeMembers(workspace, [
     {
       statement: { claim: 'root-signs-in', subject: ca.certificates[0].commonName },
       run: async (at) => ((await isAdmitted(at, tls)) ? confirmed : refuted('rejected', '')),
@@ -44,12 +45,12 @@ async function hasSignedAdminCertificate(dir: string, ca: Certificate): Promise<
  * members can't be tested, the CA is compared with the files that the cluster was adopted with. It throws
  * `authority-differs` if it is not the CA of the cluster's clients.
  */
-export async function requireClientCa(target: ProbeTarget, ca: SuppliedCa, now: Date): Promise<void> {
+export async function requireClientCa(workspace: Workspace, ca: SuppliedCa, now: Date): Promise<void> {
   const [certificate] = ca.certificates;
-  const rejecting = await findRejectingMembers(target, ca, now);
+  const rejecting = await findRejectingMembers(workspace, ca, now);
   if (rejecting === undefined) {
-    if (!(await hasSignedAdminCertificate(target.dir, certificate)))
-      await requireAdoptedCa(target.dir, ca.certificates);
+    if (!(await hasSignedAdminCertificate(workspace.dir, certificate)))
+      await requireAdoptedCa(workspace.dir, ca.certificates);
     return;
   }
   if (rejecting.length === 0) return;
@@ -62,10 +63,10 @@ export async function requireClientCa(target: ProbeTarget, ca: SuppliedCa, now: 
  * that revocation list, which `status` then reports.
  */
 export async function tryImportedRevocations(workspace: Workspace): Promise<void> {
-  const { plan, dir, signal, now } = workspace;
+  const { dir, signal, now } = workspace;
   await withLock(dir, { signal }, async () => {
     const revoked = await withDirLedger({ dir }, (ledger) => [...ledger.select({ now: now(), states: ['revoked'] })]);
-    await expectRejection(workspace, plan, revoked);
+    await expectRejection(workspace, revoked);
     await confirmRevocations(workspace, () => true);
   });
 }

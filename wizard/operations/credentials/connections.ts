@@ -6,14 +6,14 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { groupByUser } from '../../access/history/grants.js';
 import { accessLog } from '../../access/history/log.js';
 import { readAccess } from '../../access/live.js';
-import { locateUnplannedMembers, type MemberQuery } from '../../client/unplanned-members.js';
+import { locateUnplannedMembers } from '../../client/unplanned-members.js';
 import { rootTls } from '../../client/versions.js';
 import { isStillAccepted, type LateRejection, readLateRejections } from '../../dir/late-rejections.js';
 import { scrapeMetrics } from '../../doctor/metrics.js';
 import { engineFor } from '../../engine/engines.js';
 import type { NextStep } from '../../errors/hints.js';
 import { renderHint } from '../../errors/hints.js';
-import { clientUrl, type Plan } from '../../plan/plan.js';
+import { clientUrl } from '../../plan/plan.js';
 import { observeRejections } from '../../probes/revocations.js';
 import { summarizeVerifications } from '../../probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
@@ -70,15 +70,16 @@ function findLateRejection(late: readonly LateRejection[], loss: Loss, member: s
  * time and watch count, and skips members that do not respond.
  */
 export async function findOpenConnections(
-  plan: Plan,
-  { dir, signal, only = plan.members }: Omit<MemberQuery, 'plan'>,
+  workspace: Workspace,
   facts: ConnectionFacts,
+  only = workspace.plan.members,
 ): Promise<readonly OpenConnections[]> {
-  const losses = engineFor(plan).closesRevokedConnections ? [] : findLosses(facts);
+  const { dir, signal, engine } = workspace;
+  const losses = engine.closesRevokedConnections ? [] : findLosses(facts);
   if (losses.length === 0) return [];
   const tls = await rootTls(dir);
   const lateRejections = await readLateRejections(dir);
-  const unplanned = (await locateUnplannedMembers({ plan, dir, signal, only })) ?? [];
+  const unplanned = (await locateUnplannedMembers(workspace, only)) ?? [];
   const members = [...only, ...unplanned.flatMap((each) => ('member' in each ? each.member : []))];
   const observed = await Promise.all(
     members.map(async (member) => {
@@ -173,7 +174,7 @@ export async function observeOpenConnections(
     store: await readAccess(client, signal, { users, roles: [] }),
     authIsOn: (await client.auth.status({ signal })).enabled,
   }));
-  return 'unknown' in facts ? undefined : findOpenConnections(plan, workspace, facts);
+  return 'unknown' in facts ? undefined : findOpenConnections(workspace, facts);
 }
 
 export async function warnOfOpenConnections(workspace: Workspace): Promise<void> {

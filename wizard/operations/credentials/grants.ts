@@ -2,19 +2,29 @@
 
 import type { EtcdClient } from '#cluster';
 import type { AccessFilter } from '../../access/desired/filter.js';
-import { type AccessJob, openWritingSite } from '../../access/dir-writer.js';
+import { openWritingSite, type WritingSiteOptions } from '../../access/dir-writer.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
 import type { RemovedUser } from '../../access/records/roster.js';
 import { type AccessOutcome, type AccessUpdate, syncAccess } from '../../access/sync.js';
+import type { Workspace } from '../../workspace.js';
 
 /** Updates the store's users and roles that `filter` selects, and records the result in the access history. */
-export const updateGrants = async (client: EtcdClient, job: AccessJob, filter: AccessFilter): Promise<AccessOutcome> =>
-  syncAccess(await openWritingSite(client, job), filter);
+export const updateGrants = async (
+  client: EtcdClient,
+  workspace: Workspace,
+  filter: AccessFilter,
+  options?: WritingSiteOptions,
+): Promise<AccessOutcome> => syncAccess(await openWritingSite(client, workspace, options), filter);
 
 /** Records the current users and roles if the history is empty, so that they are not attributed to the next change. */
-export async function beginHistory(client: EtcdClient, job: AccessJob): Promise<void> {
-  if ((await openHistoryFile(job.dir).read()).length === 0) await updateGrants(client, job, { level: 'decisions' });
+export async function beginHistory(
+  client: EtcdClient,
+  workspace: Workspace,
+  options?: WritingSiteOptions,
+): Promise<void> {
+  if ((await openHistoryFile(workspace.dir).read()).length === 0)
+    await updateGrants(client, workspace, { level: 'decisions' }, options);
 }
 
 /**
@@ -25,7 +35,7 @@ export async function beginHistory(client: EtcdClient, job: AccessJob): Promise<
  */
 export async function resetInheritedPasswords(
   { auth }: EtcdClient,
-  { plan, dir, signal }: AccessJob,
+  { plan, dir, signal }: Workspace,
   { users, target }: AccessUpdate,
   removed: readonly RemovedUser[],
 ): Promise<readonly string[]> {

@@ -67,9 +67,8 @@ export async function observeUserAccess(
   workspace: Workspace,
   names: readonly string[],
 ): Promise<AccessOfUsers | undefined> {
-  const { plan } = workspace;
   const found = await tryAsRoot(workspace, async (client, signal) => {
-    const site = await openDirSite(client, { plan, dir: workspace.dir, now: workspace.now(), signal, copies: 'store' });
+    const site = await openDirSite(client, { ...workspace, signal }, { copies: 'store' });
     return readResultingAccess(site, names);
   });
   return 'unknown' in found ? undefined : found;
@@ -82,9 +81,8 @@ export async function reportUsers(
   observed: ObservedStore,
   names?: readonly string[],
 ): Promise<UsersReport> {
-  const { plan } = workspace;
   const now = workspace.now();
-  const known = await readAuthorities(plan, workspace.dir, history, now);
+  const known = await readAuthorities(workspace, history, now);
   const intended = { store: { roles: known.plan?.roles ?? new Map(), users: new Map() }, records: undefined };
   // An end date that was only postponed in the plan is not in effect.
   const facts = { ...known, ...('unknown' in observed ? intended : observed), now, redated: new Map() };
@@ -102,7 +100,7 @@ export async function watchAccess(
 ): Promise<() => Promise<readonly AccessDifference[]>> {
   const read = (at: Workspace) =>
     tryAsRoot(at, async (client, signal) =>
-      readAccessFacts(await openDirSite(client, { ...at, now: at.now(), signal, copies: 'store' }), { users }),
+      readAccessFacts(await openDirSite(client, { ...at, signal }, { copies: 'store' }), { users }),
     );
   // A failure is ignored, because the running command may be about to repair root's kit.
   const before = await read(openWorkspace(workspace, await planInEffect(workspace.plan, workspace.dir))).catch(

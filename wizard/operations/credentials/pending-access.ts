@@ -14,8 +14,8 @@ const isPending = ({ action }: UserOrRoleChange): boolean => action !== 'keep';
 
 /** Warns if users and roles of the running cluster differ from the plan, or are not enforced. */
 export async function printPendingAccess(workspace: Workspace): Promise<void> {
-  const { plan, report, dir, signal } = workspace;
-  const live = await readLiveAccess(plan, dir, signal);
+  const { report } = workspace;
+  const live = await readLiveAccess(workspace);
   const drift = computeDrift(live);
   if ('unknown' in live || 'unknown' in drift) return;
   const doubts = userFindings(live.facts);

@@ -8,12 +8,12 @@ import { reportCrlDistribution, uploadCertificates } from '../deliver-certificat
 import type { GroupRolesUpload } from '../portal/group-roles.js';
 import { revokedCertificatesOf } from './certificates.js';
 import { recordAdoptedRemovals } from './end.js';
-import { type ReconcileJob, reconcileUsers, type UserReconcileResult } from './reconcile.js';
+import { type ReconcileOptions, reconcileUsers, type UserReconcileResult } from './reconcile.js';
 import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
 
 // User maintenance steps that several commands run, with their output.
 
-interface ReconcileOptions extends ReconcileJob {
+interface ReconcileReportOptions extends ReconcileOptions {
   /** Whether to upload the mapping from groups to roles if the portal's copy is outdated. */
   readonly updatesPortal?: boolean;
 }
@@ -24,10 +24,10 @@ interface ReconcileOptions extends ReconcileJob {
  */
 export async function reconcileUsersAndReport(
   workspace: Workspace,
-  { updatesPortal = false, ...job }: ReconcileOptions = {},
+  { updatesPortal = false, ...options }: ReconcileReportOptions = {},
 ): Promise<UserReconcileResult & { readonly upload: GroupRolesUpload }> {
   const { plan, report } = workspace;
-  const result = await reconcileUsers(workspace, job);
+  const result = await reconcileUsers(workspace, options);
   const { list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
     if (names.length > 0) report.say(line(formatNames(names)));
@@ -103,7 +103,7 @@ export async function revokePrunedUsers(
   const revoked = await revokeUsers(workspace, names, true, now());
   await withLock(dir, { signal }, async () => {
     await recordAdoptedRemovals(workspace, names);
-    await expectRejection(workspace, plan, await revokedCertificatesOf(plan, dir, names, now()));
+    await expectRejection(workspace, await revokedCertificatesOf(plan, dir, names, now()));
   });
   if (revoked.result.length > 0 || !revoked.complete) await printRevokedUsers(workspace, revoked, 'not in the plan');
   if (revoked.delivered.length > 0) await uploadCertificates(workspace);

@@ -4,7 +4,7 @@ import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { currentUsername } from '#pki';
 import { byName } from '../../access/desired/facts.js';
 import { isOfPortal } from '../../access/desired/user.js';
-import type { AccessJob } from '../../access/dir-writer.js';
+import type { WritingSiteOptions } from '../../access/dir-writer.js';
 import type { NewAccessEvent } from '../../access/history/events.js';
 import { approvedUsers } from '../../access/history/log.js';
 import { type RemovedUser, readRoster } from '../../access/records/roster.js';
@@ -79,7 +79,7 @@ const notReached: UserReconcileResult = {
   signInOutdated: false,
 };
 
-export type ReconcileJob = Pick<AccessJob, 'earlierUsers' | 'recordsEndDates'>;
+export type ReconcileOptions = Pick<WritingSiteOptions, 'earlierUsers' | 'recordsEndDates'>;
 
 const connectTimeoutMs = 1_000;
 const timeoutMs = 30_000;
@@ -88,7 +88,10 @@ const timeoutMs = 30_000;
  * Deletes the users that DIR records as removed from the store, and makes the portal's records and the history agree
  * with the ledger and the plan. If there is nothing to do, it only reads, and needs neither DIR's lock nor the CA key.
  */
-export async function reconcileUsers(workspace: Workspace, options: ReconcileJob = {}): Promise<UserReconcileResult> {
+export async function reconcileUsers(
+  workspace: Workspace,
+  options: ReconcileOptions = {},
+): Promise<UserReconcileResult> {
   const { plan, dir } = workspace;
   const now = workspace.now();
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
@@ -134,7 +137,7 @@ async function reconcileStore(
   workspace: Workspace,
   { view, removed, applied }: KnownToDir,
   now: Date,
-  options: ReconcileJob,
+  options: ReconcileOptions,
 ): Promise<AccessOutcome | undefined> {
   const { plan, dir, signal } = workspace;
   const override = {
@@ -143,13 +146,10 @@ async function reconcileStore(
     groupRolesAuthor: currentUsername(),
   };
   const reconcile = async (client: EtcdClient, late: AbortSignal): Promise<AccessOutcome> => {
-    const job = { plan, dir, now, signal: late };
-    const outcome = await updateGrants(
-      client,
-      { ...job, ...options, override },
-      { level: 'decisions', removals: true },
-    );
-    await resetInheritedPasswords(client, job, outcome.update, removed);
+    const limited = { ...workspace, signal: late };
+    const filter = { level: 'decisions', removals: true } as const;
+    const outcome = await updateGrants(client, limited, filter, { ...options, now, override });
+    await resetInheritedPasswords(client, limited, outcome.update, removed);
     return outcome;
   };
   try {

@@ -31,7 +31,7 @@ import { listChanges } from '../apply/changes.js';
 import { findOpenConnections } from '../credentials/connections.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { hasRun } from '../member-state/has-run.js';
-import { type ObservedMembers, observeLiveMembers, reachablePlan } from '../member-state/live.js';
+import { type ObservedMembers, observeLiveMembers, withReachableMembers } from '../member-state/live.js';
 import { findUnfinishedRecovery } from '../recovery/unfinished.js';
 import { type EnforcementGap, findEnforcementGap, listEndDates, observeEnforcers } from '../timer/grant-expiry.js';
 import { collectClusterStatus } from './collect.js';
@@ -113,9 +113,9 @@ interface Answers {
  * so that they can't contradict each other.
  */
 async function askMembers(workspace: Workspace): Promise<Answers> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dir } = workspace;
   const live = await observeLiveMembers(workspace);
-  const access = await readLiveAccess(reachablePlan(plan, live), dir, signal);
+  const access = await readLiveAccess(withReachableMembers(workspace, live));
   if ('facts' in access && access.authIsOn) await recordSighting(plan, dir);
   return { live, access };
 }
@@ -143,7 +143,7 @@ async function observeInventory(workspace: Workspace): Promise<readonly Inventor
     (await pathExists(join(dir, pkiFolder))) ||
     (await pathExists(join(dir, kitsFolder))) ||
     (await needsCaImport(plan, dir));
-  return hasCertificates ? collectInventory(plan, workspace) : [];
+  return hasCertificates ? collectInventory(workspace) : [];
 }
 
 async function observeMembers(
@@ -162,13 +162,13 @@ async function observeMembers(
   const known = access !== undefined && 'facts' in access ? access : undefined;
   const hasUser = ({ subject }: { readonly subject: string }): boolean =>
     known?.facts.store.users.has(subject) === true;
-  const revocations = await probeRevocations({ ...workspace, only: serving }, hasUser);
+  const revocations = await probeRevocations(workspace, hasUser, { only: serving });
   const accepting = revocations.find(({ claim }) => claim === 'certificate-unusable')?.member;
   return {
     report,
     access,
     openConnections: known
-      ? await findOpenConnections(plan, { ...workspace, only: serving }, { ...known.facts, authIsOn: known.authIsOn })
+      ? await findOpenConnections(workspace, { ...known.facts, authIsOn: known.authIsOn }, serving)
       : [],
     revocations,
     enforcement: accepting === undefined ? undefined : await enforcementSteps(workspace, accepting),
@@ -205,7 +205,7 @@ async function findNewerCopy(workspace: Workspace): Promise<Finding | undefined>
 
 async function examine(workspace: Workspace): Promise<readonly DoctorFinding[]> {
   const { examineManagedCluster } = await import('../../doctor/examine.js');
-  return examineManagedCluster(workspace.plan, workspace);
+  return examineManagedCluster(workspace);
 }
 
 async function findLastBackup(

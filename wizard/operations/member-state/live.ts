@@ -11,12 +11,13 @@ import {
   surveyMember,
 } from '../../client/survey.js';
 import { WizardError } from '../../errors/errors.js';
-import type { Member, Plan } from '../../plan/plan.js';
+import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
 import { allowTunnels } from '../../runtime/runtimes.js';
 import { withWrittenAddress } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
+import { withPlan } from '../../workspace.js';
 
 /** A member's response, or the reason why no request could be sent. */
 type MemberOutcome = MemberResponse | { readonly member: Member; readonly error: WizardError };
@@ -78,11 +79,11 @@ export function describeImpairment({ impaired = [] }: LiveMembers, name: string)
   return response && ('error' in response ? `responds with an error (${response.error.message})` : 'has no leader');
 }
 
-/** The plan with only the voters that respond, to send requests to. */
-export const reachablePlan = (plan: Plan, { serving }: LiveMembers): Plan => ({
-  ...plan,
-  members: serving.filter(({ status }) => !status.learner).map(({ member }) => member),
-});
+/** The workspace whose plan has only the voters that respond, to send requests to. */
+export function withReachableMembers(workspace: Workspace, { serving }: LiveMembers): Workspace {
+  const members = serving.filter(({ status }) => !status.learner).map(({ member }) => member);
+  return withPlan(workspace, { ...workspace.plan, members });
+}
 
 /** Throws `unhealthy` if the members report different cluster IDs, or do not all list each other. */
 export function rejectSplitCluster({ serving }: LiveMembers): void {

@@ -47,7 +47,7 @@ export async function revokeMemberCertificates(
   const { plan, dir, runtime } = workspace;
   if (revoked.length > 0 && isFilesOnly(plan)) {
     // Record the revocations as unconfirmed, so that `status` and `plan --live` keep repeating this warning.
-    await expectRejection(workspace, plan, chosen);
+    await expectRejection(workspace, chosen);
     workspace.report.warn(
       `the other members accept the old certificates of ${names.join(', ')} until they have the new revocation list: ${runtime.texts.deliver(dir)}`,
     );

@@ -6,12 +6,13 @@ import { accessLog } from '../../access/history/log.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
 import { openPortalStore } from '../../access/records/synchronize.js';
 import { handlerOf } from '../../artifacts/kinds.js';
-import { ArtifactRunContext, type ArtifactRunOptions } from '../../artifacts/run-context.js';
+import { ArtifactRunContext } from '../../artifacts/run-context.js';
 import { listCertificates, readCertificates } from '../../certificates/managed.js';
 import { withRootClient } from '../../client/client.js';
 import { issuedFolder, kitFiles, pkiFolder } from '../../dir/layout.js';
 import { generatePassword } from '../../dir/passwords.js';
 import { hasHostUpkeep, type Plan, usersOf } from '../../plan/plan.js';
+import type { Workspace } from '../../workspace.js';
 
 // Replaces the secrets that `--new-keys` covers but apply does not. For the plan's keys, see artifacts/issuer.ts.
 
@@ -37,14 +38,14 @@ export const setPasswords = (plan: Plan, dir: string, signal: AbortSignal): Prom
 /**
  * Reissues the certificates in DIR/issued with new keys. It skips those that are revoked or already from the new CA.
  */
-export async function reissueAdHocCertificates(plan: Plan, options: ArtifactRunOptions): Promise<void> {
-  const { dir, now } = options;
+export async function reissueAdHocCertificates(workspace: Workspace): Promise<void> {
+  const { plan, dir, now } = workspace;
   const authority = await authorityState(join(dir, pkiFolder));
   if (authority.state !== 'whole') return;
   const listed = (await listCertificates(plan, dir)).filter(({ artifact }) =>
     artifact.path.startsWith(issuedFolder('')),
   );
-  const run = new ArtifactRunContext(options);
+  const run = new ArtifactRunContext(workspace);
   try {
     for (const { artifact, certificate, standing } of await readCertificates(listed, dir, now())) {
       if (standing === 'revoked' || certificate === undefined || isSignedBy(certificate, authority.certificate))

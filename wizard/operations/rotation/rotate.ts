@@ -41,6 +41,7 @@ import { resumeRestart } from '../../rollout/deliver.js';
 import { leaveSettingsPending } from '../../rollout/settings-in-effect.js';
 import { isStopped } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
+import { withPlan } from '../../workspace.js';
 import { withAppliedAdmins } from '../sharing/admins.js';
 import { requireKeyTypeSupport } from './key-type.js';
 import { closeOldConnections, requirePeerDomainRolledOut, requireUniformState, waitForReload } from './members.js';
@@ -277,7 +278,7 @@ async function replaceKits(options: RotateOptions, reachable: boolean): Promise<
   const newKeys = await rotationReplacesKeys(dir);
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, false);
   const steps = await updateFiles(options);
-  if (newKeys) await reissueAdHocCertificates(plan, options);
+  if (newKeys) await reissueAdHocCertificates(options);
   const isRunning = reachable && !(await isStopped(plan, dir));
   if (isRunning) {
     await untilAllTrusted(options);
@@ -362,10 +363,10 @@ async function retire(dir: string, folder: string): Promise<string> {
 }
 
 async function updateFiles(workspace: Workspace): Promise<readonly ApplyStep[]> {
-  const { dir, now, passphrases, signal, report } = workspace;
+  const { dir, report } = workspace;
   const plan = await withAppliedAdmins(workspace.plan, dir);
   const progress = (done: number, all: number): void => report.progress(`[${done}/${all}] files`);
-  return applyArtifacts({ plan, dir, now, passphrases, signal, say: report.say, progress, keepUserFiles: true });
+  return applyArtifacts(withPlan(workspace, plan), { progress, keepUserFiles: true });
 }
 
 function replacedText(steps: readonly ApplyStep[]): string {

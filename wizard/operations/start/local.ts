@@ -19,7 +19,7 @@ import { type StartedMember, stopMembers } from '../../runtime/local/member-proc
 import type { MemberFault } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { openWorkspace } from '../../workspace.js';
+import { openWorkspace, withPlan } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
 import type { Alarms } from './alarms.js';
@@ -132,7 +132,9 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
     // These imports are late, so that the client loads while the members start.
     const { waitUntilReady } = await import('../../runtime/local/ready.js');
     const { applyAccessAtStart } = await import('../../access/at-start.js');
-    const found = await waitUntilReady(options, started, faults, (client) => applyAccessAtStart(client, options));
+    const found = await waitUntilReady(options, started, faults, (client) =>
+      applyAccessAtStart(client, withPlan(target, plan), options),
+    );
     // Leave out unavailable members, because the cluster has not accepted their new addresses.
     await rememberMembers(
       dir,

@@ -70,7 +70,7 @@ function reportMissing(job: UpkeepJob, held: readonly ManagedCertificate[]): voi
  * reported, and the kinds that later tasks handle.
  */
 async function reportRemaining(job: UpkeepJob): Promise<void> {
-  const inventory = await collectInventory(job.workspace.plan, job.workspace, { only: 'dir' });
+  const inventory = await collectInventory(job.workspace, { only: 'dir' });
   reportExpiry(
     job,
     inventory.filter(({ kind }) => ['ca', 'supplied', 'copy', 'single'].includes(kind)),

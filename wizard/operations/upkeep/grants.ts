@@ -11,10 +11,12 @@ const timeoutMs = 120_000;
 /** Revokes expired grants, and records in the history what was changed directly in the store. */
 export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) => {
   const { plan, dir, now, signal } = workspace;
-  const job = { plan, dir, now: now(), isUnattended: true };
+  const options = { now: now(), isUnattended: true };
   try {
     const { expired } = await withRootClient(plan, dir, (client) =>
-      withTimeout(timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late }, { level: 'decisions' })),
+      withTimeout(timeoutMs, signal, (late) =>
+        updateGrants(client, { ...workspace, signal: late }, { level: 'decisions' }, options),
+      ),
     );
     for (const { user, role } of expired) did(`revoked role ${role} from user ${user}: its end date has passed`);
     if (expired.length === 0) return;
@@ -25,7 +27,7 @@ export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) 
     // Other tasks report a cluster that is down, so this task fails for that only if a grant is overdue.
     if (
       !isUnavailable(error) ||
-      activeGrants(await openHistoryFile(dir).read()).some((grant) => isOverdue(grant, job.now))
+      activeGrants(await openHistoryFile(dir).read()).some((grant) => isOverdue(grant, options.now))
     )
       throw error;
   }

@@ -61,7 +61,7 @@ async function updateControlPlane({ workspace, did, failed }: UpkeepJob): Promis
 async function checkCertificatesInUse(job: UpkeepJob): Promise<void> {
   const { workspace } = job;
   const { plan, dir, runtime, signal } = workspace;
-  const inventory = await collectInventory(plan, workspace, { only: 'live', mayAsk: true });
+  const inventory = await collectInventory(workspace, { only: 'live', mayAsk: true });
   const inUse = inventory.filter(({ kind }) => ['served', 'kubeadm', 'control-plane', 'device'].includes(kind));
   const renewable =
     runtime.layout.kubeadmPki === undefined

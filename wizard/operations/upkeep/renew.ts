@@ -60,10 +60,10 @@ export async function inspectCertificates(
   listed: readonly CertificateRef[],
   names: readonly string[],
 ): Promise<readonly InventoryEntry[]> {
-  const { plan, dir, now } = workspace;
+  const { dir, now } = workspace;
   const read = (some: readonly CertificateRef[]) => readCertificates(some, dir, now());
-  if (names.length === 0) return collectInventory(plan, workspace, { managed: await read(listed), mayAsk: true });
-  const entries = selectCertificatesByName(await collectInventory(plan, workspace, { mayAsk: true }), names);
+  if (names.length === 0) return collectInventory(workspace, { managed: await read(listed), mayAsk: true });
+  const entries = selectCertificatesByName(await collectInventory(workspace, { mayAsk: true }), names);
   // Check only the keys of the named certificates, so that another user's damaged file does not fail the check.
   const paths = new Set(entries.map(({ where }) => where));
   const managed = await read(listed.filter(({ artifact }) => paths.has(artifact.path)));
@@ -83,7 +83,7 @@ export async function planRenewal(
   const candidates = names.length === 0 ? listed : await selectNamed(workspace, listed, names);
   const held = await readCertificates(candidates, dir, now());
   const onlyDue = names.length === 0 && !all;
-  const inventory = onlyDue ? await collectInventory(plan, workspace, { managed: held, mayAsk: true }) : [];
+  const inventory = onlyDue ? await collectInventory(workspace, { managed: held, mayAsk: true }) : [];
   const due = inventory.filter(needsRenewal);
   const hosts = chooseHosts(workspace, request, due);
   if (hosts.length > 0 && newKey)
@@ -108,7 +108,7 @@ async function selectNamed(
 }
 
 async function refuseOtherKind(workspace: Workspace, name: string): Promise<void> {
-  const [other] = findByName(await collectInventory(workspace.plan, workspace, { only: 'dir' }), name);
+  const [other] = findByName(await collectInventory(workspace, { only: 'dir' }), name);
   if (other === undefined) return;
   const why = other.kind === 'single' ? ': its key is not in DIR' : '';
   throw usageError(`cert renew can't renew ${name}${why}`, other.next);

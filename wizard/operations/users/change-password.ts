@@ -117,10 +117,10 @@ async function requirePasswordUser(workspace: Workspace, name: string): Promise<
  * Gives a user their roles back after recreating the user was interrupted. It grants only the roles that the user had,
  * because the plan's roles may be a pending edit.
  */
-async function restoreRoles({ plan, dir, signal, now }: Workspace, name: string): Promise<void> {
+async function restoreRoles(workspace: Workspace, name: string): Promise<void> {
+  const { plan, dir, now } = workspace;
   const roles = (await readRoster(plan, dir, now())).users.find((user) => user.name === name)?.roles ?? [];
-  const job = { plan, dir, signal, now: now() };
-  await withRootClient(plan, dir, (client) => updateGrants(client, job, { level: 'add', users: [name], roles }));
+  await withRootClient(plan, dir, (client) => updateGrants(client, workspace, { level: 'add', users: [name], roles }));
 }
 
 async function change(workspace: Workspace, name: string, password: string): Promise<PasswordChange> {

@@ -16,7 +16,7 @@ async function requireUnusedNames(workspace: Workspace, names: readonly string[]
   const { plan, dir } = workspace;
   const revoked = names.length === 0 ? [] : await revokedCertificatesOf(plan, dir, names, now);
   if (revoked.length > 0) {
-    await expectRejection(workspace, plan, revoked);
+    await expectRejection(workspace, revoked);
     await deliverRevocations(workspace);
     await confirmRevocations(workspace, ({ subject }) => names.includes(subject));
   }

@@ -64,9 +64,10 @@ async function readRecordedRoles(plan: Plan, dir: string, history: AccessHistory
 }
 
 /** Builds the access state from DIR alone, for when the store can't be read. */
-export async function readOfflineState({ plan, dir, now }: Workspace, cause: Error): Promise<AccessState> {
+export async function readOfflineState(workspace: Workspace, cause: Error): Promise<AccessState> {
+  const { plan, dir, now } = workspace;
   const history = await openHistoryFile(dir).read();
-  const known = { ...(await readAuthorities(plan, dir, history, now())), ...(await planWithoutExtensions(plan, dir)) };
+  const known = { ...(await readAuthorities(workspace, history, now())), ...(await planWithoutExtensions(plan, dir)) };
   const facts = { ...known, store: { roles: new Map(), users: new Map() }, records: undefined, now: now() };
   const recordedRoles = await readRecordedRoles(plan, dir, history);
   return {
@@ -90,14 +91,14 @@ const connectTimeoutMs = 15_000;
  * @throws {@link ClusterError} if a running cluster rejects a request.
  */
 export async function readAccessState(workspace: Workspace, scope?: readonly string[]): Promise<AccessState> {
-  const { plan, dir, signal, now } = workspace;
+  const { plan, dir, signal } = workspace;
   if (!(await hasAdminFiles(dir)) && !(await pathExists(join(dir, membersFolder))))
     return readOfflineState(workspace, new Error('the plan has not been applied'));
   try {
     return await withRootClient(plan, dir, async (client) => {
       const { enabled } = await client.auth.status({ signal, timeoutMs: connectTimeoutMs });
       const override = await planWithoutExtensions(plan, dir);
-      const site = await openDirSite(client, { plan, dir, now: now(), signal, copies: 'all', override });
+      const site = await openDirSite(client, workspace, { copies: 'all', override });
       const facts = await readAccessFacts(site, { users: scope });
       return {
         plan,

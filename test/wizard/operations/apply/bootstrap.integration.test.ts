@@ -8,6 +8,7 @@ import { WizardError } from '../../../../wizard/errors/errors.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
+import { testWorkspace } from '../../../support/workspace.js';
 
 requires('etcd').test('up applies users and roles to etcd, and bootstrap recreates deleted ones', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd' });
@@ -83,11 +84,11 @@ requires('etcd').test('bootstrap resumes after an interruption at any step, and 
   await client.auth.disable();
   for (const user of await client.auth.userList()) await client.auth.userDelete(user);
   for (const role of await client.auth.roleList()) await client.auth.roleDelete(role);
-  const target = { plan, dir: cluster.dir, signal: new AbortController().signal, now: () => new Date() };
+  const workspace = testWorkspace(cluster.dir, plan);
   let kills = 0;
   for (;;) {
     // One step further each time: what was done before is not done again, apart from the three steps that enable auth.
-    const run = bootstrapUsersAndRoles(killedAfter(client, Math.max(1, kills - 7)), target);
+    const run = bootstrapUsersAndRoles(killedAfter(client, Math.max(1, kills - 7)), workspace);
     const ended = await run.then(
       () => true,
       (error: unknown) => {
@@ -138,8 +139,7 @@ test('verification fails if a user lacks planned permissions or auth is disabled
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   const client = await connectAsRoot(plan, cluster.dir);
   t.teardown(() => client.close());
-  const { signal } = new AbortController();
-  const seen = () => verifyAccess(client, plan, cluster.dir, signal);
+  const seen = () => verifyAccess(client, testWorkspace(cluster.dir, plan));
   t.deepEqual(await seen(), {
     verified: ['verified: requests without a certificate are rejected, as are unauthorized requests by app'],
     notes: [],

@@ -3,13 +3,11 @@ import { testKit } from '../../../../wizard/access/try-kit.js';
 import { withRootClient } from '../../../../wizard/client/client.js';
 import { requestHealth, tlsHandshake } from '../../../../wizard/client/handshake.js';
 import { checkQuorumWithout, findLeader } from '../../../../wizard/client/membership.js';
-import { noPassphrases } from '../../../../wizard/dir/authority.js';
 import { previewPlanEdit } from '../../../../wizard/dir/plan-store.js';
-import { silentReporter } from '../../../../wizard/dir/session.js';
 import { asCancelled } from '../../../../wizard/errors/errors.js';
 import { chooseBackup } from '../../../../wizard/operations/recovery/backup.js';
-import { openWorkspace } from '../../../../wizard/workspace.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { testWorkspace } from '../../../support/workspace.js';
 
 test('a check that is cancelled reports no problem of the cluster, a kit or a backup', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'included', count: 3 });
@@ -18,8 +16,7 @@ test('a check that is cancelled reports no problem of the cluster, a kit or a ba
   t.is((await cluster.run(['snapshot', 'save', backup])).code, 0);
   const plan = await previewPlanEdit(dir, (text) => text);
   const signal = AbortSignal.abort();
-  const session = { dir, signal, now: () => new Date(), passphrases: noPassphrases };
-  const workspace = openWorkspace({ ...session, report: silentReporter, confirm: async () => true }, plan);
+  const workspace = testWorkspace(dir, plan, { signal });
 
   await withRootClient(plan, dir, async (client) => {
     const members = await client.memberList();

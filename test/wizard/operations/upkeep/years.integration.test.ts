@@ -3,13 +3,12 @@ import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { readManagedCertificates } from '../../../../wizard/certificates/managed.js';
 import { updateCrl } from '../../../../wizard/certificates/revoking.js';
-import { noPassphrases, withDirLedger } from '../../../../wizard/dir/authority.js';
-import { silentReporter } from '../../../../wizard/dir/session.js';
+import { withDirLedger } from '../../../../wizard/dir/authority.js';
 import { renewCertificates } from '../../../../wizard/operations/upkeep/certificates.js';
 import { renewCrl } from '../../../../wizard/operations/upkeep/revocations.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { openWorkspace } from '../../../../wizard/workspace.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
+import { testWorkspace } from '../../../support/workspace.js';
 
 const dayMs = 86_400_000;
 
@@ -25,10 +24,9 @@ test('for years nothing in DIR expires, and the end of the CA is reported three 
 
   const start = Date.now();
   let now = new Date(start);
-  const session = { dir, passphrases: noPassphrases, signal: new AbortController().signal, now: () => now };
   const failures: string[] = [];
   const job = {
-    workspace: openWorkspace({ ...session, report: silentReporter, confirm: async () => true }, plan),
+    workspace: testWorkspace(dir, plan, { now: () => now }),
     hasFailed: false,
     did: () => {},
     warn: () => {},

@@ -7,6 +7,7 @@ import { applicationUsersOf } from '../../../../wizard/plan/applications.js';
 import { probeMembers } from '../../../../wizard/probes/members.js';
 import { passedProbe, startStore } from '../../../interop/application-stores.js';
 import { requires } from '../../../support/required-tools.js';
+import { testWorkspace } from '../../../support/workspace.js';
 import { readPlan } from '../../decisions/fixtures.js';
 
 const grants = {
@@ -19,13 +20,13 @@ const grants = {
 /** Makes one mistake in the settings of every application. */
 async function expectRefuted(t: ExecutionContext, dir: string, wrong: RegExp, replacement: string): Promise<void> {
   const plan = readPlan(dir);
-  const target = { plan, dir, signal: new AbortController().signal };
+  const workspace = testWorkspace(dir, plan);
   for (const user of applicationUsersOf(plan)) {
     const path = join(dir, applicationFiles(user).settings);
     const settings = readFileSync(path, 'utf8');
     writeFileSync(path, settings.replace(wrong, replacement));
     t.like(
-      await probeMembers(target, [applicationProbe(dir, user)]),
+      await probeMembers(workspace, [applicationProbe(dir, user)]),
       [{ outcome: 'refuted' }],
       `${user.name}: ${wrong}`,
     );

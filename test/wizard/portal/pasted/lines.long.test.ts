@@ -18,6 +18,7 @@ import { asRoot } from '../../../support/required-tools.js';
 import { shared } from '../../../support/shared-fixture.js';
 import { inKit } from '../../../support/shell.js';
 import { sized } from '../../../support/size.js';
+import { testWorkspace } from '../../../support/workspace.js';
 import { portalHere } from '../here.js';
 import { done, joinWith, jsonOf } from '../kits.js';
 import type { Invitation } from '../portal.js';
@@ -180,7 +181,9 @@ const rows: Readonly<Record<string, Row>> = {
     prepare({ plan, cluster: { dir, at, members } }) {
       const [cacert, cert, key] = ['ca.crt', 'root.crt', 'root.key'].map((file) => at(`users/root/${file}`));
       const connection = { endpoints: `https://127.0.0.1:${members[0]?.clientPort}`, cacert, cert, key };
-      return { lines: `${disableAuthCommand({ plan, dir })}\n${standaloneEtcdctlLine(connection, 'auth enable')}` };
+      return {
+        lines: `${disableAuthCommand(testWorkspace(dir, plan))}\n${standaloneEtcdctlLine(connection, 'auth enable')}`,
+      };
     },
     prints: /^Authentication Disabled\nAuthentication Enabled\n$/,
   },

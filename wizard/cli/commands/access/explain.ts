@@ -17,6 +17,7 @@ import { usageError } from '../../../errors/usage.js';
 import { matrixPage } from '../../../pages/status-page.js';
 import { pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
 import { didYouMean } from '../../../util/nearest.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { writeOutput } from '../../output.js';
@@ -105,7 +106,7 @@ export async function accessMatrixCommand(context: Context, given: Options<'acce
   const { terminal, signal, now } = context;
   return withStore(context, given, async ({ client, authIsOn }) => {
     const plan = given.endpoints === undefined ? await findPlan(context) : undefined;
-    const facts = plan && (await observeAccess(client, plan, context.dir, signal));
+    const facts = plan && (await observeAccess(client, openWorkspace(context, plan)));
     const found = buildAccessMatrix(facts?.store ?? (await readAccess(client, signal)), facts?.log);
     const footer = authFooter(authIsOn);
     if (typeof given.html === 'string') {

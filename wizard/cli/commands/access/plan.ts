@@ -102,16 +102,18 @@ interface Declaration {
 
 /** @param recordsPlan - Whether the declaration is DIR's plan, and is applied. The history then gets its grants. */
 async function siteOf(
-  { dir, signal, now }: Context,
+  context: Context,
   { declared, own }: Declaration,
   { client, operator }: Connection,
   recordsPlan: boolean,
 ): Promise<AccessSite> {
+  const { dir, signal, now } = context;
   if (own !== undefined) {
-    const job = { plan: own, dir, signal, now: now(), override: { plan: planFacts(declared) } };
-    if (recordsPlan) return openWritingSite(client, { ...job, recordsEndDates: true });
+    const workspace = openWorkspace(context, own);
+    const override = { plan: planFacts(declared) };
+    if (recordsPlan) return openWritingSite(client, workspace, { override, recordsEndDates: true });
     return {
-      ...(await openDirSite(client, { ...job, copies: 'store' })),
+      ...(await openDirSite(client, workspace, { override, copies: 'store' })),
       operator: (await operatorOfDir(dir)) ?? operator,
     };
   }

@@ -40,7 +40,7 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   const { plan } = checks;
   if (plan !== undefined && (await isAdopted(dir)) && (await needsCaImport(plan, dir))) {
     validateAuthorityChain({ certificates, key: authorityPublicKey(key), now: context.now() });
-    await requireClientCa({ ...context, plan }, { certificates, key }, context.now());
+    await requireClientCa(openWorkspace(context, plan), { certificates, key }, context.now());
   } else await requireAdoptedCa(dir, certificates);
   const passphrase = isTokenUri(String(given.key)) ? undefined : (own ?? (await context.passphrases.forNew()));
   const notes = await importCa(context, { certificates, key, passphrase }, checks);

@@ -23,6 +23,7 @@ import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { hasCluster, type Plan } from '../../../plan/plan.js';
 import { checkNamelessCertificate } from '../../../probes/gateway-user.js';
+import { openWorkspace } from '../../../workspace.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context, Operands } from '../../command.js';
 import type { Fact } from '../../layout.js';
@@ -63,7 +64,7 @@ async function withNamesOf(
 
 async function checkAgainstCluster(context: Context, plan: Plan, { commonName }: AdHocIssueRequest): Promise<void> {
   await requireCa(plan, context.dir);
-  if (commonName === '') await checkNamelessCertificate({ ...context, plan });
+  if (commonName === '') await checkNamelessCertificate(openWorkspace(context, plan));
 }
 
 export async function certIssueCommand(

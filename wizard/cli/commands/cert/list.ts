@@ -17,6 +17,7 @@ import type { Finding } from '../../../errors/finding.js';
 import { unknownChoiceFinding, usageErrorFromFindings } from '../../../errors/usage.js';
 import type { Plan } from '../../../plan/plan.js';
 import { pluralize } from '../../../util/format.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { CommandResult } from '../../result.js';
@@ -75,7 +76,7 @@ async function findUnlisted(
   const plan = await findValidPlan(context);
   if (plan === undefined) return [];
   const { collectInventory } = await import('../../../certificates/inventory/inventory.js');
-  const inventory = await collectInventory(plan, context, { only: 'live' });
+  const inventory = await collectInventory(openWorkspace(context, plan), { only: 'live' });
   return withDirLedgers(context, (ledgers) =>
     inventory.filter(({ certificate }) => {
       if (certificate?.serial === undefined) return false;

@@ -23,8 +23,7 @@ import { verificationsJson } from '../../../probes/verification.js';
 import { installerHint } from '../../../runtime/installer-hints.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../util/format.js';
-import type { Workspace } from '../../../workspace.js';
-import { openWorkspace } from '../../../workspace.js';
+import { openWorkspace, type Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { Fact } from '../../layout.js';
@@ -86,7 +85,7 @@ async function renewalJson(
   { newKey }: PlannedRenewal,
   { files, onHosts = [], verifications }: Renewal,
 ): Promise<object> {
-  const entries = await readFileEntries(workspace.plan, workspace, files);
+  const entries = await readFileEntries(workspace, files);
   const renewed = [...entries.map((each) => inventoryEntryJson(each, workspace.now())), ...onHosts];
   return { renewed, ...(newKey && { verifications: verificationsJson(verifications) }) };
 }

@@ -9,19 +9,16 @@ import type { Workspace } from '../../../workspace.js';
  * A restored cluster gets the plan's users and roles, so that the snapshot can't return access that has ended. That
  * also applies the pending edits. This lists them, if the cluster can still say what is in effect.
  */
-export async function warnOfPendingAccess(
-  { plan, dir, signal, report }: Workspace,
-  recovery: PlannedRecovery,
-): Promise<void> {
+export async function warnOfPendingAccess(workspace: Workspace, recovery: PlannedRecovery): Promise<void> {
   const hasQuorum = recovery.observed.clusters.some(
     ({ members, serving }) => serving.length >= quorumSize(members.length),
   );
   if (!hasQuorum || !replacesData(recovery)) return;
-  const live = await readLiveAccess(plan, dir, signal).catch((error: unknown) => {
+  const live = await readLiveAccess(workspace).catch((error: unknown) => {
     // A damaged record in DIR must not prevent a restore.
     if (!(error instanceof WizardError && error.code === 'files-refused')) throw error;
   });
   if (live === undefined || 'unknown' in live || !live.authIsOn) return;
-  const lines = listPlannedAccess(plan, live, []).map(({ subject, effect }) => `\n  ${subject}: ${effect}`);
-  if (lines.length > 0) report.warn(`the restore also applies these edits of the plan:${lines.join('')}`);
+  const lines = listPlannedAccess(workspace.plan, live, []).map(({ subject, effect }) => `\n  ${subject}: ${effect}`);
+  if (lines.length > 0) workspace.report.warn(`the restore also applies these edits of the plan:${lines.join('')}`);
 }

@@ -17,6 +17,7 @@ import { rolePermissionsProbe } from '../../../probes/users.js';
 import { verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
+import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { type CommandResult, printResult, type Summary } from '../../result.js';
@@ -124,10 +125,10 @@ function storeState(planned: EffectivePermissions | undefined, stored: Effective
 const maxUsersShown = 5;
 
 export async function roleListCommand(context: Context): Promise<CommandResult> {
-  const { terminal, dir, signal } = context;
+  const { terminal } = context;
   const plan = await readPlan(context);
   const declared = toUsersAndRoles(plan.access, context.now());
-  const live = await readLiveAccess(plan, dir, signal);
+  const live = await readLiveAccess(openWorkspace(context, plan));
   const stored = 'unknown' in live ? undefined : live.facts.store;
   const roles = [...new Set([...declared.roles.keys(), ...(stored?.roles.keys() ?? [])])].map((name) => {
     const [planned, actual] = [declared, stored].map((each) =>

@@ -107,7 +107,7 @@ function listUnverified({ plan, engine }: Workspace, { name }: Member, running: 
 async function acceptsRevoked(workspace: Workspace, present: Member): Promise<boolean> {
   const { dir, runtime } = workspace;
   if ((await runtime.driver.foreignMembers(dir)).includes(present.name)) return false;
-  const results = await probeRevocations({ ...workspace, only: [present] }, () => true);
+  const results = await probeRevocations(workspace, () => true, { only: [present] });
   return results.some((result) => result.member === present.name && isAccepted(result));
 }
 

@@ -25,7 +25,7 @@ import { isAutomatic } from '../../edits/change.js';
 import { reviewEdits } from '../../edits/lockouts.js';
 import { findMissingMembers, throwRefusals } from '../../edits/refusals.js';
 import { hasRun } from '../../member-state/has-run.js';
-import { type LiveMembers, observeLiveMembers, reachablePlan } from '../../member-state/live.js';
+import { type LiveMembers, observeLiveMembers, withReachableMembers } from '../../member-state/live.js';
 import type { FileOptions } from '../../plan-files.js';
 import { describeNotInEffect, listChanges, type PendingChanges } from '../changes.js';
 import { exceptedMembers, withMovesPending } from '../moves.js';
@@ -122,7 +122,7 @@ async function applyAccessOfFiles(
     report.warn(
       `portal.signIn.blocked: nobody has signed in as ${formatNames(users.unknownBlocked)}; compare with ${command('user list')}`,
     );
-  const live = await readLiveAccess(plan, dir, signal, plan.access.users);
+  const live = await readLiveAccess(workspace, plan.access.users);
   if ('facts' in live && live.authIsOn) await recordSighting(plan, dir);
   for (const line of await setPasswords(plan, dir, live, signal)) report.say(line);
   return { isPortalOutdated: users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0) };
@@ -141,8 +141,8 @@ const describeWithdrawnAccess = (facts: AccessFacts): readonly string[] =>
   });
 
 async function warnOfWithdrawnAccess(workspace: Workspace, live: LiveMembers, apply: string): Promise<void> {
-  const { plan, dir, signal, report } = workspace;
-  const access = await readLiveAccess(reachablePlan(plan, live), dir, signal);
+  const { report } = workspace;
+  const access = await readLiveAccess(withReachableMembers(workspace, live));
   if ('unknown' in access) {
     if (await mayBeServing(workspace, live))
       report.warn(`users and roles were not compared with the plan: ${access.unknown}`);
