@@ -8,7 +8,7 @@ import { kitFiles } from '../dir/layout.js';
 import { readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { type Plan, type User, usersOf } from '../plan/plan.js';
+import { type User, usersOf } from '../plan/plan.js';
 import type { Workspace } from '../workspace.js';
 import { type DirSiteOptions, openDirSite } from './dir-site.js';
 import { publishEndDatesFromDir } from './end-dates.js';
@@ -38,7 +38,7 @@ export async function openWritingSite(
   workspace: Workspace,
   options: WritingSiteOptions = {},
 ): Promise<AccessSite> {
-  const { plan, dir } = workspace;
+  const { dir } = workspace;
   const { isUnattended = false, recordsEndDates = false } = options;
   const hasBegun = await openHistoryFile(dir).exists();
   const override = { redated: recordsEndDates ? undefined : new Map(), ...options.override };
@@ -47,14 +47,14 @@ export async function openWritingSite(
     ...(await openDirSite(client, workspace, { ...options, override, copies: 'all' })),
     operator: await operatorOfDir(dir),
     authorOf: (user, { named }) => (hasBegun || named?.includes(user) ? administrator : unknownAuthor),
-    passwordsOf: (update) => passwordsOfNewUsers(plan, dir, update),
+    passwordsOf: (update) => passwordsOfNewUsers(workspace, update),
   };
   return {
     ...site,
     async afterUpdate({ update, facts }) {
       // The first update records all users, without knowing who granted their existing roles.
       const { log } = hasBegun ? facts : (await syncAccess(site, { level: 'decisions' })).facts;
-      await publishEndDatesFromDir(site, plan, dir, log);
+      await publishEndDatesFromDir(site, workspace, log);
       const isNewCluster = hasBegun && update.facts.log.users.size === 0;
       const held = update.named?.flatMap((name) => facts.store.users.get(name) ?? []);
       const among = hasBegun && !isNewCluster ? held : undefined;
@@ -88,8 +88,7 @@ async function logPermissions(
  * @throws {@link WizardError} `files-refused` if a password file is missing.
  */
 async function passwordsOfNewUsers(
-  plan: Plan,
-  dir: string,
+  { plan, dir }: Workspace,
   { facts, target }: AccessUpdate,
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const passwords = new Map<string, string | undefined>();

@@ -9,7 +9,8 @@ import * as z from 'zod';
 import { type EtcdClient, keysWithPrefix } from '#cluster';
 import { readTextIfPresent } from '#pki';
 import { memberFolder, upkeepFiles } from '../dir/layout.js';
-import { hasHostUpkeep, type Plan } from '../plan/plan.js';
+import { hasHostUpkeep } from '../plan/plan.js';
+import type { Workspace } from '../workspace.js';
 import { hasEnded } from './desired/user.js';
 import { type AccessHistory, eventSchema } from './history/events.js';
 import { type AccessLog, accessLog } from './history/log.js';
@@ -71,8 +72,7 @@ async function publish(client: EtcdClient, keys: readonly string[], log: AccessL
  */
 export async function publishEndDatesFromDir(
   { client, store: portal }: { readonly client: EtcdClient; readonly store: EncryptedStore | undefined },
-  plan: Plan,
-  dir: string,
+  { plan, dir }: Workspace,
   log: AccessLog,
 ): Promise<void> {
   if (!hasHostUpkeep(plan)) return;

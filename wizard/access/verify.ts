@@ -6,7 +6,7 @@ import { withDirLedger } from '../dir/authority.js';
 import { kitFiles, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { type Member, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
+import { type Member, rootUserAndRole, type User } from '../plan/plan.js';
 import { noCertificate, tryAs } from '../probes/admission.js';
 import { isDenial, probeTimeoutMs } from '../probes/members.js';
 import { quoteIfNeeded } from '../util/format.js';
@@ -32,8 +32,10 @@ export interface AccessCheck {
  * @throws {@link WizardError} `unverified` if a check fails.
  */
 export async function verifyAccess(client: EtcdClient, workspace: Workspace): Promise<AccessCheck> {
-  const { plan, dir, signal } = workspace;
-  const [facts, { enabled }] = await Promise.all([observeAccess(client, workspace), client.auth.status({ signal })]);
+  const [facts, { enabled }] = await Promise.all([
+    observeAccess(client, workspace),
+    client.auth.status({ signal: workspace.signal }),
+  ]);
   if (!enabled)
     throw unverified('auth is disabled again', `${command('bootstrap')} enables it; was it disabled by someone else?`);
   const preview = previewAccess(facts);
@@ -44,8 +46,8 @@ export async function verifyAccess(client: EtcdClient, workspace: Workspace): Pr
       `the store is missing permissions that the plan grants to ${lacking.join(', ')}`,
       `${command('access plan')} shows it`,
     );
-  const anonymous = await tryWithoutCertificate(plan, dir, signal);
-  const tried = await checkWithoutPermission(facts.store, plan, dir, signal);
+  const anonymous = await tryWithoutCertificate(workspace);
+  const tried = await checkWithoutPermission(facts.store, workspace);
   const notes = describeOpenMembers(anonymous);
   if (beyond.length > 0)
     notes.push(
@@ -97,7 +99,7 @@ interface AnonymousAccess {
  * Tries to read a key without a client certificate at every member.
  * @throws {@link WizardError} `unverified` if a member allows the read.
  */
-async function tryWithoutCertificate(plan: Plan, dir: string, signal: AbortSignal): Promise<AnonymousAccess> {
+async function tryWithoutCertificate({ plan, dir, signal }: Workspace): Promise<AnonymousAccess> {
   const tls = await readAdminTls(dir);
   const call = { signal, timeoutMs: probeTimeoutMs };
   const tryMember = async (member: Member): Promise<keyof AnonymousAccess> => {
@@ -147,7 +149,7 @@ function describeOpenMembers({ admitted, unknown }: AnonymousAccess): string[] {
   return lines;
 }
 
-async function userToTry(plan: Plan, dir: string): Promise<User | undefined> {
+async function userToTry({ plan, dir }: Workspace): Promise<User | undefined> {
   const hasLedger = await pathExists(join(dir, pkiFolder, authorityFiles.certificate));
   for (const user of plan.access.users.filter(
     ({ roles, key }) => !roles.includes(rootUserAndRole) && key === undefined,
@@ -166,13 +168,9 @@ async function userToTry(plan: Plan, dir: string): Promise<User | undefined> {
  * Checks that the store rejects a user's read of a key outside their permissions.
  * @returns The name of that user. Undefined if no user with limited permissions has a valid certificate and key in DIR.
  */
-async function checkWithoutPermission(
-  store: UsersAndRoles,
-  plan: Plan,
-  dir: string,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  const user = await userToTry(plan, dir);
+async function checkWithoutPermission(store: UsersAndRoles, workspace: Workspace): Promise<string | undefined> {
+  const { plan, dir, signal } = workspace;
+  const user = await userToTry(workspace);
   if (user === undefined) return undefined;
   const client = await connectAs(user.name, plan, dir);
   try {

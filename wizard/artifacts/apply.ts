@@ -195,10 +195,10 @@ async function protectKeys({ plan, dir, report }: Workspace, steps: readonly App
   if (createsKeys && ignoresModes(dir)) report.say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
 }
 
-async function checkMemberSettings({ plan, dir, runtime }: Workspace, { scope }: ArtifactOptions): Promise<void> {
+async function checkMemberSettings(workspace: Workspace, { scope }: ArtifactOptions): Promise<void> {
   if (scope !== undefined) return;
-  await requirePeerDomainKept(plan, dir);
-  await runtime.driver.checkSettings?.(dir);
+  await requirePeerDomainKept(workspace);
+  await workspace.runtime.driver.checkSettings?.(workspace.dir);
 }
 
 /**

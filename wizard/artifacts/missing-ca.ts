@@ -8,6 +8,7 @@ import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
+import type { Workspace } from '../workspace.js';
 
 /** Whether DIR has no CA, and may not create one. Commands that issue no certificates still work. */
 export async function needsCaImport(plan: Plan, dir: string): Promise<boolean> {
@@ -19,7 +20,7 @@ export const importCaHint = (): string =>
   `${command('cert ca-import CA-CERTIFICATE CA-KEY')}, then ${command('apply')}`;
 
 /** @throws {@link WizardError} `authority-incomplete` */
-export async function requireCa(plan: Plan, dir: string): Promise<void> {
+export async function requireCa({ plan, dir }: Workspace): Promise<void> {
   if (!(await needsCaImport(plan, dir))) return;
   throw new WizardError('authority-incomplete', "this needs the key of the cluster's CA, which was not imported", {
     hint: importCaHint(),

@@ -7,8 +7,9 @@ import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { fromStoredPermission } from '../client/permissions.js';
 import { kitFiles, memberFiles, memberFolder } from '../dir/layout.js';
 import { readPassword } from '../dir/passwords.js';
-import { type Plan, rootUserAndRole } from '../plan/plan.js';
+import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import type { Workspace } from '../workspace.js';
 import { type AccessArtifact, isOlder, readInitialAccess } from './kinds/access.js';
 
 type Names = Pick<ReadonlySet<string>, 'has'>;
@@ -63,8 +64,8 @@ const decodeKey = (key: string | { readonly base64: string }): Buffer =>
   typeof key === 'string' ? Buffer.from(key) : Buffer.from(key.base64, 'base64');
 
 /** The roles in the first member's initial access. There are none with etcd, which has no such file. */
-export async function readWrittenRoles({ members }: Plan, dir: string): Promise<UsersAndRoles['roles']> {
-  const written = await readInitialAccess(join(dir, memberFolder(members[0]?.name ?? ''), memberFiles.access));
+export async function readWrittenRoles({ plan, dir }: Workspace): Promise<UsersAndRoles['roles']> {
+  const written = await readInitialAccess(join(dir, memberFolder(plan.members[0]?.name ?? ''), memberFiles.access));
   return new Map(
     written?.roles.map(({ name, permissions }) => [
       name,

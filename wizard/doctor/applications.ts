@@ -5,11 +5,11 @@ import { readKitPrefix } from '../artifacts/application-kit.js';
 import { keyLayouts, usablePart } from '../artifacts/application-prefix.js';
 import { describePrefixNeed } from '../artifacts/application-warnings.js';
 import { applicationUsersOf } from '../plan/applications.js';
-import type { Plan } from '../plan/plan.js';
 import { quoteIfNeeded } from '../util/format.js';
+import type { Workspace } from '../workspace.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
 
-export async function unusablePrefixFindings(store: UsersAndRoles, plan: Plan, dir: string): Promise<DoctorFinding[]> {
+export async function unusablePrefixFindings(store: UsersAndRoles, { plan, dir }: Workspace): Promise<DoctorFinding[]> {
   const findings: DoctorFinding[] = [];
   // A user who is not in the store has a finding of their own.
   for (const user of applicationUsersOf(plan).filter(({ name }) => store.users.has(name))) {

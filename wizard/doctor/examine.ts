@@ -14,8 +14,8 @@ import { withDirLedger } from '../dir/authority.js';
 import { kitFiles, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors/errors.js';
 import type { SkippedCheck } from '../errors/skipped.js';
-import { type Plan, peerEndpoint, rootUserAndRole } from '../plan/plan.js';
-import { isStopped, runtimeFor } from '../runtime/runtimes.js';
+import { peerEndpoint, rootUserAndRole } from '../plan/plan.js';
+import { isStopped } from '../runtime/runtimes.js';
 import type { Workspace } from '../workspace.js';
 import { accessDriftFindings, userCertificateFindings } from './access.js';
 import { unusablePrefixFindings } from './applications.js';
@@ -49,30 +49,30 @@ import { unneededCertificateFindings } from './unneeded.js';
  * The slower checks of DIR's certificates, this machine, and the cluster if it runs. `findProblems` adds the others.
  */
 export async function examineManagedCluster(workspace: Workspace): Promise<readonly DoctorFinding[]> {
-  const { plan, dir, now } = workspace;
+  const { plan, dir, runtime } = workspace;
   if (await needsCaImport(plan, dir)) return examineWithoutCa(workspace);
   if (!(await pathExists(join(dir, pkiFolder))))
     return [doctorSkippedFinding(dir, 'certificates, this machine and the members', 'it has no CA yet')];
   const found = await asFarAsReadable(() => inspectOwn(workspace));
   const host = await Promise.all([
-    (await runtimeFor(plan).driver.manager(dir)) === 'adopted-local' ? [] : portFindings(plan, dir),
+    (await runtime.driver.manager(dir)) === 'adopted-local' ? [] : portFindings(workspace),
     writablePathFindings(dir),
     checkDiskSpace(dir),
-    systemdUnitFindings(plan, dir),
-    staleCaFindings(plan, dir),
-    asFarAsReadable(() => keyTypeFindings(plan, dir)),
-    validityFindings(plan, dir),
-    unneededCertificateFindings(plan, dir, now()),
-    upkeepFindings(plan, dir, now()),
-    futureBackupFindings(plan, dir, now()),
-    adoptedFindings(plan, dir),
+    systemdUnitFindings(workspace),
+    staleCaFindings(workspace),
+    asFarAsReadable(() => keyTypeFindings(workspace)),
+    validityFindings(workspace),
+    unneededCertificateFindings(workspace),
+    upkeepFindings(workspace),
+    futureBackupFindings(workspace),
+    adoptedFindings(workspace),
   ]);
   return withIgnoredModes([...found, ...host.flat()], dir);
 }
 
 /** An adopted DIR has no files of its own yet. */
 async function examineWithoutCa(workspace: Workspace): Promise<readonly DoctorFinding[]> {
-  const { plan, dir, now } = workspace;
+  const { dir } = workspace;
   const found = await Promise.all([
     asFarAsReadable(() => servedOf(workspace, undefined)),
     asFarAsReadable(() =>
@@ -82,8 +82,8 @@ async function examineWithoutCa(workspace: Workspace): Promise<readonly DoctorFi
     ),
     writablePathFindings(dir),
     checkDiskSpace(dir),
-    upkeepFindings(plan, dir, now()),
-    futureBackupFindings(plan, dir, now()),
+    upkeepFindings(workspace),
+    futureBackupFindings(workspace),
   ]);
   return [
     ...withIgnoredModes(found.flat(), dir),
@@ -98,7 +98,7 @@ function inspectOwn(workspace: Workspace): Promise<DoctorFinding[]> {
   const note = ({ why }: SkippedCheck): void => void notes.push(doctorInfoFinding('ledger-unread', dir, why));
   return withOptionalLedger(dir, note, async (register) => {
     const files = verifyDir(plan, register, { dir, now: now() });
-    const obstacle = await findLiveObstacle(plan, dir);
+    const obstacle = await findLiveObstacle(workspace);
     const down = obstacle !== undefined;
     if (down) notes.push(doctorSkippedFinding('the members', 'TLS, status and data', obstacle));
     const served = down ? [] : servedOf(workspace, register);
@@ -111,19 +111,19 @@ function inspectOwn(workspace: Workspace): Promise<DoctorFinding[]> {
         return [
           ...accessDriftFindings(facts),
           ...ofCertificates,
-          ...(await unusablePrefixFindings(facts.store, plan, dir)),
+          ...(await unusablePrefixFindings(facts.store, workspace)),
           ...(await exposedGatewayFindings(workspace)),
         ];
       });
     const live = down ? [] : examineOwn(workspace, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
     const found = [...toDoctorFindings(ofFiles).map(markFixable), ...ofServed, ...ofLive, ...notes];
-    return withIntendedRevocations(found, plan, dir, register);
+    return withIntendedRevocations(found, workspace, register);
   });
 }
 
-async function findLiveObstacle(plan: Plan, dir: string): Promise<string | undefined> {
-  if ((await isStopped(plan, dir)) && (await runtimeFor(plan).driver.manager(dir)) !== 'adopted-local')
+async function findLiveObstacle({ plan, dir, runtime }: Workspace): Promise<string | undefined> {
+  if ((await isStopped(plan, dir)) && (await runtime.driver.manager(dir)) !== 'adopted-local')
     return 'they are stopped';
   return (await pathExists(join(dir, kitFiles(rootUserAndRole).certificate))) ? undefined : 'root has no certificate';
 }
@@ -162,13 +162,10 @@ function withoutPeerChain(result: VerificationResult): VerificationResult {
   };
 }
 
-async function adoptedFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  const runtime = runtimeFor(plan);
+async function adoptedFindings({ dir, runtime }: Workspace): Promise<DoctorFinding[]> {
   const waiting = runtime.layout.hasMemberFiles ? await runtime.driver.foreignMembers(dir) : [];
   const hint =
-    (await runtimeFor(plan).driver.manager(dir)) === 'adopted-local'
-      ? runtime.texts.adoption(dir).join('; ')
-      : undefined;
+    (await runtime.driver.manager(dir)) === 'adopted-local' ? runtime.texts.adoption(dir).join('; ') : undefined;
   return waiting.map((name) =>
     doctorInfoFinding('member-adopted', name, 'still runs as it was set up by other means', hint),
   );

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { caAnnouncementTime, describeEntry, type InventoryEntry, needsRenewal } from '../certificates/due.js';
 import { command } from '../errors/hints.js';
-import { isFilesOnly, type Plan } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
+import { isFilesOnly } from '../plan/plan.js';
+import type { Workspace } from '../workspace.js';
 import {
   type DoctorFinding,
   doctorAdvisoryFinding,
@@ -26,9 +26,9 @@ function expiryFinding(entry: InventoryEntry, where: string): DoctorFinding {
 }
 
 /** Offers long-lived certificates for a cluster on hosts, until its plan makes the choice. */
-export async function validityFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  const isOnHosts = isFilesOnly(plan) || (await runtimeFor(plan).driver.manager(dir)) === 'ssh';
-  if (plan.pki.longLived !== undefined || !isOnHosts || !runtimeFor(plan).layout.hasMemberFiles) return [];
+export async function validityFindings({ plan, dir, runtime }: Workspace): Promise<DoctorFinding[]> {
+  const isOnHosts = isFilesOnly(plan) || (await runtime.driver.manager(dir)) === 'ssh';
+  if (plan.pki.longLived !== undefined || !isOnHosts || !runtime.layout.hasMemberFiles) return [];
   const what = `they last ${plan.pki.certDays} days, and could last as long as the CA`;
   const hint = `in the plan, set longLived: true under pki and for each application's user, and run ${command('apply')}; false ends this note`;
   return [doctorInfoFinding('renewal-avoidable', 'certificates', what, hint)];

@@ -9,16 +9,14 @@ import { pkiFolder, planFile } from '../dir/layout.js';
 import { readMemberPid } from '../dir/pid-files.js';
 import { startTimeOf } from '../dir/process-identity.js';
 import { readUpkeepResults } from '../dir/upkeep-record.js';
-import { engineFor } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
-import type { Plan } from '../plan/plan.js';
 import { serviceName } from '../plan/plan.js';
 import { runsUnattended } from '../plan/validity.js';
 import { unitFolder } from '../runtime/host-layout.js';
 import { probeMemberPorts, probePort } from '../runtime/ports.js';
-import { runtimeFor } from '../runtime/runtimes.js';
 import { isReadDenied } from '../util/file-access.js';
 import { ignoredModes, ignoresModes } from '../util/file-modes.js';
+import type { Workspace } from '../workspace.js';
 import {
   type DoctorCode,
   type DoctorFinding,
@@ -29,8 +27,8 @@ import {
 } from './finding.js';
 
 /** Checks that the ports of stopped members are free. */
-export async function portFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  const stopped = await runtimeFor(plan).driver.stoppedMembers(dir);
+export async function portFindings({ plan, dir, runtime }: Workspace): Promise<DoctorFinding[]> {
+  const stopped = await runtime.driver.stoppedMembers(dir);
   const looked = plan.members.map(async (member) => {
     if (!stopped.includes(member.name)) return [];
     const finding = await probeMemberPorts(member, probePort);
@@ -84,14 +82,14 @@ export async function checkDiskSpace(dir: string): Promise<DoctorFinding[]> {
 }
 
 /** Compares the member's systemd unit on this host with the plan. */
-export async function systemdUnitFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
+export async function systemdUnitFindings({ plan, dir, runtime }: Workspace): Promise<DoctorFinding[]> {
   const installed = `${unitFolder}/${serviceName(plan.cluster)}.service`;
   if (isReadDenied(installed))
     return [doctorSkippedFinding(installed, 'comparison with the plan', 'permission denied')];
   const text = await readFile(installed, 'utf8').catch(() => undefined);
   if (text === undefined) return [];
   const units = plan.members
-    .flatMap((member) => runtimeFor(plan).layout.files(member, dir))
+    .flatMap((member) => runtime.layout.files(member, dir))
     .filter(({ path }) => path.endsWith(installed));
   const [unit] = units;
   if (unit === undefined || units.some(({ content }) => content === text)) return [];
@@ -100,12 +98,12 @@ export async function systemdUnitFindings(plan: Plan, dir: string): Promise<Doct
 }
 
 /** Finds etcd members started before their CA file changed: etcd reads it only at startup (etcd#11555). */
-export async function staleCaFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  if (engineFor(plan).reloadsCa) return [];
+export async function staleCaFindings({ plan, dir, runtime, engine }: Workspace): Promise<DoctorFinding[]> {
+  if (engine.reloadsCa) return [];
   const looked = plan.members.map(async (member) => {
     const pid = await readMemberPid(dir, member.name);
     const started = pid === undefined ? undefined : startTimeOf(pid);
-    const path = runtimeFor(plan).layout.settings(member, dir).ETCD_TRUSTED_CA_FILE ?? '';
+    const path = runtime.layout.settings(member, dir).ETCD_TRUSTED_CA_FILE ?? '';
     const changed = (await stat(path).catch(() => undefined))?.mtime;
     if (pid !== undefined && (started === undefined || changed === undefined))
       return [
@@ -122,8 +120,8 @@ export async function staleCaFindings(plan: Plan, dir: string): Promise<DoctorFi
   return (await Promise.all(looked)).flat();
 }
 
-export const futureBackupFindings = async (plan: Plan, dir: string, now: Date): Promise<DoctorFinding[]> =>
-  (await futureDatedBackups(plan, dir, now)).map(({ path }) =>
+export const futureBackupFindings = async ({ plan, dir, now }: Workspace): Promise<DoctorFinding[]> =>
+  (await futureDatedBackups(plan, dir, now())).map(({ path }) =>
     doctorWarningFinding('backup-in-future', path, 'this backup is dated in the future', futureBackupHint(path)),
   );
 
@@ -131,9 +129,9 @@ export const futureBackupFindings = async (plan: Plan, dir: string, now: Date): 
 const trialMs = 7 * dayMs;
 
 /** Checks that `quorate upkeep` has ever run. */
-export async function upkeepFindings(plan: Plan, dir: string, now: Date): Promise<DoctorFinding[]> {
+export async function upkeepFindings({ plan, dir, now }: Workspace): Promise<DoctorFinding[]> {
   if (runsUnattended(plan) || Object.keys(await readUpkeepResults(dir)).length > 0) return [];
   const made = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate)).catch(() => undefined);
-  if (made === undefined || now.getTime() - made.notBefore.getTime() < trialMs) return [];
+  if (made === undefined || now().getTime() - made.notBefore.getTime() < trialMs) return [];
   return [doctorInfoFinding('upkeep-absent', 'upkeep', 'quorate upkeep has never run', command('upkeep --install'))];
 }

@@ -10,14 +10,14 @@ import {
 } from '#pki';
 import { listCertificates } from '../certificates/managed.js';
 import { issuedFolder, pkiFolder } from '../dir/layout.js';
-import type { Plan } from '../plan/plan.js';
 import { manualPath } from '../version.js';
+import type { Workspace } from '../workspace.js';
 import { type DoctorFinding, doctorInfoFinding } from './finding.js';
 
 const datedKeyTypes: Readonly<Record<string, string>> = { 'ecdsa-p256': 'a P-256', ed25519: 'an Ed25519' };
 
 /** A rotation keeps the keys of `cert issue`. */
-async function issuedKeyFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
+async function issuedKeyFindings({ plan, dir }: Workspace): Promise<DoctorFinding[]> {
   const found: DoctorFinding[] = [];
   for (const { name, artifact } of await listCertificates(plan, dir)) {
     if (!name.startsWith(issuedFolder('')) || artifact.kind !== 'key-pair' || artifact.keyType in datedKeyTypes)
@@ -49,10 +49,10 @@ export async function caFileKeyTypeFindings(path: string): Promise<DoctorFinding
  * One note if the CA, or a CA above it, has a key type that is no longer recommended; otherwise one for each such key
  * in issued/.
  */
-export async function keyTypeFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  const ca = await authorityState(join(dir, pkiFolder));
+export async function keyTypeFindings(workspace: Workspace): Promise<DoctorFinding[]> {
+  const ca = await authorityState(join(workspace.dir, pkiFolder));
   if (ca.state !== 'whole') return [];
   const hint = `${manualPath('how-to/ca-rotation')} shows how to move to pki.keyType: ${defaultKeyType}`;
   const found = datedCaFindings(certificatesOf(ca), 'the CA', hint);
-  return found.length > 0 ? found : issuedKeyFindings(plan, dir);
+  return found.length > 0 ? found : issuedKeyFindings(workspace);
 }

@@ -3,8 +3,9 @@
 import { type LedgerLookup, readCertificate } from '#pki';
 import { issuedVerifyTargets, plannedVerifyTargets, type VerifyTarget } from '../certificates/verify/subject.js';
 import type { NextStep } from '../errors/hints.js';
-import { type Plan, rootUserAndRole } from '../plan/plan.js';
+import { rootUserAndRole } from '../plan/plan.js';
 import { quoteIfNeeded } from '../util/format.js';
+import type { Workspace } from '../workspace.js';
 import { type DoctorFinding, withHint } from './finding.js';
 
 /** Undefined for the certificates that the cluster depends on: those of members and of root. */
@@ -21,8 +22,7 @@ function choicesFor({ use, maker }: VerifyTarget, { hint }: DoctorFinding): Next
 /** Turns the errors about such certificates into notes. A revoked CA remains an error. */
 export async function withIntendedRevocations(
   found: readonly DoctorFinding[],
-  plan: Plan,
-  dir: string,
+  { plan, dir }: Workspace,
   ledger: LedgerLookup | undefined,
 ): Promise<DoctorFinding[]> {
   if (!found.some(({ code }) => code === 'revoked')) return [...found];

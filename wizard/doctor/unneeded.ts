@@ -13,8 +13,8 @@ import { readRotationStage } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { type Plan, usersOf } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import type { Workspace } from '../workspace.js';
 import { type DoctorFinding, doctorInfoFinding, doctorSkippedFinding } from './finding.js';
 
 /** Says what it was issued for; undefined for those of devices and `cert issue`, whose keys need not be in DIR. */
@@ -28,7 +28,7 @@ function describe(entry: LedgerEntry, plan: Plan, users: ReadonlySet<string>): s
   return isOfMember ? `a ${profile} certificate of ${subject}` : undefined;
 }
 
-async function readCurrent(plan: Plan, dir: string): Promise<readonly Certificate[]> {
+async function readCurrent({ plan, dir }: Workspace): Promise<readonly Certificate[]> {
   const artifacts = [
     ...(await listCertificates(plan, dir)).map(({ artifact }) => artifact),
     ...portalArtifacts(plan).filter(({ kind }) => kind === 'client-authority'),
@@ -60,8 +60,9 @@ function findUnneeded(
 }
 
 /** None while members may still use other files than those in DIR, since a revocation would then stop them. */
-export async function unneededCertificateFindings(plan: Plan, dir: string, now: Date): Promise<DoctorFinding[]> {
-  const { driver } = runtimeFor(plan);
+export async function unneededCertificateFindings(workspace: Workspace): Promise<DoctorFinding[]> {
+  const { plan, dir, now, runtime } = workspace;
+  const { driver } = runtime;
   const others = [...(await driver.foreignMembers(dir)), ...(await driver.pendingChanges(dir))];
   const skip = (why: string): DoctorFinding[] => [
     doctorSkippedFinding('the ledger', 'certificates of unused keys', why),
@@ -69,8 +70,8 @@ export async function unneededCertificateFindings(plan: Plan, dir: string, now: 
   if (others.length > 0) return skip('members use other files than those in DIR');
   if ((await readRotationStage(dir)) !== 'none') return skip('the CA is being rotated');
   try {
-    const current = await readCurrent(plan, dir);
-    return await withDirLedgers({ dir }, (ledgers) => findUnneeded(ledgers, current, plan, now));
+    const current = await readCurrent(workspace);
+    return await withDirLedgers({ dir }, (ledgers) => findUnneeded(ledgers, current, plan, now()));
   } catch (error) {
     if (error instanceof PkiError || error instanceof WizardError) return skip(error.message);
     throw error;

@@ -157,7 +157,7 @@ export const restoreAllMembers = (workspace: Workspace, options: RestoreOptions)
  * Checks that the data in DIR/restored is for the plan's engine, which may have changed between `snapshot restore` and
  * `deploy --restore`.
  */
-export async function checkRestoredEngine(plan: Plan, dir: string): Promise<void> {
+export async function checkRestoredEngine({ plan, dir }: Workspace): Promise<void> {
   for (const member of plan.members) {
     const data = join(dir, restoredFolder, member.name);
     if ((await dataStateAt(plan, data)) !== "another engine's") continue;

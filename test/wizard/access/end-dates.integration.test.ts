@@ -7,6 +7,7 @@ import { memberFolder, upkeepFiles } from '../../../wizard/dir/layout.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { plannedCluster, rootClient } from '../../support/local-cluster.js';
 import { prepared } from '../../support/prepared-cluster.js';
+import { testWorkspace } from '../../support/workspace.js';
 
 test('a host revokes a role at its end date, unless that date was lifted', async (t) => {
   const { cluster, done } = await prepared(t, {});
@@ -22,7 +23,7 @@ test('a host revokes a role at its end date, unless that date was lifted', async
   const publish = (until: string | undefined): Promise<void> => {
     const at = '2026-01-01T00:00:00.000Z';
     const grant: AccessEvent = { id: '1', at, kind: 'granted', user: 'app', role: 'writer', by: 'admin', until };
-    return publishEndDatesFromDir({ client, store: undefined }, plan, files.dir, accessLog([grant]));
+    return publishEndDatesFromDir({ client, store: undefined }, testWorkspace(files.dir, plan), accessLog([grant]));
   };
   const rolesAfterUpkeep = async (): Promise<readonly string[]> => {
     await enforceEndDates(client, hostKey, new Date('2026-03-01'), AbortSignal.timeout(30_000));

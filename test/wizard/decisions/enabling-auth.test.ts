@@ -14,9 +14,10 @@ import {
 import { fallbackLogin } from '../../../wizard/dir/admin-login.js';
 import { checkApiServerUser } from '../../../wizard/operations/apply/scoped/bootstrap.js';
 import { withPlan } from '../../../wizard/workspace.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { testWorkspace } from '../../support/workspace.js';
-import { createPlan, membersAt, prepareDir, serverTls, signal, startStore, userTls } from './fixtures.js';
+import { createPlan, membersAt, prepareDir, serverTls, startStore, userTls } from './fixtures.js';
 
 const copyDir = prepareDir(createPlan({ access: { users: [{ name: 'app' }] } }));
 
@@ -172,7 +173,7 @@ for (const { run, key, auth, isNeeded } of [
       if (auth === 'on') await root.auth.enable();
       for (const { users, hasAccess } of apiServerCases) {
         const plan = createPlan({ cluster: { name: 'demo', run }, access: { roles: [{ name: 'reader' }], users } });
-        const checked = checkApiServerUser(root, plan, { signal });
+        const checked = checkApiServerUser(root, testWorkspace(temporaryFolder(t), plan));
         if (hasAccess || !isNeeded) await t.notThrowsAsync(checked, JSON.stringify(users));
         else await t.throwsAsync(checked, { code: 'answer-refused', message: /API server/ }, JSON.stringify(users));
       }

@@ -5,6 +5,7 @@ import { withDirLedger } from '../../dir/authority.js';
 import { kitFiles, kitsFolder, pkiFolder } from '../../dir/layout.js';
 import { type rosterSchema, rosterSection } from '../../dir/roster-section.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
+import type { Workspace } from '../../workspace.js';
 
 // The roster: DIR's list of current and former users. It is needed because the plan alone can't distinguish a removed
 // user from one who never existed.
@@ -43,7 +44,8 @@ export async function readRoster(plan: Plan, dir: string, now: Date): Promise<Us
 }
 
 /** Users whose entries were deleted from the plan. They keep their access until the whole plan is applied. */
-export async function usersMissingFromPlan(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {
+export async function usersMissingFromPlan(workspace: Workspace, now = workspace.now()): Promise<readonly string[]> {
+  const { plan, dir } = workspace;
   const planned = new Set(usersOf(plan).map(({ name }) => name));
   return (await readRoster(plan, dir, now)).users.flatMap(({ name }) => (planned.has(name) ? [] : name));
 }

@@ -17,8 +17,7 @@ import { isAdopted } from '../../dir/adoption.js';
 import { pkiFolder, portalFiles, portalFolder } from '../../dir/layout.js';
 import { serverCaFolder } from '../../dir/rotation-stage.js';
 import { command } from '../../errors/hints.js';
-import { hasCluster, type Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
+import { hasCluster } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { type InventoryEntry, type Observation, toEntry } from '../due.js';
@@ -36,7 +35,7 @@ export const firstToExpire = (chain: readonly Certificate[]): Certificate =>
   chain.reduce((first, each) => (each.notAfter < first.notAfter ? each : first));
 
 /** The clients of an adopted cluster have certificates that a rotation would not replace. */
-async function extendCaHint(plan: Plan, dir: string): Promise<string | undefined> {
+async function extendCaHint({ plan, dir }: Workspace): Promise<string | undefined> {
   const extended = join(dir, 'ca-extended.crt');
   const advice = `extend it with the same key, then give ${extended} to its members and clients`;
   if (await needsCaImport(plan, dir)) {
@@ -54,13 +53,14 @@ async function extendCaHint(plan: Plan, dir: string): Promise<string | undefined
   return `${advice}: ${lines.join(' && ')}`;
 }
 
-async function replaceCaHint({ plan, dir, runtime }: Workspace, chain: readonly Certificate[]): Promise<string> {
+async function replaceCaHint(workspace: Workspace, chain: readonly Certificate[]): Promise<string> {
+  const { plan, dir, runtime } = workspace;
   if (plan.pki.authority === 'offline-root')
     return `renew its certificate with the offline root, then run ${command('cert ca-install FILE --root FILE')}`;
   if (!runtime.layout.hasMemberFiles) return 'replace the CA with the tool that runs the members';
   if (!hasCluster(plan)) return 'create or import a CA in a new folder, and issue the certificates again from it';
   const isAdoptedRoot = chain.length === 1 && chain.every(isRoot) && (await isAdopted(dir));
-  const extension = isAdoptedRoot ? await extendCaHint(plan, dir) : undefined;
+  const extension = isAdoptedRoot ? await extendCaHint(workspace) : undefined;
   if (extension !== undefined) return extension;
   const isCompanyCa = chain.length > 1 && !(await pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate)));
   return isCompanyCa
@@ -92,15 +92,16 @@ export async function observeCas(workspace: Workspace): Promise<readonly Observa
 }
 
 /** Without `--yes`, a command that has no terminal uploads nothing. */
-const uploadOption = async (plan: Plan, dir: string): Promise<string[]> =>
-  (await runtimeFor(plan).driver.manager(dir)) === 'ssh' ? ['--yes'] : [];
+const uploadOption = async ({ dir, runtime }: Workspace): Promise<string[]> =>
+  (await runtime.driver.manager(dir)) === 'ssh' ? ['--yes'] : [];
 
 /** The portal's CA, and its HTTPS certificate if the plan supplies one. */
-export async function observePortalFiles({ plan, dir }: Workspace): Promise<readonly Observation[]> {
+export async function observePortalFiles(workspace: Workspace): Promise<readonly Observation[]> {
+  const { plan, dir } = workspace;
   const { portal } = plan;
   const at = (file: string): string => join(portalFolder(portal?.member), file);
   if (portal === undefined || !(await pathExists(join(dir, at(portalFiles.authority))))) return [];
-  const next = command('apply', ...(await uploadOption(plan, dir)));
+  const next = command('apply', ...(await uploadOption(workspace)));
   const ca = await readFile(dir, at(portalFiles.authority));
   const found: Observation[] = [{ ...ca, kind: 'portal-ca', name: 'portal CA', renewedBy: 'upkeep', next }];
   if (portal.certificate !== undefined)
@@ -130,7 +131,7 @@ export async function readFileEntries(
   managed: readonly ManagedCertificate[] | undefined,
 ): Promise<readonly InventoryEntry[]> {
   const { plan, dir, now } = workspace;
-  const next = command('cert renew', ...(await uploadOption(plan, dir)));
+  const next = command('cert renew', ...(await uploadOption(workspace)));
   const entryOf = ({ name, artifact }: CertificateRef, found: Pick<Observation, 'certificate' | 'reason'>) => {
     const member = plan.members.find((each) => name.startsWith(`${each.name}/`));
     const source = { kind: 'file', name, where: artifact.path, renewedBy: 'upkeep', next } as const;

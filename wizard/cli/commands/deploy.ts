@@ -74,7 +74,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   }
   if (!isKubeadmRestore) {
     workspace.runtime.layout.hostLayout();
-    await requireCa(plan, dir);
+    await requireCa(workspace);
   }
   const members = selectMembersByName(plan, given.members ?? []);
   refuseMixtures(given, members.length === plan.members.length);

@@ -88,7 +88,7 @@ async function readFileComparison(workspace: Workspace, isOffline: boolean): Pro
   const { plan, dir, now } = workspace;
   const [{ steps, kept }, revocations, drift] = await Promise.all([
     computePendingChanges(plan, dir, now()),
-    usersMissingFromPlan(plan, dir, now()),
+    usersMissingFromPlan(workspace),
     isOffline ? undefined : detectAccessDrift(workspace),
   ]);
   const planned = drift && (await listChanges(workspace, { depth: 'quick' }, steps));

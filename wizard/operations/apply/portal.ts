@@ -78,6 +78,6 @@ export async function applyPortalPhase(workspace: Workspace): Promise<void> {
   const { plan, dir } = workspace;
   if (await hasSurplusPortal(workspace)) await stopBackgroundPortal(dir);
   if (plan.portal === undefined || !(await controlsPortal(workspace, plan.portal))) return;
-  if (plan.portal.member === undefined) await startBackgroundPortal(plan, workspace);
+  if (plan.portal.member === undefined) await startBackgroundPortal(workspace);
   else await startPortalOnHost(workspace);
 }

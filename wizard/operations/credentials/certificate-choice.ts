@@ -40,7 +40,7 @@ export async function planRevocation(
 ): Promise<PlannedRevocation> {
   const { plan, dir } = workspace;
   const now = workspace.now();
-  await requireCa(plan, dir);
+  await requireCa(workspace);
   const { issued, renewable } = await synchronizePortal(plan, dir, now);
   const names = await resolveCertificateFiles(workspace, typed);
   const { entries, spared } = await withDirLedgers(workspace, (ledgers) => {

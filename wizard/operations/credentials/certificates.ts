@@ -47,8 +47,7 @@ export const validUserCertificates = (ledger: Ledger, user: UserInPlan, now: Dat
 
 /** Returns these users' revoked certificates that have not expired, from the ledgers of all trusted CAs. */
 export async function revokedCertificatesOf(
-  plan: Plan,
-  dir: string,
+  { plan, dir }: Workspace,
   names: readonly string[],
   now: Date,
 ): Promise<readonly LedgerEntry[]> {

@@ -10,7 +10,6 @@ import { locateUnplannedMembers } from '../../client/unplanned-members.js';
 import { rootTls } from '../../client/versions.js';
 import { isStillAccepted, type LateRejection, readLateRejections } from '../../dir/late-rejections.js';
 import { scrapeMetrics } from '../../doctor/metrics.js';
-import { engineFor } from '../../engine/engines.js';
 import type { NextStep } from '../../errors/hints.js';
 import { renderHint } from '../../errors/hints.js';
 import { clientUrl } from '../../plan/plan.js';
@@ -164,8 +163,7 @@ export async function observeOpenConnections(
   workspace: Workspace,
   among?: readonly string[],
 ): Promise<readonly OpenConnections[] | undefined> {
-  const { plan } = workspace;
-  if (engineFor(plan).closesRevokedConnections) return [];
+  if (workspace.engine.closesRevokedConnections) return [];
   const whole = accessLog(await openHistoryFile(workspace.dir).read());
   const log = { ...whole, users: new Map([...whole.users].filter(([name]) => among?.includes(name) ?? true)) };
   const users = [...log.users].flatMap(([name, { revokedAt }]) => (revokedAt === undefined ? [] : name));

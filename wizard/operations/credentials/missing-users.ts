@@ -16,15 +16,13 @@ const describeMissing = (names: readonly string[]): string =>
 const remedy = (): string => `restore their entries, or revoke their certificates with ${command('apply')}`;
 
 export async function warnOfMissingUsers(workspace: Workspace): Promise<void> {
-  const { plan, report, dir, now } = workspace;
-  const names = await usersMissingFromPlan(plan, dir, now());
-  if (names.length > 0) report.warnOnce(`${describeMissing(names)}; ${remedy()}`);
+  const names = await usersMissingFromPlan(workspace);
+  if (names.length > 0) workspace.report.warnOnce(`${describeMissing(names)}; ${remedy()}`);
 }
 
 /** Throws `plan-differs` if users who are missing from the plan still have access. */
 export async function requireNoMissingUsers(workspace: Workspace): Promise<void> {
-  const { plan, dir, now } = workspace;
-  const names = await usersMissingFromPlan(plan, dir, now());
+  const names = await usersMissingFromPlan(workspace);
   if (names.length > 0) throw new WizardError('plan-differs', describeMissing(names), { hint: remedy() });
 }
 
@@ -34,9 +32,8 @@ export async function revokeMissingUsers(
   names: readonly string[],
   fromStore = false,
 ): Promise<void> {
-  const { plan } = workspace;
   const now = workspace.now();
-  const missing = (await usersMissingFromPlan(plan, workspace.dir, now)).filter((name) => names.includes(name));
+  const missing = (await usersMissingFromPlan(workspace, now)).filter((name) => names.includes(name));
   if (missing.length > 0) await endMissingUsers(workspace, missing, fromStore);
 }
 

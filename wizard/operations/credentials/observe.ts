@@ -15,8 +15,7 @@ import { withRootClient } from '../../client/client.js';
 import { acceptsConnections } from '../../client/health.js';
 import { hasAdminFiles } from '../../dir/admin-files.js';
 import { planInEffect } from '../../runtime/in-effect.js';
-import type { Workspace } from '../../workspace.js';
-import { openWorkspace, reopenWorkspace } from '../../workspace.js';
+import { type Workspace, openWorkspace, reopenWorkspace } from '../../workspace.js';
 
 const connectTimeoutMs = 1_000;
 const timeoutMs = 60_000;

@@ -103,7 +103,7 @@ export async function revokePrunedUsers(
   const revoked = await revokeUsers(workspace, names, true, now());
   await withLock(dir, { signal }, async () => {
     await recordAdoptedRemovals(workspace, names);
-    await expectRejection(workspace, await revokedCertificatesOf(plan, dir, names, now()));
+    await expectRejection(workspace, await revokedCertificatesOf(workspace, names, now()));
   });
   if (revoked.result.length > 0 || !revoked.complete) await printRevokedUsers(workspace, revoked, 'not in the plan');
   if (revoked.delivered.length > 0) await uploadCertificates(workspace);

@@ -238,8 +238,8 @@ export async function recordPlannedUsers(
  * Refuses to reuse the name of a user who is only missing from the plan. The entry may have been lost by accident, as
  * with an older revision of the plan, and adding a user must not make that permanent.
  */
-async function refuseMissingUsers({ plan, dir }: Workspace, among: readonly string[], now: Date): Promise<void> {
-  const name = (await usersMissingFromPlan(plan, dir, now)).find((each) => among.includes(each));
+async function refuseMissingUsers(workspace: Workspace, among: readonly string[], now: Date): Promise<void> {
+  const name = (await usersMissingFromPlan(workspace, now)).find((each) => among.includes(each));
   if (name === undefined) return;
   throw new WizardError('answer-refused', `${name} is missing from the plan, but is still a user`, {
     hint: `put the entry back; to give the name to a new user, first run ${command('user remove', name)}`,

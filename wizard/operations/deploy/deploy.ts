@@ -57,11 +57,10 @@ export interface Deployment extends PlannedRollout {
 
 /** Reconciles the hosts with DIR, starts the members, and then joins added members to the cluster. */
 export async function deploy(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
-  const { plan, dir } = workspace;
   const { members, release = {}, restore = false, replaceCa = false, onlyCertificates = false } = options;
   if (restore) {
-    await checkRestoredEngine(plan, dir);
-    await requireAllMembersPlanned(plan, workspace);
+    await checkRestoredEngine(workspace);
+    await requireAllMembersPlanned(workspace.plan, workspace);
   }
   const scopes = new Set<ChangeScope>(onlyCertificates ? ['certificates'] : changeScopes);
   const restart = options.restart === true ? 'settings' : undefined;

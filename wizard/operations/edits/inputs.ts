@@ -85,10 +85,10 @@ async function findMissingOriginals({ plan, dir }: Workspace): Promise<Change[]>
  * @param steps - The pending steps for DIR's files.
  */
 export async function findRefusedInputs(workspace: Workspace, steps: readonly ApplyStep[]): Promise<readonly Change[]> {
-  const { plan, dir } = workspace;
+  const { dir } = workspace;
   if (steps.length === 0) return [];
   return [
-    ...(await refuseUnless('pki.peerDomain', () => requirePeerDomainKept(plan, dir))),
+    ...(await refuseUnless('pki.peerDomain', () => requirePeerDomainKept(workspace))),
     ...(await findForbiddenNames(dir, steps)),
     ...(await findMissingOriginals(workspace)),
     ...(await mapConcurrent(steps, (step) => findUnusableInput(dir, step))).flat(),

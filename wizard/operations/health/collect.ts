@@ -10,7 +10,6 @@ import { readMemberPid } from '../../dir/pid-files.js';
 import { engineFor } from '../../engine/engines.js';
 import { clientUrl, hasHostUpkeep, type Plan } from '../../plan/plan.js';
 import { type HostUpkeepSettings, hostUpkeepSettings } from '../../runtime/host-upkeep.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import type { ObservedMembers } from '../member-state/live.js';
@@ -78,7 +77,7 @@ export async function collectClusterStatus(
   { responses, list }: ObservedMembers,
   inventory: Promise<readonly InventoryEntry[]>,
 ): Promise<StatusReport> {
-  const { plan, dir, now, signal } = workspace;
+  const { plan, dir, now, signal, runtime } = workspace;
   const responding = { ...plan, members: responses.filter(hasResponded).map(({ member }) => member) };
   // Leave out the silent members, each of which would cost another timeout.
   return withRootClient(responding.members.length > 0 ? responding : plan, dir, async (client) => {
@@ -94,7 +93,7 @@ export async function collectClusterStatus(
       readVersions(responding, dir, signal),
       compareWithPlan(workspace, responding, list),
     ]);
-    const releases = await runtimeFor(plan).driver.releases?.(dir);
+    const releases = await runtime.driver.releases?.(dir);
     const entries = await inventory;
     const members = (await withFaults(workspace, compared)).map((member) => {
       const release = releases?.get(member.name);

@@ -25,8 +25,7 @@ import { withAddressesInEffect } from '../../runtime/in-effect.js';
 import { hasMemberTree } from '../../runtime/written.js';
 import { findOutdatedInstallers } from '../../runtime/written-installers.js';
 import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
-import { openWorkspace } from '../../workspace.js';
+import { openWorkspace, type Workspace } from '../../workspace.js';
 import { listChanges } from '../apply/changes.js';
 import { findOpenConnections } from '../credentials/connections.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
@@ -91,7 +90,7 @@ export async function observeHealth(given: Workspace, depth: HealthDepth): Promi
         : manager === 'adopted-local',
     pendingOnHosts: await runtime.driver.pendingChanges(dir),
     outdatedControlPlane: await outdatedControlPlaneHosts(plan, dir),
-    missingUsers: await usersMissingFromPlan(plan, dir, now()).catch(asUnreadable),
+    missingUsers: await usersMissingFromPlan(workspace).catch(asUnreadable),
     rotation: { stage: await readRotationStage(dir), replacesKeys: await rotationReplacesKeys(dir) },
     unenforcedEndDates: await findUnenforcedEndDates(workspace, services),
     overdueTasks: await overdueTasks(plan, dir, now()),

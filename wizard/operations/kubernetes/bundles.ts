@@ -15,7 +15,6 @@ import {
 import { kubeadmFolder, manifestFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
 
 export function copyToControlPlaneHint(plan: Plan, dir: string): string {
@@ -62,9 +61,9 @@ export async function readBundleState(dir: string): Promise<BundleState> {
  * Call it after a command has changed DIR.
  */
 export async function deliverBundles(workspace: Workspace, before: BundleState): Promise<void> {
-  const { plan, report, dir } = workspace;
+  const { plan, report, dir, runtime } = workspace;
   const after = await readBundleState(dir);
-  const deliver = runtimeFor(plan).texts.deliver(dir);
+  const deliver = runtime.texts.deliver(dir);
   if (after.manifests !== before.manifests && before.manifests !== '')
     report.sayOnce(`to install the changed files: ${deliver}`);
   if (before.apiServer === undefined || isDeepStrictEqual(after.apiServer, before.apiServer)) return;

@@ -71,10 +71,10 @@ export async function renewKubeadmCertificates(
   member: Member,
   days: number,
 ): Promise<readonly RenewedHostCertificate[]> {
-  const { plan, dir, runtime, signal } = workspace;
+  const { plan, runtime, signal } = workspace;
   const folder = runtime.layout.kubeadmPki;
   assert(folder, 'kubeadm runs the members');
-  await requireCa(plan, dir);
+  await requireCa(workspace);
   const shell = await openRootShell(plan, member, workspace);
   const files = await readKubeadmFiles(shell, folder, member, signal);
   const issued = await withDirAuthority(workspace, pkiFolder, async (authority) => {

@@ -16,8 +16,7 @@ import { clientUrl } from '../../plan/plan.js';
 import { allowTunnels } from '../../runtime/runtimes.js';
 import { withWrittenAddress } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
-import { withPlan } from '../../workspace.js';
+import { type Workspace, withPlan } from '../../workspace.js';
 
 /** A member's response, or the reason why no request could be sent. */
 type MemberOutcome = MemberResponse | { readonly member: Member; readonly error: WizardError };

@@ -43,7 +43,7 @@ export const withMembershipLock = <Result>(
 ): Promise<Result> =>
   withLock(workspace.dir, workspace, async () => {
     workspace.runtime.driver.requireOwnMembers('add, replace or remove them');
-    await requireCa(workspace.plan, workspace.dir);
+    await requireCa(workspace);
     return withSshPool(workspace, async () => {
       throwRefusals(await findIdentityChanges(workspace));
       return work(await leaveSettingsPending(workspace));

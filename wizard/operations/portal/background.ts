@@ -10,14 +10,11 @@ import { isPortalRunning } from '../../access/records/synchronize.js';
 import { portalFolder, runFolder } from '../../dir/layout.js';
 import { chownTree, foreignOwner } from '../../dir/ownership.js';
 import { isOnThisMachine, mayBeAlive, type ProcessIdentity, processIdentity } from '../../dir/process-identity.js';
-import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
-import type { Plan } from '../../plan/plan.js';
 import { spawnDetached, stopProcess } from '../../runtime/processes.js';
 import { parseJson } from '../../util/input.js';
 import { mainScriptPath } from '../../version.js';
-
-type Place = Pick<Session, 'dir' | 'signal'>;
+import type { Workspace } from '../../workspace.js';
 
 const startTimeoutMs = 30_000;
 const pollMs = 200;
@@ -49,8 +46,7 @@ export const hadBackgroundPortal = async (dir: string): Promise<boolean> => (awa
  * @returns Whether the portal responds.
  */
 export async function waitForPortal(
-  plan: Plan,
-  { dir, signal }: Place,
+  { plan, dir, signal }: Workspace,
   isStarting = (): boolean => true,
 ): Promise<boolean> {
   const deadline = performance.now() + startTimeoutMs;
@@ -73,9 +69,9 @@ export async function stopBackgroundPortal(dir: string): Promise<boolean> {
  * Starts the portal in the background, and waits until it responds. The caller must hold DIR's lock.
  * @throws {@link WizardError} `not-running` if the portal does not start.
  */
-export async function startBackgroundPortal(plan: Plan, place: Place): Promise<void> {
-  const { dir } = place;
-  if (await isPortalRunning(plan, place)) return;
+export async function startBackgroundPortal(workspace: Workspace): Promise<void> {
+  const { dir } = workspace;
+  if (await isPortalRunning(workspace.plan, workspace)) return;
   await stopBackgroundPortal(dir);
   await ensureFolder(join(dir, runFolder));
   const log = await open(portalLogPath(dir), 'a+', privateMode);
@@ -92,7 +88,7 @@ export async function startBackgroundPortal(plan: Plan, place: Place): Promise<v
     child.unref();
     const identity = processIdentity(child.pid ?? 0);
     await replaceFile(recordPath(dir), JSON.stringify(identity), privateMode);
-    if (await waitForPortal(plan, place, () => mayBeAlive(identity))) return;
+    if (await waitForPortal(workspace, () => mayBeAlive(identity))) return;
     await stopBackgroundPortal(dir);
     const { buffer, bytesRead } = await log.read({ position: size });
     const [, reason = 'it does not respond at portal.host', hint = `its log is ${portalLogPath(dir)}`] =

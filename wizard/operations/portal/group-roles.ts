@@ -32,6 +32,6 @@ export async function uploadGroupRoles(workspace: Workspace, isOutdated: boolean
     return 'failed';
   }
   report.done(`uploaded the roles of groups to the portal on ${member.name}`);
-  if (!(await waitForPortal(plan, workspace))) report.warn(`the portal does not respond: ${command('doctor')}`);
+  if (!(await waitForPortal(workspace))) report.warn(`the portal does not respond: ${command('doctor')}`);
   return 'uploaded';
 }

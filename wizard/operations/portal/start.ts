@@ -25,7 +25,7 @@ export async function startPortalOnHost(workspace: Workspace): Promise<void> {
   const layout = workspace.runtime.layout.hostLayout();
   await startPortalUnit(workspace, member);
   workspace.report.progress('waiting for the portal');
-  if (await waitForPortal(plan, workspace)) return workspace.report.say(`started the portal on ${member.name}`);
+  if (await waitForPortal(workspace)) return workspace.report.say(`started the portal on ${member.name}`);
   throw new WizardError('not-running', `the portal on ${member.name} does not respond at ${portalUrl(plan.portal)}`, {
     hint: `open port ${plan.portal.port} in its firewall or security group; its log on that host: journalctl --unit=${layout.prefix}-portal`,
   });
@@ -58,7 +58,7 @@ export async function startPortal(workspace: Workspace, portal: PortalSettings):
   const { plan } = workspace;
   workspace.report.progress('starting the portal');
   if (portal.member !== undefined) await deployPortal(workspace);
-  else await withLock(workspace.dir, workspace, () => startBackgroundPortal(plan, workspace));
+  else await withLock(workspace.dir, workspace, () => startBackgroundPortal(workspace));
   workspace.report.done(`the portal is running at ${portalUrl(portal)}`);
   // The portal's CA may expire years before the members' certificates.
   if (portal.member !== undefined && !isLongLived(plan) && (await findRenewalGap(plan, workspace)) !== undefined)

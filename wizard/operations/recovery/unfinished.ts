@@ -3,7 +3,6 @@ import { membersAwaitingRebuild } from '../../dir/rebuild-record.js';
 import { readRestoreRecord } from '../../dir/restore-record.js';
 import { isReplacingData } from '../../dir/staged-data.js';
 import { command } from '../../errors/hints.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Workspace } from '../../workspace.js';
 import { describeAbsentMembers } from '../member-state/unplanned.js';
 import { findResponders } from './live-clusters.js';
@@ -16,8 +15,8 @@ export async function findUnfinishedRecovery(
   workspace: Workspace,
   absent: readonly string[] = [],
 ): Promise<string | undefined> {
-  const { plan, dir, signal, now } = workspace;
-  if ((await runtimeFor(plan).driver.manager(dir)) === 'user') return undefined;
+  const { plan, dir, signal, now, runtime } = workspace;
+  if ((await runtime.driver.manager(dir)) === 'user') return undefined;
   const returned = await findResponders({ plan, dir, signal }, await readAbandonedHosts(plan, dir, now()));
   if (returned.length > 0)
     return `hosts that were given up are back, and serve clients: ${returned.map(({ member }) => member.host).join(', ')}`;

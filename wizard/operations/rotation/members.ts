@@ -2,7 +2,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { certificatesOf, peerName, permitsName } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { readSigningCa } from '../../certificates/ca.js';
-import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member } from '../../plan/plan.js';
@@ -75,8 +74,8 @@ export async function waitForReload(
  * revocations only for new connections, and a new CA under the same root causes no other restart.
  */
 export async function closeOldConnections(workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime, report } = workspace;
-  if (engineFor(plan).closesRevokedConnections) return;
+  const { dir, runtime, report, engine } = workspace;
+  if (engine.closesRevokedConnections) return;
   if ((await runtime.driver.manager(dir)) !== 'user' && (await restartMembers(workspace))) return;
   report.warn('restart the members one at a time: etcd keeps connections that were opened with the old CA');
 }
@@ -86,8 +85,8 @@ export async function closeOldConnections(workspace: Workspace): Promise<void> {
  * reject the new CA's peer certificates.
  */
 export async function requirePeerDomainRolledOut(workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime, report } = workspace;
-  if (!engineFor(plan).needsPeerName || permitsName(certificatesOf(await readSigningCa(dir)), peerName)) return;
+  const { dir, runtime, report, engine } = workspace;
+  if (!engine.needsPeerName || permitsName(certificatesOf(await readSigningCa(dir)), peerName)) return;
   const rollout = await deliverChanges(workspace, ['certificates']);
   const what = 'the new CA needs all members to run with pki.peerDomain';
   if (rollout === undefined) return report.warn(`${what}`);

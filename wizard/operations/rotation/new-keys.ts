@@ -19,7 +19,7 @@ import type { Workspace } from '../../workspace.js';
 export const usersWithPasswords = (plan: Plan) => usersOf(plan).filter(({ password }) => password);
 
 /** Writes new passwords to the client kits. */
-export async function replacePasswordFiles(plan: Plan, dir: string): Promise<void> {
+export async function replacePasswordFiles({ plan, dir }: Workspace): Promise<void> {
   for (const { name } of usersWithPasswords(plan)) {
     const path = join(dir, kitFiles(name).password);
     if (await pathExists(path)) await replaceFile(path, `${generatePassword()}\n`, privateMode);
@@ -30,7 +30,7 @@ export async function replacePasswordFiles(plan: Plan, dir: string): Promise<voi
  * Sets the passwords in the store to those in the client kits.
  * @returns An output line for each change.
  */
-export const setPasswords = (plan: Plan, dir: string, signal: AbortSignal): Promise<readonly string[]> =>
+export const setPasswords = ({ plan, dir, signal }: Workspace): Promise<readonly string[]> =>
   withRootClient(plan, dir, async ({ auth }) =>
     updatePasswords(auth, await findPasswordDifferences(auth, usersOf(plan), dir, signal), dir, signal),
   );
@@ -60,10 +60,11 @@ export async function reissueAdHocCertificates(workspace: Workspace): Promise<vo
 /**
  * Publishes the end dates of roles again. They are encrypted for each host's key, which the rotation may have replaced.
  */
-export async function republishEndDates(plan: Plan, dir: string): Promise<void> {
+export async function republishEndDates(workspace: Workspace): Promise<void> {
+  const { plan, dir } = workspace;
   if (!hasHostUpkeep(plan)) return;
   const log = accessLog(await openHistoryFile(dir).read());
   await withRootClient(plan, dir, async (client) =>
-    publishEndDatesFromDir({ client, store: await openPortalStore(client, plan, dir) }, plan, dir, log),
+    publishEndDatesFromDir({ client, store: await openPortalStore(client, plan, dir) }, workspace, log),
   );
 }

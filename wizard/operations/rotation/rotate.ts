@@ -40,8 +40,7 @@ import { beginWork } from '../../errors/work.js';
 import { resumeRestart } from '../../rollout/deliver.js';
 import { leaveSettingsPending } from '../../rollout/settings-in-effect.js';
 import { isStopped } from '../../runtime/runtimes.js';
-import type { Workspace } from '../../workspace.js';
-import { withPlan } from '../../workspace.js';
+import { type Workspace, withPlan } from '../../workspace.js';
 import { withAppliedAdmins } from '../sharing/admins.js';
 import { requireKeyTypeSupport } from './key-type.js';
 import { closeOldConnections, requirePeerDomainRolledOut, requireUniformState, waitForReload } from './members.js';
@@ -88,8 +87,8 @@ interface Outset {
 async function takeStages(options: RotateOptions): Promise<boolean> {
   const { plan, dir, now, runtime, report, finish } = options;
   runtime.driver.requireOwnMembers('replace their CA');
-  await requireCa(plan, dir);
-  await requirePeerDomainKept(plan, dir);
+  await requireCa(options);
+  await requirePeerDomainKept(options);
   await finishCaSwap(dir);
   await resumeRestart(options);
   const outset = await readOutset(options);
@@ -254,7 +253,7 @@ async function validOf(options: Workspace, folders: readonly string[]): Promise<
  * no connection works anyway.
  */
 async function activateNext(options: RotateOptions): Promise<void> {
-  const { plan, dir, report } = options;
+  const { dir, report } = options;
   const why = await invalidity(options, pkiFolder);
   if (why === undefined) {
     await updateFiles(options);
@@ -265,7 +264,7 @@ async function activateNext(options: RotateOptions): Promise<void> {
   await options.syncPortal();
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
   // Do this before the CAs are swapped, so that a repeated command does not change passwords that users have received.
-  if (await rotationReplacesKeys(dir)) await replacePasswordFiles(plan, dir);
+  if (await rotationReplacesKeys(dir)) await replacePasswordFiles(options);
   await promoteNextCa(dir);
 }
 
@@ -274,7 +273,7 @@ async function activateNext(options: RotateOptions): Promise<void> {
  * @param reachable - False if the old CA is invalid, so that no request can reach the members.
  */
 async function replaceKits(options: RotateOptions, reachable: boolean): Promise<void> {
-  const { plan, dir, signal, report } = options;
+  const { plan, dir, report } = options;
   const newKeys = await rotationReplacesKeys(dir);
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, false);
   const steps = await updateFiles(options);
@@ -282,10 +281,10 @@ async function replaceKits(options: RotateOptions, reachable: boolean): Promise<
   const isRunning = reachable && !(await isStopped(plan, dir));
   if (isRunning) {
     await untilAllTrusted(options);
-    if (newKeys) for (const line of await setPasswords(plan, dir, signal)) report.say(line);
+    if (newKeys) for (const line of await setPasswords(options)) report.say(line);
   }
   await options.syncPortal();
-  if (isRunning) await republishEndDates(plan, dir);
+  if (isRunning) await republishEndDates(options);
   const whose =
     (await serverCaFolder(dir)) === pkiFolder ? 'all certificates of the plan' : 'the client certificates of the plan';
   report.say(`the new CA has signed ${whose}${replacedText(steps)}`);
@@ -323,7 +322,7 @@ async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<
 
 /** Makes members and kits stop trusting the CA in pki-dropped, and retires it. */
 export async function dropCa(options: Workspace): Promise<void> {
-  const { plan, dir, now, signal, report } = options;
+  const { plan, dir, now, report } = options;
   const interim = (await pathExists(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
   const revoked = await revokeReplacedCas(options);
   const isCancelled = await hasCaMarker(dir, droppedPkiFolder, 'cancelled');
@@ -338,7 +337,7 @@ export async function dropCa(options: Workspace): Promise<void> {
     );
     if (revoked.includes(droppedPkiFolder)) await closeOldConnections(options);
     // Set the passwords again, because until now the holder of the leaked keys could have changed them.
-    if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) report.say(line);
+    if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(options)) report.say(line);
   }
   for (const folder of interim) await retire(dir, folder);
   const which = isCancelled ? 'new' : 'old';

@@ -7,7 +7,6 @@ import { isPortalRunning } from '../../access/records/synchronize.js';
 import type { DeclaredAccess } from '../../access/users-and-roles.js';
 import type { Session } from '../../dir/session.js';
 import { readUpkeepResults } from '../../dir/upkeep-record.js';
-import { engineFor } from '../../engine/engines.js';
 import { type NextStep, renderHint } from '../../errors/hints.js';
 import { backupSettings, hasHostUpkeep, type Plan } from '../../plan/plan.js';
 import { formatEndDate, grantExpiry, parseExpiry } from '../../plan/until.js';
@@ -63,7 +62,7 @@ export interface Enforcers {
   readonly hasRun: boolean;
 }
 
-async function isUpkeepScheduled(plan: Plan, { dir, now }: Pick<Session, 'dir' | 'now'>): Promise<boolean> {
+async function isUpkeepScheduled({ plan, dir, now }: Workspace): Promise<boolean> {
   if (await hasTimer(plan, dir))
     return (await isTimerActive(plan)) && (await observeTimerRun(plan, dir)).kind !== 'not run';
   // A recent run without a terminal is the only evidence of cron, or of another administrator's timer.
@@ -78,7 +77,7 @@ export async function observeEnforcers(workspace: Workspace, hasRunningPortal: b
   return {
     portal: hasRunningPortal ? 'running' : idlePortal,
     hasHostUpkeep: hasHostUpkeep(plan),
-    upkeepHours: (await isUpkeepScheduled(plan, workspace)) ? backupSettings(plan).everyHours : undefined,
+    upkeepHours: (await isUpkeepScheduled(workspace)) ? backupSettings(plan).everyHours : undefined,
     hasRun: await hasRun(workspace),
   };
 }
@@ -137,11 +136,11 @@ export interface Enforcement {
 }
 
 export async function observeEnforcement(workspace: Workspace, dates: readonly EndDate[]): Promise<Enforcement> {
-  const { plan } = workspace;
+  const { plan, engine } = workspace;
   const enforcers = await observeEnforcers(workspace, await isPortalRunning(plan, workspace));
   const gap = findEnforcementGap(dates, enforcers);
   const notes = gap === undefined ? [describeEnforcer(enforcers, dates)] : [];
-  if (!engineFor(plan).closesRevokedConnections)
+  if (!engine.closesRevokedConnections)
     notes.push('watches that are open at the end date continue until their connection closes, or the members restart');
   return { gap, notes };
 }

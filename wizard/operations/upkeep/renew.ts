@@ -77,9 +77,9 @@ export async function planRenewal(
   listed: readonly CertificateRef[],
   request: RenewalRequest,
 ): Promise<PlannedRenewal> {
-  const { plan, dir, now } = workspace;
+  const { dir, now } = workspace;
   const { names, all, newKey } = request;
-  await requireCa(plan, dir);
+  await requireCa(workspace);
   const candidates = names.length === 0 ? listed : await selectNamed(workspace, listed, names);
   const held = await readCertificates(candidates, dir, now());
   const onlyDue = names.length === 0 && !all;

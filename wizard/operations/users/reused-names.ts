@@ -13,8 +13,7 @@ import { deliverRevocations } from '../deliver-certificates.js';
 
 /** Tests that the members reject the revoked certificates with these names. */
 async function requireUnusedNames(workspace: Workspace, names: readonly string[], now: Date): Promise<void> {
-  const { plan, dir } = workspace;
-  const revoked = names.length === 0 ? [] : await revokedCertificatesOf(plan, dir, names, now);
+  const revoked = names.length === 0 ? [] : await revokedCertificatesOf(workspace, names, now);
   if (revoked.length > 0) {
     await expectRejection(workspace, revoked);
     await deliverRevocations(workspace);
@@ -34,7 +33,7 @@ export async function revokeAccessOfReusedNames(
 ): Promise<void> {
   const { plan, dir } = workspace;
   const now = workspace.now();
-  await requireCa(plan, dir);
+  await requireCa(workspace);
   await requireRevocationRecords(dir);
   for (const revoked of await revokeFormerHolders(workspace, names, issuedBy, now))
     await printRevokedUsers(workspace, revoked, 'earlier users with the same name');

@@ -43,11 +43,8 @@ export interface AccessState {
  * Returns the plan's facts with no grant marked as redated. Until a command sets an end date, no grant lasts beyond its
  * end date in the history.
  */
-const planWithoutExtensions = async (
-  { access }: Plan,
-  dir: string,
-): Promise<Pick<AccessFacts, 'plan' | 'redated'>> => ({
-  plan: planFacts(access, await readDeclaredAccess(dir)),
+const planWithoutExtensions = async ({ plan, dir }: Workspace): Promise<Pick<AccessFacts, 'plan' | 'redated'>> => ({
+  plan: planFacts(plan.access, await readDeclaredAccess(dir)),
   redated: new Map(),
 });
 
@@ -55,21 +52,21 @@ const planWithoutExtensions = async (
  * Reads the roles from the history and from the members' initial access files. Those files take precedence, because
  * they also have the changes that were saved while the cluster was stopped.
  */
-async function readRecordedRoles(plan: Plan, dir: string, history: AccessHistory): Promise<UsersAndRoles['roles']> {
+async function readRecordedRoles(workspace: Workspace, history: AccessHistory): Promise<UsersAndRoles['roles']> {
   const { removedRoles } = accessLog(history);
   const logged = history.flatMap(({ kind, role = '', ranges = [] }) =>
     kind === 'role-changed' && !removedRoles.has(role) ? [[role, ranges] as const] : [],
   );
-  return new Map([...logged, ...(await readWrittenRoles(plan, dir))]);
+  return new Map([...logged, ...(await readWrittenRoles(workspace))]);
 }
 
 /** Builds the access state from DIR alone, for when the store can't be read. */
 export async function readOfflineState(workspace: Workspace, cause: Error): Promise<AccessState> {
   const { plan, dir, now } = workspace;
   const history = await openHistoryFile(dir).read();
-  const known = { ...(await readAuthorities(workspace, history, now())), ...(await planWithoutExtensions(plan, dir)) };
+  const known = { ...(await readAuthorities(workspace, history, now())), ...(await planWithoutExtensions(workspace)) };
   const facts = { ...known, store: { roles: new Map(), users: new Map() }, records: undefined, now: now() };
-  const recordedRoles = await readRecordedRoles(plan, dir, history);
+  const recordedRoles = await readRecordedRoles(workspace, history);
   return {
     plan,
     facts,
@@ -97,7 +94,7 @@ export async function readAccessState(workspace: Workspace, scope?: readonly str
   try {
     return await withRootClient(plan, dir, async (client) => {
       const { enabled } = await client.auth.status({ signal, timeoutMs: connectTimeoutMs });
-      const override = await planWithoutExtensions(plan, dir);
+      const override = await planWithoutExtensions(workspace);
       const site = await openDirSite(client, workspace, { copies: 'all', override });
       const facts = await readAccessFacts(site, { users: scope });
       return {

@@ -63,8 +63,9 @@ async function withNamesOf(
 }
 
 async function checkAgainstCluster(context: Context, plan: Plan, { commonName }: AdHocIssueRequest): Promise<void> {
-  await requireCa(plan, context.dir);
-  if (commonName === '') await checkNamelessCertificate(openWorkspace(context, plan));
+  const workspace = openWorkspace(context, plan);
+  await requireCa(workspace);
+  if (commonName === '') await checkNamelessCertificate(workspace);
 }
 
 export async function certIssueCommand(

@@ -14,11 +14,10 @@ import { recordSighting } from '../../../dir/has-run.js';
 import type { Session } from '../../../dir/session.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
-import { clientUrl, isFilesOnly, type Plan } from '../../../plan/plan.js';
+import { clientUrl, isFilesOnly } from '../../../plan/plan.js';
 import { isStopped } from '../../../runtime/runtimes.js';
 import { formatNames, quoteIfNeeded } from '../../../util/format.js';
-import type { Workspace } from '../../../workspace.js';
-import { openWorkspace, reopenWorkspace } from '../../../workspace.js';
+import { openWorkspace, reopenWorkspace, type Workspace } from '../../../workspace.js';
 import { watchAccess } from '../../credentials/observe.js';
 import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
 import { isAutomatic } from '../../edits/change.js';
@@ -44,9 +43,8 @@ export interface WholePlanOptions extends Pick<FileOptions, 'passwords' | 'delet
  * @throws {@link WizardError} `plan-refused` for an edit that can't be applied.
  */
 export async function checkWholePlan(workspace: Workspace): Promise<readonly string[]> {
-  const { plan, dir, now } = workspace;
   await reviewEdits(workspace);
-  const revoke = await usersMissingFromPlan(plan, dir, now());
+  const revoke = await usersMissingFromPlan(workspace);
   if (revoke.length > 0) await refuseOldPlan(workspace);
   return revoke;
 }
@@ -83,7 +81,7 @@ export async function applyFilesOnly(
   options: WholePlanOptions,
   recordsEndDates: boolean,
 ): Promise<ApplyProgress> {
-  await requireCa(workspace.plan, workspace.dir);
+  await requireCa(workspace);
   const keepsAddresses = (await workspace.runtime.driver.manager(workspace.dir)) !== 'user';
   return runPhases(workspace, {
     ...wholePlanPhases({ ...options, beforeMoves: keepsAddresses ? withMovesPending : undefined }),
@@ -109,7 +107,7 @@ async function applyAccessOfFiles(
   { steps }: ApplyProgress,
   recordsEndDates: boolean,
 ): Promise<Partial<ApplyProgress>> {
-  const { plan, dir, signal, runtime, report } = workspace;
+  const { plan, dir, runtime, report } = workspace;
   // With `filesOnly`, the result lists the members that need their new files.
   const install = isFilesOnly(plan) ? undefined : runtime.texts.deliver(dir);
   if (steps.length > 0 && install !== undefined && (await runtime.driver.manager(dir)) === 'user')
@@ -124,7 +122,7 @@ async function applyAccessOfFiles(
     );
   const live = await readLiveAccess(workspace, plan.access.users);
   if ('facts' in live && live.authIsOn) await recordSighting(plan, dir);
-  for (const line of await setPasswords(plan, dir, live, signal)) report.say(line);
+  for (const line of await setPasswords(workspace, live)) report.say(line);
   return { isPortalOutdated: users.upload === 'failed' && (users.signInOutdated || users.groupRoles.length > 0) };
 }
 
@@ -184,12 +182,7 @@ export async function reportChangesNotInEffect(
  * Sets the passwords that differ from the client kits, if the cluster is running.
  * @returns An output line for each change.
  */
-async function setPasswords(
-  plan: Plan,
-  dir: string,
-  live: LiveAccess,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
+async function setPasswords({ plan, dir, signal }: Workspace, live: LiveAccess): Promise<readonly string[]> {
   if ('unknown' in live || live.passwords.length === 0) return [];
   return withRootClient(plan, dir, ({ auth }) => updatePasswords(auth, live.passwords, dir, signal));
 }
