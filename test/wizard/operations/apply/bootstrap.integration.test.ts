@@ -2,11 +2,13 @@ import { readFileSync } from 'node:fs';
 import test from 'ava';
 import type { EtcdClient } from '#cluster';
 import { bootstrapUsersAndRoles } from '../../../../wizard/access/bootstrap.js';
+import { isEnablingAuth } from '../../../../wizard/access/enable-auth.js';
 import { verifyAccess } from '../../../../wizard/access/verify.js';
 import { connectAsRoot } from '../../../../wizard/client/client.js';
+import { fallbackLogin } from '../../../../wizard/dir/admin-login.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
+import { appliedCluster, plannedCluster, rootClient } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { testWorkspace } from '../../../support/workspace.js';
 
@@ -155,4 +157,13 @@ test('verification fails if a user lacks planned permissions or auth is disabled
   await client.auth.userGrantRole('app', 'writer');
   await client.auth.disable();
   await t.throwsAsync(seen(), { code: 'unverified', message: /auth is disabled again/ });
+});
+
+test('up with a member name finishes an interrupted enabling of auth', async (t) => {
+  const cluster = await appliedCluster(t);
+  await fallbackLogin.write(cluster.dir, { user: 'quorate-enabling-auth', password: 'saved-before' });
+  const { code, stderr } = await cluster.run(['up', 'm1', '-d']);
+  t.is(code, 0, stderr);
+  t.false(await isEnablingAuth(cluster.dir));
+  t.true((await rootClient(t, cluster).auth.status()).enabled);
 });
