@@ -38,7 +38,7 @@ const retryMs = 50;
 const holdMs = 100;
 
 /** Transient errors: a retry may succeed with another leader, or with the same one a little later. */
-const passing: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
+const transientErrors: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
   'no-leader',
   'not-leader',
   'leader-changed',
@@ -182,7 +182,7 @@ export class LeaseKeeper {
       }
       if (ending.length > 0) this.#again(ending, new ClusterError('timeout', 'an expired lease is not revoked yet'));
     } catch (error) {
-      if (error instanceof ClusterError && passing.has(error.code)) this.#again(batch, error);
+      if (error instanceof ClusterError && transientErrors.has(error.code)) this.#again(batch, error);
       else for (const waiter of batch) waiter.reject(error);
     }
   }

@@ -11,7 +11,7 @@ interface OwnProposalParts {
 }
 
 /** Errors after which a retry may succeed. */
-const passing: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
+const transientErrors: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
   'no-leader',
   'leader-changed',
   'timeout',
@@ -30,7 +30,7 @@ export async function proposeUntilApplied(
       await consensus.propose(action, undefined);
       return;
     } catch (error) {
-      if (!(error instanceof ClusterError) || !passing.has(error.code)) {
+      if (!(error instanceof ClusterError) || !transientErrors.has(error.code)) {
         logger.error('a proposal of this member was refused', { kind: action.kind, error });
         return;
       }

@@ -16,7 +16,7 @@ const retryGrowth = 1.6;
 const quietMs = 2000;
 
 /** Errors that may disappear without an operator's action. All others are logged as refusals and retried slowly. */
-const passing: ReadonlySet<ClusterErrorCode> = new Set(['connection-failed', 'stopped']);
+const transientErrors: ReadonlySet<ClusterErrorCode> = new Set(['connection-failed', 'stopped']);
 
 const isRefusedByHost = (error: unknown): boolean =>
   error instanceof ClusterError && (error.cause as NodeJS.ErrnoException | undefined)?.code === 'ECONNREFUSED';
@@ -193,7 +193,7 @@ export class PeerLink {
       this.#events.stopped();
     }
     const { limits } = this.#dialing;
-    const refused = error instanceof ClusterError && !passing.has(error.code);
+    const refused = error instanceof ClusterError && !transientErrors.has(error.code);
     if (refused) this.#retryMs = limits.retryMaxMs;
     if (!refused && performance.now() - this.#disconnectedSince < quietMs) return;
     const fields = { 'remote-peer-id': formatHexId(this.peer.id), name: this.peer.name, error };

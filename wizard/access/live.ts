@@ -5,7 +5,7 @@ import { listPortalUserNames } from './records/people.js';
 import type { UsersAndRoles } from './users-and-roles.js';
 
 /** Limits which users and roles are read, because each takes one request. By default, all are read. */
-export interface AccessScope {
+export interface AccessQuery {
   readonly users?: readonly string[] | undefined;
   /** The roles whose permissions are read. All other roles are listed without permissions. */
   readonly roles?: readonly string[] | undefined;
@@ -31,7 +31,7 @@ function unlessMissing(error: unknown): undefined {
 export async function readAccess(
   client: EtcdClient,
   signal: AbortSignal,
-  scope: AccessScope = {},
+  scope: AccessQuery = {},
   earlier?: UsersAtRevision,
 ): Promise<UsersAndRoles> {
   const { auth } = client;

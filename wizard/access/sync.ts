@@ -6,14 +6,14 @@ import type { Permission } from '../client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { type DesiredAccess, desiredAccess, usersWithPendingDecisions } from './desired/desired.js';
-import type { AccessFacts, Authorities } from './desired/facts.js';
+import type { AccessFacts, SiteFacts } from './desired/facts.js';
 import type { AccessFilter } from './desired/filter.js';
 import { observedEvents } from './desired/observed.js';
 import { rolesOfNamedUsers } from './desired/roles.js';
 import { isOfPortal, type ResolvedUser } from './desired/user.js';
 import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './history/events.js';
 import { type AccessLog, accessLog } from './history/log.js';
-import { type AccessScope, readAccess, type UsersAtRevision } from './live.js';
+import { type AccessQuery, readAccess, type UsersAtRevision } from './live.js';
 import { ownLockoutError } from './operator.js';
 import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
 import { takeSteps } from './reconcile.js';
@@ -34,7 +34,7 @@ export interface AccessSite {
   readonly earlierUsers?: UsersAtRevision | undefined;
   /** The user whom `client` signs in as, if that may be another one than root. No update takes their role root. */
   readonly operator?: string | undefined;
-  read(): Promise<Authorities>;
+  read(): Promise<SiteFacts>;
   /** Throws if a step would also give access to the holder of another certificate with the same user name. */
   checkSteps?(steps: readonly AccessStep[]): Promise<void>;
   /** Adds events to the access history, and returns the whole history. */
@@ -47,7 +47,7 @@ export interface AccessSite {
   /** Returns the passwords of the users whom an update adds. It is called before the first step. */
   passwordsOf?(update: AccessUpdate): Promise<ReadonlyMap<string, string | undefined>>;
   /** Updates what else follows from the history, once an update is recorded. */
-  afterUpdate?(outcome: AccessOutcome): Promise<void>;
+  afterUpdate?(outcome: AppliedUpdate): Promise<void>;
 }
 
 /** A planned write to the store. */
@@ -68,8 +68,8 @@ export interface AccessUpdate extends DesiredAccess {
  */
 async function read(
   site: AccessSite,
-  users: AccessScope['users'],
-  rolesOf: (known: Authorities) => AccessScope['roles'],
+  users: AccessQuery['users'],
+  rolesOf: (known: SiteFacts) => AccessQuery['roles'],
 ) {
   const { client, store, now, signal } = site;
   const stored = store && (await readPortalRecords(store, users));
@@ -84,7 +84,7 @@ async function read(
  * @throws {@link ClusterError} if a request to the store fails.
  * @throws {@link WizardError} `files-refused` if a local file is damaged.
  */
-export const readAccessFacts = async (site: AccessSite, { users, roles }: AccessScope = {}): Promise<AccessFacts> =>
+export const readAccessFacts = async (site: AccessSite, { users, roles }: AccessQuery = {}): Promise<AccessFacts> =>
   (await read(site, users, () => roles)).facts;
 
 /**
@@ -169,7 +169,8 @@ export const logEvents = async (
   events: readonly NewAccessEvent[],
 ): Promise<AccessLog> => (events.length === 0 ? log : accessLog(await site.record(events)));
 
-export interface AccessOutcome {
+/** An update that has been written to the store and recorded. */
+export interface AppliedUpdate {
   readonly update: AccessUpdate;
   /** The facts after the update. */
   readonly facts: AccessFacts;
@@ -217,7 +218,7 @@ async function writeToStore(
 }
 
 /** Adds to the history what an update has changed: permissions, roles and end dates. */
-async function recordUpdate(site: AccessSite, update: AccessUpdate, written: AccessFacts): Promise<AccessOutcome> {
+async function recordUpdate(site: AccessSite, update: AccessUpdate, written: AccessFacts): Promise<AppliedUpdate> {
   const observed = observedEvents(written, update.recorded, (user) => site.authorOf?.(user, update) ?? unknownAuthor);
   const expired = observed.filter(({ kind }) => kind === 'expired');
   const log = await logEvents(site, written.log, [
@@ -239,7 +240,7 @@ export async function applyAccessUpdate(
   site: AccessSite,
   update: AccessUpdate,
   { onStart, progress }: UpdateOptions = {},
-): Promise<AccessOutcome> {
+): Promise<AppliedUpdate> {
   const { facts, phases, decisions } = update;
   await site.checkSteps?.(flattenPhases(phases));
   const passwords = await site.passwordsOf?.(update);
@@ -250,5 +251,5 @@ export async function applyAccessUpdate(
 }
 
 /** Plans and applies the update that a filter selects. */
-export const syncAccess = async (site: AccessSite, filter: AccessFilter): Promise<AccessOutcome> =>
+export const syncAccess = async (site: AccessSite, filter: AccessFilter): Promise<AppliedUpdate> =>
   applyAccessUpdate(site, await planAccessUpdate(site, filter));

@@ -104,7 +104,7 @@ export function stateOf(given: Given): AccessState {
     now,
   };
   const plan = { access, ...(given.portal && { portal: toPortal(given.portal) }) } as Plan;
-  return { plan, facts, history, scope: undefined, authIsOn: true, unreachable: given.unreachable };
+  return { plan, facts, history, usersRead: undefined, authIsOn: true, unreachable: given.unreachable };
 }
 
 const formatList = (items: readonly string[]): string => items.join(', ') || 'none';

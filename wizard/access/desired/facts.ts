@@ -27,10 +27,8 @@ export interface PlanFacts {
   readonly everDeclared: UsersAndRoles | undefined;
 }
 
-/**
- * The sources that decide who has access, as far as the caller can read them. The caller is DIR, the portal or a host.
- */
-export interface Authorities {
+/** The sources that decide who has access, as far as a site can read them. A site is DIR, the portal or a host. */
+export interface SiteFacts {
   /** Undefined on the portal and on the hosts, which do not have the plan. */
   readonly plan: PlanFacts | undefined;
   readonly log: AccessLog;
@@ -52,7 +50,8 @@ export interface Authorities {
   readonly groupRolesAuthor?: string | undefined;
 }
 
-export interface AccessFacts extends Authorities {
+/** A site's facts, together with what the store has. */
+export interface AccessFacts extends SiteFacts {
   /** The users and roles in the store. */
   readonly store: UsersAndRoles;
   /**
@@ -77,7 +76,7 @@ export const byName = <Item extends { readonly name: string }>(items: readonly I
   new Map(items.map((item) => [item.name, item]));
 
 /** Returns facts that consist of a declaration alone, without history or removals, for a cluster unknown to DIR. */
-export const declarationOnly = (declared: DeclaredAccess): Authorities => ({
+export const declarationOnly = (declared: DeclaredAccess): SiteFacts => ({
   plan: planFacts(declared),
   log: accessLog([]),
   isLogCurrent: false,

@@ -9,7 +9,7 @@ import type { Plan } from '../../plan/plan.js';
 import { planInEffect } from '../../runtime/in-effect.js';
 import { stampEvents } from '../history/events.js';
 import { openHistoryFile } from '../history/file.js';
-import { type DecisionContext, isPending } from './decisions.js';
+import { type ApprovalContext, isPending } from './decisions.js';
 import { storeEvents } from './history.js';
 import type { InvitationWithId } from './invitations.js';
 import { type PortalView, synchronizeHistory, synchronizePortal, withPortalRecords } from './synchronize.js';
@@ -45,14 +45,14 @@ export async function syncPortalRecordsInDir(dir: string, now: Date): Promise<vo
  * the portal.
  * @throws {@link ClusterError} if a request to the store fails.
  */
-export async function withDecisionContext<Result>(
+export async function withApprovalContext<Result>(
   plan: Plan,
   dir: string,
-  { revocations, now }: Pick<DecisionContext, 'revocations' | 'now'>,
-  work: (desk: DecisionContext) => Promise<Result>,
+  { revocations, now }: Pick<ApprovalContext, 'revocations' | 'now'>,
+  work: (desk: ApprovalContext) => Promise<Result>,
 ): Promise<Result> {
   const result = await withPortalRecords(plan, dir, (_records, store) => {
-    const record: DecisionContext['record'] = async (events, at) => {
+    const record: ApprovalContext['record'] = async (events, at) => {
       beginWork();
       const file = openHistoryFile(dir);
       const stamped = stampEvents(await file.read(), events, at);

@@ -7,7 +7,7 @@ import type { Revocations } from './revocations.js';
 import type { EncryptedStore } from './sealed.js';
 
 /** What is needed to record a decision about an invitation or an access request. */
-export interface DecisionContext {
+export interface ApprovalContext {
   readonly store: EncryptedStore;
   readonly revocations: Revocations;
   readonly now: Date;

@@ -5,7 +5,7 @@ import type { AccessDifference } from '../../access/access-difference.js';
 import { describeRole, type HeldRole, missingEndDateWarning, type UserAccess } from '../../access/resulting.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import type { AccessResult } from '../../operations/users/commit.js';
+import type { WrittenDecision } from '../../operations/users/commit.js';
 import type { GrantResult } from '../../operations/users/grant.js';
 import { formatEndDate } from '../../plan/until.js';
 import { quoteIfNeeded } from '../../util/format.js';
@@ -45,7 +45,7 @@ export async function chooseEndDate(
   return undefined;
 }
 
-export const hasChanged = ({ steps, difference }: AccessResult): boolean => steps.length + difference.length > 0;
+export const hasChanged = ({ steps, difference }: WrittenDecision): boolean => steps.length + difference.length > 0;
 
 /** The result of a command that has changed no user and no role in the store. */
 export function summaryWithoutChange({ before, workspace, verifications }: GrantResult): Summary {
@@ -81,5 +81,5 @@ export function warnOfKeptRoles({ terminal }: Context, access: UserAccess | unde
 }
 
 /** Returns the access changes of users who existed before. A new user's access is already shown with their roles. */
-export const changesOfExistingUsers = ({ before, difference }: AccessResult): readonly AccessDifference[] =>
+export const changesOfExistingUsers = ({ before, difference }: WrittenDecision): readonly AccessDifference[] =>
   difference.filter(({ user }) => before.facts.store.users.has(user));

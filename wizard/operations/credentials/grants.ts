@@ -6,16 +6,16 @@ import { openWritingSite, type WritingSiteOptions } from '../../access/dir-write
 import { openHistoryFile } from '../../access/history/file.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
 import type { RemovedUser } from '../../access/records/roster.js';
-import { type AccessOutcome, type AccessUpdate, syncAccess } from '../../access/sync.js';
+import { type AccessUpdate, type AppliedUpdate, syncAccess } from '../../access/sync.js';
 import type { Workspace } from '../../workspace.js';
 
 /** Updates the store's users and roles that `filter` selects, and records the result in the access history. */
-export const updateGrants = async (
+export const syncAccessFromDir = async (
   client: EtcdClient,
   workspace: Workspace,
   filter: AccessFilter,
   options?: WritingSiteOptions,
-): Promise<AccessOutcome> => syncAccess(await openWritingSite(client, workspace, options), filter);
+): Promise<AppliedUpdate> => syncAccess(await openWritingSite(client, workspace, options), filter);
 
 /** Records the current users and roles if the history is empty, so that they are not attributed to the next change. */
 export async function beginHistory(
@@ -24,7 +24,7 @@ export async function beginHistory(
   options?: WritingSiteOptions,
 ): Promise<void> {
   if ((await openHistoryFile(workspace.dir).read()).length === 0)
-    await updateGrants(client, workspace, { level: 'decisions' }, options);
+    await syncAccessFromDir(client, workspace, { level: 'decisions' }, options);
 }
 
 /**

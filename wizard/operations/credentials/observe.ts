@@ -3,9 +3,9 @@ import type { AccessDifference } from '../../access/access-difference.js';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { reportAccess, type UserReport } from '../../access/desired/report.js';
 import { compareUserAccess } from '../../access/difference.js';
-import { openDirSite, readAuthorities } from '../../access/dir-site.js';
+import { openDirSite, readDirFacts } from '../../access/dir-site.js';
 import type { AccessHistory } from '../../access/history/events.js';
-import { type AccessScope, readAccess } from '../../access/live.js';
+import { type AccessQuery, readAccess } from '../../access/live.js';
 import { readPortalRecords } from '../../access/records/people.js';
 import { openPortalStore } from '../../access/records/synchronize.js';
 import { type AccessOfUsers, readResultingAccess } from '../../access/resulting.js';
@@ -15,7 +15,7 @@ import { withRootClient } from '../../client/client.js';
 import { acceptsConnections } from '../../client/health.js';
 import { hasAdminFiles } from '../../dir/admin-files.js';
 import { planInEffect } from '../../runtime/in-effect.js';
-import { type Workspace, openWorkspace, reopenWorkspace } from '../../workspace.js';
+import { openWorkspace, reopenWorkspace, type Workspace } from '../../workspace.js';
 
 const connectTimeoutMs = 1_000;
 const timeoutMs = 60_000;
@@ -51,7 +51,7 @@ export async function tryAsRoot<Result>(
   }
 }
 
-export const observeStore = (workspace: Workspace, scope: AccessScope): Promise<ObservedStore> =>
+export const observeStore = (workspace: Workspace, scope: AccessQuery): Promise<ObservedStore> =>
   tryAsRoot(workspace, async (client, late) => {
     const portal = await openPortalStore(client, workspace.plan, workspace.dir);
     const [store, stored] = await Promise.all([
@@ -81,7 +81,7 @@ export async function reportUsers(
   names?: readonly string[],
 ): Promise<UsersReport> {
   const now = workspace.now();
-  const known = await readAuthorities(workspace, history, now);
+  const known = await readDirFacts(workspace, history, now);
   const intended = { store: { roles: known.plan?.roles ?? new Map(), users: new Map() }, records: undefined };
   // An end date that was only postponed in the plan is not in effect.
   const facts = { ...known, ...('unknown' in observed ? intended : observed), now, redated: new Map() };
@@ -90,7 +90,7 @@ export async function reportUsers(
 }
 
 /**
- * Reads the users' current access, so that a command that does not use `commitAccess` can report what it changed.
+ * Reads the users' current access, so that a command that does not use `commitDecision` can report what it changed.
  * @returns A function that lists the differences since this call. The list is empty if the store could not be read.
  */
 export async function watchAccess(

@@ -10,7 +10,7 @@ import { approvedUsers } from '../../access/history/log.js';
 import { type RemovedUser, readRoster } from '../../access/records/roster.js';
 import { hasPortal, type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
 import { flattenPhases } from '../../access/steps.js';
-import type { AccessOutcome } from '../../access/sync.js';
+import type { AppliedUpdate } from '../../access/sync.js';
 import { readPortalFile } from '../../artifacts/portal.js';
 import type { RevocationResult } from '../../certificates/revoking.js';
 import { withRootClient } from '../../client/client.js';
@@ -21,7 +21,7 @@ import type { Plan, PortalSettings } from '../../plan/plan.js';
 import { invitedUsersOf, usersOf } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { validUserCertificates } from './certificates.js';
-import { resetInheritedPasswords, updateGrants } from './grants.js';
+import { resetInheritedPasswords, syncAccessFromDir } from './grants.js';
 import { revokeCertificatesOfRemovedUsers } from './revoke.js';
 
 // A restore rolls users and the portal's records back to the snapshot. This module removes any access that a restore
@@ -138,17 +138,17 @@ async function reconcileStore(
   { view, removed, applied }: KnownToDir,
   now: Date,
   options: ReconcileOptions,
-): Promise<AccessOutcome | undefined> {
+): Promise<AppliedUpdate | undefined> {
   const { plan, dir, signal } = workspace;
   const override = {
     removals: byName(await withoutReadmitted(workspace, removed, view, now)),
     groupRoles: applied && (applied.signIn ?? { roles: {} }),
     groupRolesAuthor: currentUsername(),
   };
-  const reconcile = async (client: EtcdClient, late: AbortSignal): Promise<AccessOutcome> => {
+  const reconcile = async (client: EtcdClient, late: AbortSignal): Promise<AppliedUpdate> => {
     const limited = { ...workspace, signal: late };
     const filter = { level: 'decisions', removals: true } as const;
-    const outcome = await updateGrants(client, limited, filter, { ...options, now, override });
+    const outcome = await syncAccessFromDir(client, limited, filter, { ...options, now, override });
     await resetInheritedPasswords(client, limited, outcome.update, removed);
     return outcome;
   };
@@ -164,7 +164,7 @@ async function reconcileStore(
 
 const namesOf = (named: readonly { readonly name: string }[]): string[] => [...new Set(named.map(({ name }) => name))];
 
-function findMissingUsers(plan: Plan, { facts: { store } }: AccessOutcome): readonly string[] {
+function findMissingUsers(plan: Plan, { facts: { store } }: AppliedUpdate): readonly string[] {
   // A store without users is waiting for `quorate bootstrap`.
   if (store.users.size === 0) return [];
   return namesOf(usersOf(plan)).filter((name) => !store.users.has(name));
@@ -172,7 +172,7 @@ function findMissingUsers(plan: Plan, { facts: { store } }: AccessOutcome): read
 
 const signInRules = (portal: PortalSettings | undefined) => [portal?.signIn?.roles, portal?.signIn?.blocked];
 
-function summarizeSignIns(plan: Plan, { view, removed, applied }: KnownToDir, { update, facts }: AccessOutcome) {
+function summarizeSignIns(plan: Plan, { view, removed, applied }: KnownToDir, { update, facts }: AppliedUpdate) {
   const planned = new Set(namesOf(usersOf(plan)));
   const signedIn = update.users.filter(({ claim, record }) => claim?.owner === 'sign-in' && record !== undefined);
   const signedOut = view.renewable.filter(
@@ -187,7 +187,7 @@ function summarizeSignIns(plan: Plan, { view, removed, applied }: KnownToDir, { 
   };
 }
 
-function summarizeChanges({ update, facts, expired }: AccessOutcome) {
+function summarizeChanges({ update, facts, expired }: AppliedUpdate) {
   const steps = flattenPhases(update.phases);
   const changed = new Set(steps.flatMap((step) => ('user' in step ? step.user : [])));
   const regrouped = new Set(update.decisions.map(({ user }) => user));

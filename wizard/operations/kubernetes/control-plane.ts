@@ -19,11 +19,11 @@ import { openRootShell, readHostFiles, writeHostFiles } from '../../runtime/ssh/
 import type { Workspace } from '../../workspace.js';
 import { reopenWorkspace } from '../../workspace.js';
 import { addUsers } from '../users/add.js';
-import type { AccessResult } from '../users/commit.js';
+import type { WrittenDecision } from '../users/commit.js';
 
 interface ControlPlane {
   readonly plan: Plan;
-  readonly access: AccessResult;
+  readonly access: WrittenDecision;
   /** The absolute path of the folder with the certificates. */
   readonly folder: string;
   readonly files: readonly string[];

@@ -3,7 +3,7 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants, isOverdue } from '../../access/history/grants.js';
 import { isUnavailable, withRootClient } from '../../client/client.js';
 import { observeOpenConnections, openConnectionWarnings } from '../credentials/connections.js';
-import { updateGrants } from '../credentials/grants.js';
+import { syncAccessFromDir } from '../credentials/grants.js';
 import type { UpkeepTask } from './task.js';
 
 const timeoutMs = 120_000;
@@ -15,7 +15,7 @@ export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) 
   try {
     const { expired } = await withRootClient(plan, dir, (client) =>
       withTimeout(timeoutMs, signal, (late) =>
-        updateGrants(client, { ...workspace, signal: late }, { level: 'decisions' }, options),
+        syncAccessFromDir(client, { ...workspace, signal: late }, { level: 'decisions' }, options),
       ),
     );
     for (const { user, role } of expired) did(`revoked role ${role} from user ${user}: its end date has passed`);

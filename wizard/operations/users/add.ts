@@ -13,7 +13,7 @@ import type { Workspace } from '../../workspace.js';
 import { certificatesOutsideKit, hasRevokedKit } from '../credentials/certificates.js';
 import { decidePrefixes } from './application-choice.js';
 import { applicationProbe } from './application-probe.js';
-import { type AccessResult, commitAccess } from './commit.js';
+import { commitDecision, type WrittenDecision } from './commit.js';
 import { warnOfIneffectiveEndDate } from './grant.js';
 import { decideNewUsers, type UserRequest } from './new-user.js';
 import { chooseLogin } from './password-login.js';
@@ -29,7 +29,7 @@ export interface AddedUser {
   readonly others: readonly LedgerEntry[];
 }
 
-export interface AddedUsers extends AccessResult {
+export interface AddedUsers extends WrittenDecision {
   readonly added: readonly AddedUser[];
 }
 
@@ -56,7 +56,7 @@ export async function addUsers(
   const login = await chooseLogin(workspace, state, request, names);
   const decision = decideNewUsers(state, request, names, { ...(placeCsr && { key: 'elsewhere' }), ...login });
   await decidePrefixes(workspace, decision, request.roles.length + request.permissions.length > 0);
-  const result = await commitAccess(workspace, decision, {
+  const result = await commitDecision(workspace, decision, {
     admits: true,
     newCsr: placeCsr && kitFiles(request.name).csr,
     passwords: new Map(typeof password === 'string' ? [[request.name, password]] : []),

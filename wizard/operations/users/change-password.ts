@@ -21,7 +21,7 @@ import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { checkPlanChange, writePlanChange } from '../change-plan.js';
 import { ensureHistory } from '../credentials/end.js';
-import { updateGrants } from '../credentials/grants.js';
+import { syncAccessFromDir } from '../credentials/grants.js';
 import { observeStore, tryAsRoot } from '../credentials/observe.js';
 import { signsInByPasswordOnly, writePasswordFile } from '../credentials/password.js';
 import { newPasswordProbe, oldPasswordProbe } from '../credentials/password-probes.js';
@@ -120,7 +120,9 @@ async function requirePasswordUser(workspace: Workspace, name: string): Promise<
 async function restoreRoles(workspace: Workspace, name: string): Promise<void> {
   const { plan, dir, now } = workspace;
   const roles = (await readRoster(plan, dir, now())).users.find((user) => user.name === name)?.roles ?? [];
-  await withRootClient(plan, dir, (client) => updateGrants(client, workspace, { level: 'add', users: [name], roles }));
+  await withRootClient(plan, dir, (client) =>
+    syncAccessFromDir(client, workspace, { level: 'add', users: [name], roles }),
+  );
 }
 
 async function change(workspace: Workspace, name: string, password: string): Promise<PasswordChange> {

@@ -1,4 +1,4 @@
-// Describes one command's change to users and roles as data. This module is pure; `commitAccess` applies the change.
+// Describes one command's change to users and roles as data. This module is pure; `commitDecision` applies the change.
 
 import { isDeepStrictEqual } from 'node:util';
 import { currentUsername } from '#pki';
@@ -43,7 +43,7 @@ export class AccessDecision {
   readonly granted = new Map<string, readonly string[]>();
   readonly revoked = new Map<string, readonly string[]>();
   /**
-   * The access that the command's arguments ask for. `commitAccess` adds no other access, and none at all by default.
+   * The access that the command's arguments ask for. `commitDecision` adds no other access, and none at all by default.
    */
   readonly allowed = { roles: new Set<string>(), permissions: [] as PlanPermission[] };
   /** The roles whose end date the command's arguments set, by user. No other grant is extended. */

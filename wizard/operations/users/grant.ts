@@ -22,12 +22,12 @@ import { readRolesAt, userRolesProbe } from '../../probes/users.js';
 import { refuted, type Verification } from '../../probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
-import { type AccessResult, commitAccess, requireInStore } from './commit.js';
+import { commitDecision, requireInStore, type WrittenDecision } from './commit.js';
 import { decideGrant, decideRevocation, type GrantRequest } from './grant-decisions.js';
 import { overlap, rightsIn, withoutStoredPermissions } from './prefixes.js';
 import { type AccessState, readStateOfUsers, requireStore, requireStoreOnceStarted } from './state.js';
 
-export interface GrantResult extends AccessResult {
+export interface GrantResult extends WrittenDecision {
   readonly verifications: readonly Verification[];
 }
 
@@ -99,7 +99,7 @@ export async function grantAccess(
   const { user, roles, permissions, until } = request;
   const decision = decideGrant(await readState(workspace, request), request);
   await requireStoreOnceStarted(workspace, decision.state);
-  const result = requireInStore(await commitAccess(workspace, decision));
+  const result = requireInStore(await commitDecision(workspace, decision));
   const present = resultingAccess(result.before.facts, user);
   const proposedUntil = present.proposedUntil ?? firstEndDate(result.after.facts, user);
   const missingDate = missingEndDateWarning({ ...present, proposedUntil });
@@ -113,7 +113,7 @@ export async function grantAccess(
 
 function warnOfMissedAccess(
   report: Reporter,
-  { before, after, difference }: AccessResult,
+  { before, after, difference }: WrittenDecision,
   request: GrantRequest,
 ): void {
   const { user, roles, permissions } = request;
@@ -147,7 +147,7 @@ export async function revokeAccess(workspace: Workspace, request: GrantRequest):
     rightsIn(permissions),
     toEffectivePermissions(withoutStoredPermissions(held, permissions)),
   );
-  const result = requireInStore(await commitAccess(workspace, decision, { endsAccess: true }));
+  const result = requireInStore(await commitDecision(workspace, decision, { endsAccess: true }));
   warnOfMissedAccess(workspace.report, result, request);
   const probe =
     roles.length > 0

@@ -2,7 +2,7 @@
 
 import { isFilesOnly, type Role } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
-import { type AccessResult, commitAccess, requireInStore } from './commit.js';
+import { commitDecision, requireInStore, type WrittenDecision } from './commit.js';
 import { decideRoleAddition, decideRoleNarrowing, decideRoleRemoval, decideRoleWidening } from './role-decisions.js';
 import { readAccessState, requireStoreOnceStarted } from './state.js';
 
@@ -11,10 +11,10 @@ import { readAccessState, requireStoreOnceStarted } from './state.js';
  * @throws {@link WizardError} `answer-refused` if the role exists with other permissions, or `not-running` if a cluster
  * that has been started does not respond.
  */
-export async function addRole(workspace: Workspace, role: Role): Promise<AccessResult> {
+export async function addRole(workspace: Workspace, role: Role): Promise<WrittenDecision> {
   const decision = decideRoleAddition(await readAccessState(workspace), role);
   if (!isFilesOnly(workspace.plan)) await requireStoreOnceStarted(workspace, decision.state);
-  return commitAccess(workspace, decision);
+  return commitDecision(workspace, decision);
 }
 
 /**
@@ -22,10 +22,10 @@ export async function addRole(workspace: Workspace, role: Role): Promise<AccessR
  * @throws {@link WizardError} `answer-refused` if the plan lacks the role, or `not-running` if the store does not
  * respond.
  */
-export async function grantPermissions(workspace: Workspace, role: Role): Promise<AccessResult> {
+export async function grantPermissions(workspace: Workspace, role: Role): Promise<WrittenDecision> {
   const decision = decideRoleWidening(await readAccessState(workspace), role);
   await requireStoreOnceStarted(workspace, decision.state);
-  return requireInStore(await commitAccess(workspace, decision));
+  return requireInStore(await commitDecision(workspace, decision));
 }
 
 /**
@@ -33,15 +33,15 @@ export async function grantPermissions(workspace: Workspace, role: Role): Promis
  * @throws {@link WizardError} `answer-refused` if another permission of the role still grants that access, or
  * `not-running` if the store does not respond.
  */
-export async function revokePermissions(workspace: Workspace, role: Role): Promise<AccessResult> {
+export async function revokePermissions(workspace: Workspace, role: Role): Promise<WrittenDecision> {
   const decision = decideRoleNarrowing(await readAccessState(workspace), role);
-  return requireInStore(await commitAccess(workspace, decision, { endsAccess: true }));
+  return requireInStore(await commitDecision(workspace, decision, { endsAccess: true }));
 }
 
 /**
  * Deletes a role from the plan and the store.
  * @throws {@link WizardError} `answer-refused` if users have the role, or `not-running` if the store does not respond.
  */
-export async function removeRole(workspace: Workspace, name: string): Promise<AccessResult> {
-  return commitAccess(workspace, decideRoleRemoval(await readAccessState(workspace), name), { endsAccess: true });
+export async function removeRole(workspace: Workspace, name: string): Promise<WrittenDecision> {
+  return commitDecision(workspace, decideRoleRemoval(await readAccessState(workspace), name), { endsAccess: true });
 }

@@ -5,7 +5,7 @@ import { hasServerResponded } from '#cluster';
 import { pathExists } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { planFacts } from '../../access/desired/facts.js';
-import { openDirSite, readAuthorities } from '../../access/dir-site.js';
+import { openDirSite, readDirFacts } from '../../access/dir-site.js';
 import { readDeclaredAccess } from '../../access/ever-declared.js';
 import type { AccessHistory } from '../../access/history/events.js';
 import { openHistoryFile } from '../../access/history/file.js';
@@ -29,7 +29,7 @@ export interface AccessState {
   readonly facts: AccessFacts;
   readonly history: AccessHistory;
   /** The users that were read from the store; undefined for all. */
-  readonly scope: readonly string[] | undefined;
+  readonly usersRead: readonly string[] | undefined;
   readonly authIsOn: boolean;
   /** Why the store could not be read. */
   readonly unreachable: string | undefined;
@@ -64,14 +64,14 @@ async function readRecordedRoles(workspace: Workspace, history: AccessHistory): 
 export async function readOfflineState(workspace: Workspace, cause: Error): Promise<AccessState> {
   const { plan, dir, now } = workspace;
   const history = await openHistoryFile(dir).read();
-  const known = { ...(await readAuthorities(workspace, history, now())), ...(await planWithoutExtensions(workspace)) };
+  const known = { ...(await readDirFacts(workspace, history, now())), ...(await planWithoutExtensions(workspace)) };
   const facts = { ...known, store: { roles: new Map(), users: new Map() }, records: undefined, now: now() };
   const recordedRoles = await readRecordedRoles(workspace, history);
   return {
     plan,
     facts,
     history,
-    scope: [],
+    usersRead: [],
     authIsOn: false,
     unreachable: cause.message,
     isRunning: hasServerResponded(cause),
@@ -83,11 +83,11 @@ export async function readOfflineState(workspace: Workspace, cause: Error): Prom
 const connectTimeoutMs = 15_000;
 
 /**
- * Reads all roles, and the users in `scope` or else all users. If the store is unreachable, it returns the state from
+ * Reads all roles, and the named users or else all users. If the store is unreachable, it returns the state from
  * DIR alone.
  * @throws {@link ClusterError} if a running cluster rejects a request.
  */
-export async function readAccessState(workspace: Workspace, scope?: readonly string[]): Promise<AccessState> {
+export async function readAccessState(workspace: Workspace, users?: readonly string[]): Promise<AccessState> {
   const { plan, dir, signal } = workspace;
   if (!(await hasAdminFiles(dir)) && !(await pathExists(join(dir, membersFolder))))
     return readOfflineState(workspace, new Error('the plan has not been applied'));
@@ -96,12 +96,12 @@ export async function readAccessState(workspace: Workspace, scope?: readonly str
       const { enabled } = await client.auth.status({ signal, timeoutMs: connectTimeoutMs });
       const override = await planWithoutExtensions(workspace);
       const site = await openDirSite(client, workspace, { copies: 'all', override });
-      const facts = await readAccessFacts(site, { users: scope });
+      const facts = await readAccessFacts(site, { users });
       return {
         plan,
         facts,
         history: await openHistoryFile(dir).read(),
-        scope,
+        usersRead: users,
         authIsOn: enabled,
         unreachable: undefined,
       };

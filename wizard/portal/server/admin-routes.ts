@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { grantColumns, toCsv } from '../../access/history/csv.js';
 import { grantsFromHistory } from '../../access/history/grants.js';
 import { readAccess } from '../../access/live.js';
-import { currentInvitations, type DecisionContext, isPending } from '../../access/records/decisions.js';
+import { type ApprovalContext, currentInvitations, isPending } from '../../access/records/decisions.js';
 import { listDevices } from '../../access/records/devices.js';
 import type { InvitationWithId } from '../../access/records/invitations.js';
 import { readAccessFacts } from '../../access/sync.js';
@@ -115,7 +115,7 @@ async function decide(request: PortalRequest): Promise<PortalResponse> {
         hint: 'load the page again',
       });
     const { store } = await portal.connection();
-    const desk: DecisionContext = {
+    const desk: ApprovalContext = {
       store,
       by,
       now: portal.now(),

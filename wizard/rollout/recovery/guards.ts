@@ -2,10 +2,10 @@
 
 import { quorumSize } from '../../plan/plan.js';
 import {
-  type Decision,
   findListed,
   type MemberState,
   namesOf,
+  type RecoveryDecision,
   type Refusal,
   refusal,
   type StoredData,
@@ -29,7 +29,7 @@ export const refuseAny = (
   others: readonly string[] = [],
 ): Refusal | undefined => (members.length === 0 ? undefined : refusal(reason, namesOf(members), others));
 
-export function requireData(members: Members): Decision | undefined {
+export function requireData(members: Members): RecoveryDecision | undefined {
   const unread = members.filter((member) => hasFiles(member) && member.stored === undefined);
   return unread.length === 0 ? undefined : { kind: 'needs-data', members: namesOf(unread) };
 }
@@ -73,7 +73,7 @@ interface KeptData {
 }
 
 /** Data that may have writes that the kept data lacks is discarded only if the operator names its member. */
-export function refuseToDiscard(members: Members, kept: KeptData): Decision | undefined {
+export function refuseToDiscard(members: Members, kept: KeptData): RecoveryDecision | undefined {
   const having = (test: (stored: StoredData) => boolean): Members =>
     members.filter((member) => {
       const stored = storedData(member);

@@ -187,7 +187,7 @@ export interface Refusal {
   readonly others: readonly string[];
 }
 
-export type Decision =
+export type RecoveryDecision =
   | Recovery
   | Refusal
   | { readonly kind: 'healthy' }

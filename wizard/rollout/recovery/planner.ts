@@ -1,12 +1,12 @@
 // Decides how to repair a cluster, from what was observed and what the operator chose. Pure.
 
 import {
-  type Decision,
   findListed,
   type LiveCluster,
   namesOf,
   type ObservedCluster,
   type RecoveryChoices,
+  type RecoveryDecision,
   recovery,
   refusal,
 } from './model.js';
@@ -20,7 +20,7 @@ const keptVoters = ({ members, named }: Situation, cluster: LiveCluster): readon
     (name) => !named.has(name) && namesOf(cluster.serving).includes(name),
   );
 
-function decide(situation: Situation): Decision {
+function decide(situation: Situation): RecoveryDecision {
   const { members, clusters, expired, abandoned, onlyNamed } = situation;
   const [cluster, second] = clusters.filter((each) => keptVoters(situation, each).length > 0);
   if (onlyNamed && members.length === 1) return refusal('last-member', namesOf(members));
@@ -44,7 +44,7 @@ function decide(situation: Situation): Decision {
  * The repair of the most urgent problem. One problem may hide the next, so the caller observes and plans again after
  * each repair, until the cluster is healthy.
  */
-export function planRecovery(observed: ObservedCluster, choices: RecoveryChoices): Decision {
+export function planRecovery(observed: ObservedCluster, choices: RecoveryChoices): RecoveryDecision {
   const decision = decide({ ...observed, ...choices });
   const first = stepsFor(
     observed.members.filter(({ name }) => choices.unrecorded.includes(name)),

@@ -3,12 +3,12 @@
 import { quorumSize } from '../../plan/plan.js';
 import { refuseAny, refuseSplitBrain, refuseToDiscard, refuseUndecidedHosts, refuseUnusableDisks } from './guards.js';
 import {
-  type Decision,
   findListed,
   type LiveCluster,
   type MemberState,
   namesOf,
   type Problem,
+  type RecoveryDecision,
   recovery,
   refusal,
   type ServingMember,
@@ -37,7 +37,7 @@ const keptVoters = (situation: Situation, cluster: LiveCluster): Members =>
   keptMembers(situation, cluster).filter((member) => isVoter(cluster, member));
 
 /** The first repair that applies. */
-export function planWithQuorum(situation: Situation, cluster: LiveCluster): Decision {
+export function planWithQuorum(situation: Situation, cluster: LiveCluster): RecoveryDecision {
   return (
     planForStopped(situation, cluster) ??
     planForInterrupted(situation, cluster) ??
@@ -47,7 +47,7 @@ export function planWithQuorum(situation: Situation, cluster: LiveCluster): Deci
 }
 
 /** Starts the voters that only have to be started. */
-function planForStopped(situation: Situation, cluster: LiveCluster): Decision | undefined {
+function planForStopped(situation: Situation, cluster: LiveCluster): RecoveryDecision | undefined {
   const stopped = unnamedMembers(situation).filter((member) => {
     const { isLearner, isServing } = findListed(cluster.members, member) ?? {};
     return isLearner === false && !isServing && (member.state === 'present' || member.state === 'never-started');
@@ -60,7 +60,7 @@ function planForStopped(situation: Situation, cluster: LiveCluster): Decision | 
 }
 
 /** Finishes what an earlier command has begun. */
-function planForInterrupted(situation: Situation, cluster: LiveCluster): Decision | undefined {
+function planForInterrupted(situation: Situation, cluster: LiveCluster): RecoveryDecision | undefined {
   const voters = keptVoters(situation, cluster);
   if (situation.mustRaiseRevision && votersOf(cluster.members).length === 1)
     return planCopy(situation, cluster, voters, 'interrupted');
@@ -77,7 +77,7 @@ function planForInterrupted(situation: Situation, cluster: LiveCluster): Decisio
 }
 
 /** Replaces the members that the operator has named, and those that do not serve. */
-function planForLeaving(situation: Situation, cluster: LiveCluster): Decision | undefined {
+function planForLeaving(situation: Situation, cluster: LiveCluster): RecoveryDecision | undefined {
   const { members, named, onlyNamed } = situation;
   const silent = unnamedMembers(situation).filter((member) => !serves(cluster, member));
   const missing = onlyNamed ? silent.filter((member) => findListed(cluster.members, member) !== undefined) : silent;
@@ -101,19 +101,19 @@ function planForLeaving(situation: Situation, cluster: LiveCluster): Decision | 
   );
 }
 
-function refuseUnplanned({ members }: Situation, cluster: LiveCluster): Decision | undefined {
+function refuseUnplanned({ members }: Situation, cluster: LiveCluster): RecoveryDecision | undefined {
   const strays = namesOf(strayEntries(cluster, members)).filter((name) => name !== '');
   return strays.length > 0 ? refusal('unplanned', strays) : undefined;
 }
 
 /** The quorum then depends on members that this machine can't see. */
-function refuseHiddenMajority({ members }: LiveCluster): Decision | undefined {
+function refuseHiddenMajority({ members }: LiveCluster): RecoveryDecision | undefined {
   const voters = votersOf(members);
   const hidden = voters.filter(({ isServing }) => !isServing);
   return voters.length - hidden.length < quorumSize(voters.length) ? refusal('cut-off', namesOf(hidden)) : undefined;
 }
 
-function refuseToReplace(situation: Situation, cluster: LiveCluster, members: Members): Decision | undefined {
+function refuseToReplace(situation: Situation, cluster: LiveCluster, members: Members): RecoveryDecision | undefined {
   const revision = Math.max(...cluster.serving.map((each) => each.revision));
   // A learner has only what it has copied.
   const compared = members.filter(
@@ -133,7 +133,7 @@ function refuseToReplace(situation: Situation, cluster: LiveCluster, members: Me
   );
 }
 
-function planCopy(situation: Situation, cluster: LiveCluster, survivors: Members, problem: Problem): Decision {
+function planCopy(situation: Situation, cluster: LiveCluster, survivors: Members, problem: Problem): RecoveryDecision {
   const [best] = survivors;
   if (best === undefined || situation.onlyNamed) return refusal('needs-recover', []);
   const others = situation.members.filter((member) => !survivors.includes(member));
@@ -156,7 +156,7 @@ function outvotedMembers({ serving, members }: LiveCluster): readonly ServingMem
 }
 
 /** All members serve. */
-function planForData(situation: Situation, cluster: LiveCluster): Decision {
+function planForData(situation: Situation, cluster: LiveCluster): RecoveryDecision {
   const outvoted = outvotedMembers(cluster);
   if (outvoted.length === 0 && !cluster.alarms.includes('CORRUPT')) return planForSpace(situation, cluster);
   const majority = cluster.serving.filter((each) => each.hash !== undefined && !outvoted.includes(each));
@@ -180,13 +180,13 @@ function planForData(situation: Situation, cluster: LiveCluster): Decision {
   );
 }
 
-const planForSpace = ({ members }: Situation, { alarms }: LiveCluster): Decision =>
+const planForSpace = ({ members }: Situation, { alarms }: LiveCluster): RecoveryDecision =>
   alarms.includes('NOSPACE')
     ? recovery('full', [], stepsFor(members, 'save-snapshot', 'reclaim-space'))
     : { kind: 'healthy' };
 
 /** Only what the store's API can do. */
-export function planForUnmanaged(situation: Situation, cluster: LiveCluster | undefined): Decision {
+export function planForUnmanaged(situation: Situation, cluster: LiveCluster | undefined): RecoveryDecision {
   const { members, named, onlyNamed } = situation;
   const silent = members.filter((member) => cluster === undefined || !serves(cluster, member));
   if (cluster === undefined) return refusal('not-managed', namesOf(silent));

@@ -2,7 +2,7 @@
 // own.
 
 import { desiredAccess, existsAmong, usersWithPendingDecisions } from '../../../../wizard/access/desired/desired.js';
-import { type AccessFacts, type Authorities, byName, planFacts } from '../../../../wizard/access/desired/facts.js';
+import { type AccessFacts, byName, planFacts, type SiteFacts } from '../../../../wizard/access/desired/facts.js';
 import type { AccessFilter } from '../../../../wizard/access/desired/filter.js';
 import { observedEvents } from '../../../../wizard/access/desired/observed.js';
 import { groupRoleEvents, newestAccount } from '../../../../wizard/access/desired/sign-in.js';
@@ -62,12 +62,12 @@ export abstract class Party {
   }
 
   /** Also exchanges records with those who can be reached. */
-  protected abstract authorities(): Authorities;
+  protected abstract siteFacts(): SiteFacts;
 
-  facts(override: Partial<Authorities> = {}): AccessFacts {
+  facts(override: Partial<SiteFacts> = {}): AccessFacts {
     const { store } = this.world;
     const records = new Map(store.records);
-    return { ...this.authorities(), ...override, store: store.read(), records, now: this.now };
+    return { ...this.siteFacts(), ...override, store: store.read(), records, now: this.now };
   }
 
   record(events: readonly NewAccessEvent[], at = this.now): void {
@@ -75,11 +75,11 @@ export abstract class Party {
     this.world.beforeWrite();
     const identified = events.map((event) => ({ id: this.world.newId(), ...event }));
     this.history = merged(this.history, stampEvents(this.history, identified, at));
-    this.authorities();
+    this.siteFacts();
   }
 
   /** The order of `syncAccess`. */
-  sync(filter: AccessFilter, { observes = true, override = {} as Partial<Authorities> } = {}): void {
+  sync(filter: AccessFilter, { observes = true, override = {} as Partial<SiteFacts> } = {}): void {
     const { world } = this;
     const { store } = world;
     const facts = this.facts(override);
@@ -112,7 +112,7 @@ export class FakePortal extends Party {
   revocations = noRevocations;
   readonly accounts = new Map<string, PortalUser>();
 
-  protected authorities(): Authorities {
+  protected siteFacts(): SiteFacts {
     const { store } = this.world;
     this.history = store.history = merged(this.history, store.history);
     if (this.revocations !== store.revocations)
@@ -130,7 +130,7 @@ export class FakePortal extends Party {
   }
 
   find = (name: string): PortalUser | undefined =>
-    newestAccount(this.authorities(), this.world.store.records.get(name), this.accounts.get(name));
+    newestAccount(this.siteFacts(), this.world.store.records.get(name), this.accounts.get(name));
 
   keep(account: PortalUser): void {
     const version = Math.max(account.version ?? 0, this.accounts.get(account.name)?.version ?? 0) + 1;
@@ -178,7 +178,7 @@ export class FakeDir extends Party {
     this.hasJournal = hasJournal;
   }
 
-  protected authorities(): Authorities {
+  protected siteFacts(): SiteFacts {
     const [{ store }, portal] = [this.world, this.#portal];
     const isLogCurrent = portal.isRunning || this.hasJournal;
     this.history = store.history = merged(
@@ -211,7 +211,7 @@ export class FakeDir extends Party {
   }
 
   recordRemoval(name: string, fromStore: boolean): void {
-    this.authorities();
+    this.siteFacts();
     const { records } = this.world.store;
     const former = [...this.plan.users, ...this.removed, ...records.values()].filter((each) => each.name === name);
     const at = removalTime(name, this.history, [...this.removed, ...records.values()], this.now);
@@ -221,8 +221,8 @@ export class FakeDir extends Party {
     this.sendRemovals();
   }
 
-  /** `updateGrants` */
-  update(filter: AccessFilter, override: Partial<Authorities> = {}): void {
+  /** `syncAccessFromDir` */
+  update(filter: AccessFilter, override: Partial<SiteFacts> = {}): void {
     this.sync(filter, { override });
     this.publishEndDates();
   }
@@ -236,7 +236,7 @@ export class FakeDir extends Party {
 }
 
 export class FakeHost extends Party {
-  protected authorities(): Authorities {
+  protected siteFacts(): SiteFacts {
     return { plan: undefined, log: accessLog(this.world.store.endDates), isLogCurrent: false, removals: new Map() };
   }
 

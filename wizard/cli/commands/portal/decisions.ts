@@ -3,7 +3,7 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { shortFingerprint } from '#pki';
 import { describeDifference, warnOfNewEndDates } from '../../../access/difference.js';
-import { pendingInvitations, withDecisionContext } from '../../../access/records/administration.js';
+import { pendingInvitations, withApprovalContext } from '../../../access/records/administration.js';
 import { describeProof, type InvitationWithId } from '../../../access/records/invitations.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { describeRole } from '../../../access/resulting.js';
@@ -145,7 +145,7 @@ export async function approvePendingRequest(
   };
   const workspace = openWorkspace(context, plan);
   const compare = await watchAccess(workspace, [name]);
-  await withDecisionContext(plan, dir, { ...desk, now: context.now() }, (at) => approveInvitation(at, waiting, terms));
+  await withApprovalContext(plan, dir, { ...desk, now: context.now() }, (at) => approveInvitation(at, waiting, terms));
   const difference = await compare();
   // The approval of a key alone grants no role.
   const probes = waiting.request === undefined ? [] : [userRolesProbe(name, 'granted', roles)];
@@ -229,7 +229,7 @@ export async function rejectAccessRequest(context: Context, given: Options<'user
   const plan = await readPlan(context);
   const { pending, desk } = await readPending(context, plan);
   const waiting = waitingOf(pending, given.name);
-  await withDecisionContext(plan, dir, desk, (at) => withdrawInvitation(at, waiting, given.reason));
+  await withApprovalContext(plan, dir, desk, (at) => withdrawInvitation(at, waiting, given.reason));
   return {
     summary: { headline: `rejected the ${waiting.request === undefined ? 'key' : 'request'} of ${waiting.name}` },
   };
@@ -248,7 +248,7 @@ export async function withdrawInvitations(context: Context, given: Options<'invi
     const hint = `if it was used: ${command('device list')} shows by which device, and ${command('device revoke')} ends its access`;
     throw new WizardError('answer-refused', `${quoteValue(name)} has no open invitation`, { hint });
   }
-  await withDecisionContext(plan, dir, desk, async (at) => {
+  await withApprovalContext(plan, dir, desk, async (at) => {
     for (const each of own) await withdrawInvitation(at, each);
   });
   // Don't suggest removing a user who has a kit: the invitation may have been for another person with the same name.

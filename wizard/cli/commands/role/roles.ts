@@ -6,7 +6,7 @@ import { arePermissionsEqual, type EffectivePermissions, intersectPermissions } 
 import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
-import { type AccessResult, requireInStore } from '../../../operations/users/commit.js';
+import { requireInStore, type WrittenDecision } from '../../../operations/users/commit.js';
 import { rightsIn } from '../../../operations/users/prefixes.js';
 import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/users/roles.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
@@ -16,7 +16,7 @@ import { probeMembers } from '../../../probes/members.js';
 import { rolePermissionsProbe } from '../../../probes/users.js';
 import { verificationsJson } from '../../../probes/verification.js';
 import { quoteIfNeeded } from '../../../util/format.js';
-import { type Workspace, openWorkspace } from '../../../workspace.js';
+import { openWorkspace, type Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { type CommandResult, printResult, type Summary } from '../../result.js';
@@ -46,7 +46,7 @@ function roleFrom(context: Context, given: Options<'role add' | 'role grant' | '
 async function verifyRole(
   context: Context,
   { name }: Options<'role add' | 'role grant' | 'role revoke'>,
-  result: AccessResult,
+  result: WrittenDecision,
   kind?: 'granted' | 'revoked',
 ): Promise<CommandResult> {
   const { terminal } = context;
@@ -70,7 +70,7 @@ async function beginChange(context: Context): Promise<Workspace> {
   return workspace;
 }
 
-const describePlannedRole = (name: string, { after }: AccessResult): Summary => ({
+const describePlannedRole = (name: string, { after }: WrittenDecision): Summary => ({
   headline: `added the role ${quoteIfNeeded(name)} to the plan`,
   notes: [
     after.isRunning
