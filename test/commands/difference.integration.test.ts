@@ -66,8 +66,8 @@ const { serial: test } = requires('etcd', 'etcdctl');
 for (const [at, steps] of sampleSequences(sized(6, 60), 30).entries()) {
   const engine = at % 3 === 0 ? 'etcd' : 'included';
   test(`sequence ${at + 1} reports the model's differences on ${engine}`, async (t) => {
-    const { cluster, run, done } = await prepared(t, { engine, keyType: 'ecdsa-p256' });
-    for (const line of ['up --detach', ...roleLines]) await done(line);
+    const { cluster, run, runOk } = await prepared(t, { engine, keyType: 'ecdsa-p256' });
+    for (const line of ['up --detach', ...roleLines]) await runOk(line);
     const root = rootClient(t, cluster);
     const model = new AccessModel();
     const lines: string[] = [];
@@ -83,6 +83,6 @@ for (const [at, steps] of sampleSequences(sized(6, 60), 30).entries()) {
       t.deepEqual(await readCells(root), [...model.table().keys()].sort(), story);
       if (lines.length % 15 === 0) await checkWithEtcdctl(t, cluster, model);
     }
-    await done('access plan');
+    await runOk('access plan');
   });
 }

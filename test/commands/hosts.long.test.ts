@@ -19,7 +19,7 @@ async function hostFixture(t: ExecutionContext): Promise<Fixture> {
   const { dir } = admin;
   const [files, saved] = [temporaryFolder(t), temporaryFolder(t)];
   const plan = join(dir, 'quorate.yaml');
-  await admin.done('deploy', '--yes', ...programOf('etcd'));
+  await admin.runOk('deploy', '--yes', ...programOf('etcd'));
   const root = await clientOf(t, network, admin, 'root');
   const paths = '/etc/quorate* /var/lib/etcd';
   await host.run(`systemctl stop etcd && tar -cPf saved.tar ${paths} /etc/systemd/system`);

@@ -26,8 +26,8 @@ for (const engine of ['included', 'etcd'] as const)
   requires('go-with-etcd', 'python3', 'etcd').serial(
     `${engine}: the manual's programs connect with a kit`,
     async (t) => {
-      const { cluster, done } = await prepared(t, { engine, keyType: defaultKeyType });
-      await done('up -d');
+      const { cluster, runOk } = await prepared(t, { engine, keyType: defaultKeyType });
+      await runOk('up -d');
       const kit = copyOut(cluster, 'users/app');
       symlinkSync(resolve('node_modules'), join(kit, 'node_modules'));
       // Go finds Debian's sources by their /v3 paths only for a module within GOPATH.

@@ -52,8 +52,8 @@ async function startKubernetes(
 requires('kube-apiserver', 'kubectl', 'etcd').serial(
   `the API server lists and watches the data of a lagging survivor: ${engine}`,
   async (t) => {
-    const { cluster, done } = await prepared(t, { engine, count: 3 });
-    await done('up -d');
+    const { cluster, runOk } = await prepared(t, { engine, count: 3 });
+    await runOk('up -d');
     const kubectl = await startKubernetes(t, cluster);
     /** `resourceVersion=0` reads the API server's cache. */
     const expectNames = async (query: string, expected: string): Promise<number> => {
@@ -67,7 +67,7 @@ requires('kube-apiserver', 'kubectl', 'etcd').serial(
     };
     await retry(() => kubectl('get', '--raw', '/readyz'));
     await retry(() => kubectl('create', 'configmap', 'old'));
-    await done('status');
+    await runOk('status');
     await stopMembers(cluster.dir, ['m3']);
     await retry(() => kubectl('create', 'configmap', 'lost'));
     await kubectl('delete', 'configmap', 'old');
@@ -75,7 +75,7 @@ requires('kube-apiserver', 'kubectl', 'etcd').serial(
     await stopMembers(cluster.dir, ['m1', 'm2']);
     for (const name of ['m1', 'm2']) rmSync(cluster.at(`data/${name}`), { recursive: true });
 
-    t.regex(await done('recover --yes'), /raised the revision/);
+    t.regex(await runOk('recover --yes'), /raised the revision/);
     const cached = await retry(() => expectNames('resourceVersion=0', 'old'));
     t.true(cached > seen + 1_000_000);
     await kubectl('create', 'configmap', 'new');

@@ -16,7 +16,7 @@ import { requires } from '../support/required-tools.js';
 import { shared } from '../support/shared-fixture.js';
 import { shell } from '../support/shell.js';
 import { eventually } from '../support/wait.js';
-import { done } from '../wizard/portal/kits.js';
+import { runOk } from '../wizard/portal/kits.js';
 import { startApiServer } from './api-server.js';
 
 interface Site {
@@ -31,11 +31,11 @@ process.env.P12 = 'changeit';
 async function startSite(t: ExecutionContext, engine: 'included' | 'etcd', settings: string): Promise<Site> {
   const cluster = await plannedCluster(t, { engine });
   cluster.writePlan((text) => text.replace('name: demo,', `name: demo, settings: { ${settings} },`));
-  await done(t, cluster, 'apply');
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'apply');
+  await runOk(t, cluster, 'up', '--detach');
   const kit = copyOut(cluster, 'users/root');
   for (const format of ['pkcs12', 'truststore'])
-    await done(
+    await runOk(
       t,
       cluster,
       'cert',

@@ -5,7 +5,7 @@ import { bootServers, onServers } from './servers.js';
 
 onServers.test('deploy revokes what the plan has narrowed, also after a restore; a renewal does not', async (t) => {
   const booted = withCommandHost(t, await bootServers(t, 1));
-  const { dir, quorate, done } = await adminIn(t, booted);
+  const { dir, quorate, runOk } = await adminIn(t, booted);
   const [plan, snapshot] = [join(dir, 'quorate.yaml'), join(dir, 'backup.db')];
   await writeFile(
     plan,
@@ -18,16 +18,16 @@ access:
 `,
   );
   const put = () => quorate('kv', 'put', '/app/a', '1', '--as', 'app');
-  await done('deploy', '--yes');
-  await done('snapshot', 'save', snapshot);
+  await runOk('deploy', '--yes');
+  await runOk('snapshot', 'save', snapshot);
 
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('readwrite', 'read'));
-  t.regex(await done('init', '--yes'), /access changes are pending/);
-  await done('cert', 'renew', '--all', '--yes');
+  t.regex(await runOk('init', '--yes'), /access changes are pending/);
+  await runOk('cert', 'renew', '--all', '--yes');
   t.is((await put()).code, 0);
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   t.regex((await put()).stderr, /permission denied/);
 
-  await done('snapshot', 'restore', snapshot, '--yes');
+  await runOk('snapshot', 'restore', snapshot, '--yes');
   t.regex((await put()).stderr, /permission denied/);
 });

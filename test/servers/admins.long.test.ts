@@ -31,7 +31,7 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     for (const { dir } of [ann, bob]) await writeFile(join(dir, 'quorate.yaml'), plan);
     const sendFingerprint = async (from: typeof ann, to: typeof ann): Promise<void> =>
       appendFile(to.keyFile, `# ${JSON.parse((await from.quorate('status', '--json')).stdout).fingerprint}\n`);
-    await ann.done('deploy', '--yes');
+    await ann.runOk('deploy', '--yes');
     await sendFingerprint(ann, bob);
     // Without systemd it prints a line for cron.
     const install = `mount -t tmpfs none /run && ${process.execPath} ${main} upkeep --install --identity ${ann.keyFile} --dir ${ann.dir}`;
@@ -39,10 +39,10 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     const job = cronLine.replace('17 * * * * ', '').replace(' --if-due', '');
     const runTimer = () => execute(...booted.admin('sh', '-c', job));
 
-    await bob.done('pull', '--identity', bob.keyFile);
-    await bob.done('user', 'remove', 'eve', '--yes');
+    await bob.runOk('pull', '--identity', bob.keyFile);
+    await bob.runOk('user', 'remove', 'eve', '--yes');
     await ann.quorate('deploy', '--replace-ca', '--dry-run');
-    const status = await ann.done('status');
+    const status = await ann.runOk('status');
     t.regex(status, /outdated copy.*\n(warning: .*\n)*hint: quorate pull/);
     t.notRegex(status, /access apply|apply --live/);
     t.is((await ann.quorate('upkeep')).code, 1);
@@ -50,8 +50,8 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     t.is(refused.code, 1);
     t.regex(refused.stdout, /^certificates .*not run: .*outdated copy/m);
     t.regex((await runTimer()).stderr, /now has copy/);
-    await ann.done('upkeep', '--status');
-    t.notRegex(await ann.done('status'), /outdated(?! Node\.js)|eve/);
+    await ann.runOk('upkeep', '--status');
+    t.notRegex(await ann.runOk('status'), /outdated(?! Node\.js)|eve/);
     await appendFile(join(ann.dir, 'quorate.yaml'), '# a draft\n');
     await runTimer();
     t.regex(await readFile(join(ann.dir, 'quorate.yaml'), 'utf8'), /a draft/);
@@ -61,7 +61,7 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     const readersOfNextBackup = async (): Promise<readonly boolean[]> => {
       await runHostTimer();
       await host.run('rm -f /mnt/*.age /var/backups/quorate/*.db /var/lib/quorate-upkeep/state.json');
-      await bob.done('kv', 'del', '/quorate/upkeep/', '--prefix', '--as', 'root');
+      await bob.runOk('kv', 'del', '/quorate/upkeep/', '--prefix', '--as', 'root');
       await runHostTimer();
       const backup = Buffer.from(await host.run('base64 /mnt/*.age'), 'base64');
       return Promise.all(
@@ -75,15 +75,15 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
         }),
       );
     };
-    await bob.done('pull', '--identity', bob.keyFile);
+    await bob.runOk('pull', '--identity', bob.keyFile);
     t.deepEqual(await readersOfNextBackup(), [true, true]);
     const planFile = join(bob.dir, 'quorate.yaml');
     await writeFile(planFile, (await readFile(planFile, 'utf8')).replace(/,\s*\{ name: leaver,[^}]*\}/, ''));
     await rm(join(bob.dir, 'signing.key'));
-    await bob.done('cert', 'rotate-ca', '--new-keys', '--yes');
+    await bob.runOk('cert', 'rotate-ca', '--new-keys', '--yes');
     t.deepEqual(await readersOfNextBackup(), [true, false]);
-    await bob.done('cert', 'rotate-ca', '--finish', '--yes');
-    t.notRegex(await bob.done('status'), /its host lacks/);
+    await bob.runOk('cert', 'rotate-ca', '--finish', '--yes');
+    t.notRegex(await bob.runOk('status'), /its host lacks/);
 
     for (const command of ['upkeep', 'cert issue client job', 'status']) {
       const { stderr } = await ann.quorate(...command.split(' '));
@@ -105,9 +105,9 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     t.is(await lastBackup(), before);
 
     // Without a rotation, the recipients are the only change.
-    await bob.done('pull', '--identity', bob.keyFile);
+    await bob.runOk('pull', '--identity', bob.keyFile);
     await writeFile(planFile, (await readFile(planFile, 'utf8')).replace(ann.entry, leaver.entry));
-    await bob.done('apply', '--yes');
+    await bob.runOk('apply', '--yes');
     t.deepEqual(await readersOfNextBackup(), [false, true]);
   },
 );

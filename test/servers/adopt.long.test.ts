@@ -43,7 +43,7 @@ async function setUpByHand(t: ExecutionContext, booted: Servers<3>): Promise<Set
   }
 
   const owner = await adminIn(t, booted);
-  const { done } = owner;
+  const { runOk } = owner;
   const at = (name: string): string => join(made, name);
   const endpoints = servers.map(({ address }) => `https://${address}:2379`).join(',');
   const etcdctl = etcdctlFor({ ...kitIn(made, 'root'), endpoints: [endpoints], on: admin });
@@ -61,27 +61,27 @@ async function setUpByHand(t: ExecutionContext, booted: Servers<3>): Promise<Set
 
   const [first = ''] = endpoints.split(',');
   const tls = ['--cacert', at('ca.crt'), '--cert', at('root.crt'), '--key', at('root.key')];
-  await done('adopt', '--endpoints', first, ...tls);
-  await done('cert', 'ca-import', at('ca.crt'), at('ca.key'));
-  await done('apply');
+  await runOk('adopt', '--endpoints', first, ...tls);
+  await runOk('cert', 'ca-import', at('ca.crt'), at('ca.key'));
+  await runOk('apply');
   return { ...owner, etcdctl };
 }
 
 onServers.serial('an etcd that was set up by hand is taken over under load, with its data and settings', async (t) => {
   const booted = await bootServers(t, 3);
   const { servers } = booted;
-  const { dir, quorate, done, etcdctl } = await setUpByHand(t, booted);
+  const { dir, quorate, runOk, etcdctl } = await setUpByHand(t, booted);
   const checked = await quorate('doctor');
   t.not(checked.code, 1, checked.stdout);
   await servers[1]?.run('mkdir -p /var/lib/etcd/member; echo old >/var/lib/etcd/member/other');
   await underLoad(t, booted, dir, async () => {
     t.regex(
-      await done('deploy', '--yes', '--verbose'),
+      await runOk('deploy', '--yes', '--verbose'),
       /\d\. h1: take over the etcd that runs there, wait until healthy\n/,
     );
   });
   t.is(await etcdctl('get', '/kept'), '/kept\nyes\n');
-  t.regex(await done('deploy'), /h3 \(10\.78\.0\.13\): up to date\n/);
+  t.regex(await runOk('deploy'), /h3 \(10\.78\.0\.13\): up to date\n/);
   t.is((await quorate('cert', 'verify', '--live')).code, 0);
   t.is(await servers[1]?.run('cat /var/lib/etcd/retired-*/member/other'), 'old\n');
   const settings =
@@ -96,7 +96,7 @@ onServers.serial('an etcd that was set up by hand is taken over under load, with
 onServers.serial('a take-over during which a host loses power goes on once it is back', async (t) => {
   const booted = await bootServers(t, 3);
   const [, h2] = booted.servers;
-  const { quorate, done, etcdctl } = await setUpByHand(t, booted);
+  const { quorate, runOk, etcdctl } = await setUpByHand(t, booted);
   const deploy = quorate('deploy', '--yes');
   // From then on its files are those of the plan, and its data may be in either place.
   const begun = 'until [ -e /etc/quorate/.taking-over ]; do sleep 0.02; done';
@@ -105,7 +105,7 @@ onServers.serial('a take-over during which a host loses power goes on once it is
   const { code, stderr } = await deploy;
   t.is(code, 1, stderr);
   await h2.boot();
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   t.is(await etcdctl('get', '/kept'), '/kept\nyes\n');
   t.is((await quorate('status')).code, 0);
 });

@@ -40,7 +40,7 @@ async function bootSite(t: ExecutionContext, manual: string) {
   return {
     network,
     admin,
-    writeInstallers: (writer = admin) => writer.done('deploy', '--script', join(dir, 'scripts'), ...programOf(engine)),
+    writeInstallers: (writer = admin) => writer.runOk('deploy', '--script', join(dir, 'scripts'), ...programOf(engine)),
     async play(options = '') {
       // Ansible's default SSH arguments would leave master connections behind.
       const settings = `PATH=${dir}:$PATH LC_ALL=C.UTF-8 ANSIBLE_HOME=${dir}/ansible ANSIBLE_SSH_ARGS=-oControlMaster=no`;
@@ -75,12 +75,12 @@ withAnsible.serial(
 
     await writeInstallers();
     await expectPlay('', { succeeded: true, ok: [2, 2, 2], changed: [1, 1, 1] });
-    await admin.done('bootstrap');
+    await admin.runOk('bootstrap');
     await writeInstallers();
     await expectPlay('', { ...previewed, changed: [0, 0, 0] });
 
     const before = await states();
-    await admin.done('cert', 'renew', '--all');
+    await admin.runOk('cert', 'renew', '--all');
     await writeInstallers();
     await expectPlay('--check', { ...previewed, changed: [1, 1, 1] });
     await setMaxTxnOps(200);
@@ -90,7 +90,7 @@ withAnsible.serial(
     t.regex(predicted.output, /ETCD_MAX_TXN_OPS=\S*200.*would restart m1/);
     t.deepEqual(await states(), before);
     await expectPlay('', { succeeded: true, ok: [3, 3, 3], changed: [1, 1, 1] });
-    await admin.done('cert', 'verify', '--live', '--strict');
+    await admin.runOk('cert', 'verify', '--live', '--strict');
 
     const eves = await Promise.all(others.map((host) => clientOf(t, { ...network, servers: [host] }, admin, 'eve')));
     const readAsEve = () => Promise.all(eves.map((eve) => eve('get', '/app/a')));
@@ -120,7 +120,7 @@ withAnsible.serial(`the playbook of 0.7.0 updates hosts of 0.7.0: ${engine}`, as
   await writeInstallers(released);
   const first = await play('-e first_start=true');
   t.true(first.succeeded, first.output);
-  await released.done('bootstrap');
+  await released.runOk('bootstrap');
   const app = await clientOf(t, network, admin, 'app');
   t.is(await app('put', '/app/a', 'kept'), 'OK');
   const before = await processes();
@@ -132,5 +132,5 @@ withAnsible.serial(`the playbook of 0.7.0 updates hosts of 0.7.0: ${engine}`, as
   const restarted = (await processes()).filter((each) => !before.includes(each));
   t.is(restarted.length, engine === 'etcd' ? 0 : 3);
   t.is(await app('get', '/app/a'), '/app/a\nkept');
-  await admin.done('plan', '--live');
+  await admin.runOk('plan', '--live');
 });

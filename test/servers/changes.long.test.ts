@@ -13,15 +13,15 @@ const whatIsLeft =
 onServers.test(`each later change of a cluster reaches its hosts: ${engine}`, async (t) => {
   const booted = await bootServers(t, 4);
   const [h1, h2, h3, h4] = booted.servers;
-  const { dir, quorate, done } = await adminOf(t, { ...booted, servers: [h1, h2, h3] }, engine);
+  const { dir, quorate, runOk } = await adminOf(t, { ...booted, servers: [h1, h2, h3] }, engine);
   const program = programOf(engine);
-  await done('deploy', '--yes', ...program);
+  await runOk('deploy', '--yes', ...program);
 
-  await done('user', 'add', 'guest', '--role', 'writer');
+  await runOk('user', 'add', 'guest', '--role', 'writer');
   t.is((await quorate('kv', 'put', '/app/x', '1', '--as', 'guest')).code, 0);
-  await done('cert', 'revoke', 'guest', '--yes');
+  await runOk('cert', 'revoke', 'guest', '--yes');
   t.is((await quorate('kv', 'put', '/app/x', '2', '--as', 'guest')).code, 1);
-  await done('user', 'remove', 'guest', '--yes');
+  await runOk('user', 'remove', 'guest', '--yes');
 
   if (engine === 'etcd') {
     // An empty host would get the version of the others.
@@ -31,27 +31,27 @@ onServers.test(`each later change of a cluster reaches its hosts: ${engine}`, as
     t.regex(stderr, new RegExp(`can't download http://10.78.0.1/v${version}/.*\nhint: .*--etcd FILE`));
   }
   t.regex(
-    await done('member', 'add', 'm4', `admin@${h4.name}`, '--yes', ...program),
+    await runOk('member', 'add', 'm4', `admin@${h4.name}`, '--yes', ...program),
     /m4 has joined the cluster as a voter/,
   );
-  await done('member', 'remove', 'm1', '--yes');
+  await runOk('member', 'remove', 'm1', '--yes');
   t.notRegex((await quorate('member', 'list')).stdout, /^m1 /m);
   const plan = join(dir, 'quorate.yaml');
   const text = await readFile(plan, 'utf8');
   // Most of them move.
   const moved = /host: (10\.78\.0\.1[23])\b/g;
   await writeFile(plan, text.replace(moved, 'host: $1, clientPort: 12379, peerPort: 12380'));
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   t.regex((await quorate('status')).stdout, /healthy\n[\s\S]*\.12:12379[\s\S]*\.13:12379/);
 
   const snapshot = join(dir, 'backup.db');
-  await done('snapshot', 'save', snapshot);
-  await done('kv', 'put', '/app/x', '3');
-  await done('snapshot', 'restore', snapshot, '--yes');
+  await runOk('snapshot', 'save', snapshot);
+  await runOk('kv', 'put', '/app/x', '3');
+  await runOk('snapshot', 'restore', snapshot, '--yes');
   t.is((await quorate('kv', 'get', '/app/x')).stdout, '/app/x\n1\n');
   const checked = await quorate('doctor');
   t.not(checked.code, 1, checked.stdout);
 
-  await done('deploy', '--remove', '--data', '--yes');
+  await runOk('deploy', '--remove', '--data', '--yes');
   t.is(await h3.run(whatIsLeft), '/opt:\n\n/usr/local/bin:\n');
 });

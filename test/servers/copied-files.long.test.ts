@@ -20,7 +20,7 @@ onServers.test('on a host that Quorate has not installed, apply does its part an
   await install();
   t.like(JSON.parse((await admin.quorate('status', '--json')).stdout), { healthy: true }, 'playbooks wait for this');
   const app = await clientOf(t, network, admin, 'app');
-  await admin.done('apply', '--live', '--yes');
+  await admin.runOk('apply', '--live', '--yes');
   t.deepEqual([await app('put', '/app/a', '1'), await app('put', '/other', '1')], ['OK', 'refused']);
 
   t.regex((await admin.quorate('status')).stderr, /not renewed on the hosts automatically.*upkeep has saved none/s);
@@ -45,18 +45,18 @@ onServers.test('on a host that Quorate has not installed, apply does its part an
   await until('the cluster matches', async () => (await admin.quorate('plan', '--live')).code === 0);
 
   await edit('max-txn-ops: 64', 'max-txn-ops: 32');
-  await admin.done('apply', '--yes');
+  await admin.runOk('apply', '--yes');
   await install();
   await edit('max-txn-ops: 32', 'max-txn-ops: 64');
-  await admin.done('apply', '--yes');
+  await admin.runOk('apply', '--yes');
   t.regex((await admin.quorate('plan', '--live')).stdout, /and a restart/, 'the undone edit was installed');
 
-  await admin.done('user', 'add', 'leaver', '--read', '/app/');
+  await admin.runOk('user', 'add', 'leaver', '--read', '/app/');
   const removal = await admin.quorate('user', 'remove', 'leaver', '--yes');
   t.regex(removal.stderr, /^hint: to install the revocation list: quorate deploy /m);
 
   await edit('access:', '  - { name: m2, host: 10.78.0.12 }\n  - { name: m3, host: 10.78.0.13 }\naccess:');
   t.regex((await admin.quorate('apply', '--live', '--yes')).stderr, /can only be added one at a time/);
-  await admin.done('apply', '--yes');
+  await admin.runOk('apply', '--yes');
   t.regex(await readFile(join(admin.dir, 'members/m2/etc/quorate/member.env'), 'utf8'), /CLUSTER_STATE="?existing/);
 });

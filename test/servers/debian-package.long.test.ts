@@ -13,7 +13,7 @@ onServers.test("deploy, installers and doctor warn that purging Debian's package
   await cp(purgeScript, join(host.disk, purgeScript));
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });
   await appendFile(join(admin.dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
-  t.regex(await admin.done('deploy', '--yes', ...programOf('etcd')), warning);
+  t.regex(await admin.runOk('deploy', '--yes', ...programOf('etcd')), warning);
   t.regex((await admin.quorate('doctor')).stdout, warning);
   await copyInstaller(admin, host, 'install.sh');
   for (const line of ['sh install.sh --dry-run', 'quorate doctor', 'quorate doctor /etc/systemd/system/etcd.service'])

@@ -15,19 +15,19 @@ const whatIsLeft =
 
 onServers.test('deploy brings a cluster to three servers, and later changes, and takes it away again', async (t) => {
   const servers = await bootServers(t, 3);
-  const { dir, quorate, done } = await adminOf(t, servers, 'included');
+  const { dir, quorate, runOk } = await adminOf(t, servers, 'included');
   const [h1] = servers.servers;
-  const first = await done('deploy', '--yes', '--verbose');
+  const first = await runOk('deploy', '--yes', '--verbose');
   t.regex(first, /m3 \(10\.78\.0\.13\): needs changes\n1\. m1, m2, m3: upload and test release .*\n2\. .*, start, /);
   t.regex(first, /^verified: requests without a certificate are rejected/m);
   t.regex(first, /^demo is healthy: m1, m2, m3$/m);
   t.regex(first, /verified: a key was written, read and deleted\n/);
   t.like(await quorate('kv', 'get', '--prefix', '', '--as', 'root'), { code: 0, stdout: '' });
-  t.regex(await done('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
+  t.regex(await runOk('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
 
-  await done('kv', 'put', '/app/hello', 'world');
+  await runOk('kv', 'put', '/app/hello', 'world');
   const before = await servedSerial(servers, h1.address);
-  await done('cert', 'renew', '--all', '--yes');
+  await runOk('cert', 'renew', '--all', '--yes');
   await until('m1 uses its renewed certificate', async () => (await servedSerial(servers, h1.address)) !== before);
 
   // Two hosts are unreachable from this machine only: a recovery would split the cluster.
@@ -38,16 +38,16 @@ onServers.test('deploy brings a cluster to three servers, and later changes, and
   t.regex(cutOff.stderr, /the cluster has a quorum, but this machine can't reach m2, m3/);
   await route('delete');
 
-  t.regex(await done('member', 'replace', 'm2', '--yes'), /m2 has joined the cluster as a voter/);
+  t.regex(await runOk('member', 'replace', 'm2', '--yes'), /m2 has joined the cluster as a voter/);
   const snapshot = join(dir, 'backup.db');
-  await done('snapshot', 'save', snapshot);
-  await done('kv', 'put', '/app/hello', 'later');
+  await runOk('snapshot', 'save', snapshot);
+  await runOk('kv', 'put', '/app/hello', 'later');
   t.regex(
-    await done('snapshot', 'restore', snapshot, '--yes'),
+    await runOk('snapshot', 'restore', snapshot, '--yes'),
     /^restored 1 key; demo is healthy.*Previous data +moved aside/ms,
   );
   t.regex((await quorate('kv', 'get', '/app/hello')).stdout, /world\n$/);
 
-  await done('deploy', '--remove', '--data', '--yes');
+  await runOk('deploy', '--remove', '--data', '--yes');
   t.is(await h1.run(whatIsLeft), '/opt:\n\n/usr/local/bin:\n');
 });

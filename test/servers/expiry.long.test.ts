@@ -18,16 +18,16 @@ import { bootServers, onServers } from './servers.js';
 import { addVolumes } from './volumes.js';
 
 async function oldSite(t: ExecutionContext, network: AdminMachine, plan: string) {
-  const { dir, quorate, done } = await adminIn(t, withCommandHost(t, network));
+  const { dir, quorate, runOk } = await adminIn(t, withCommandHost(t, network));
   await writeFile(join(dir, 'quorate.yaml'), `version: 1\n${plan}\naccess: { users: [{ name: app }] }\n${shortCa}`);
   await applyLongAgo(dir);
-  await done('cert', 'renew', '--all');
+  await runOk('cert', 'renew', '--all');
   const site: Site = {
     dir,
     run: (line, ...words) => quorate(...line.split(' '), ...words),
-    deliver: () => done('deploy', '--certificates', '--yes'),
+    deliver: () => runOk('deploy', '--certificates', '--yes'),
   };
-  return { site, done };
+  return { site, runOk };
 }
 
 const memberCases = (name: string) => [
@@ -39,7 +39,7 @@ const memberCases = (name: string) => [
 onServers.serial('every report names a certificate that is due, and its hint renews it: systemd', async (t) => {
   const network = await bootServers(t, 1);
   const [{ address }] = network.servers;
-  const { site, done } = await oldSite(
+  const { site, runOk } = await oldSite(
     t,
     network,
     `cluster: { name: demo, run: systemd }
@@ -47,7 +47,7 @@ members: [{ name: m1, host: ${address} }]
 upkeep: { onHosts: true }
 portal: { host: ${address}, member: m1 }`,
   );
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   const portal = servedCase('members/m1/etc/quorate/portal/server', 'portal/server');
   for (const each of [...dirCases, ...memberCases('m1'), fileCase('m1/admin'), portal, caCase])
     await checkExpiryCase(t, site, each);
@@ -56,13 +56,13 @@ portal: { host: ${address}, member: m1 }`,
 onKubernetes.serial('every report names a certificate that is due, and its hint renews it: static pod', async (t) => {
   const network = await bootServers(t, 0);
   await startKubelet(t, network);
-  const { site, done } = await oldSite(
+  const { site, runOk } = await oldSite(
     t,
     network,
     `cluster: { name: demo, run: static-pod, engine: etcd, image: localhost/etcd:3.5 }
 members: [{ name: m1, host: ${nodeAddress} }]`,
   );
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   for (const each of [crlCase, ...memberCases('m1'), caCase]) await checkExpiryCase(t, site, each);
 });
 
@@ -71,7 +71,7 @@ onKubernetes.serial('every report names a certificate that is due, and its hint 
   const node = await startNode(t, network);
   await node.init();
   await addVolumes(node, 1);
-  const { site, done } = await oldSite(
+  const { site, runOk } = await oldSite(
     t,
     network,
     `cluster: { name: demo, run: statefulset, engine: etcd, image: localhost/etcd:3.5 }
@@ -84,10 +84,10 @@ members: [{ name: demo-0, host: demo-0.demo.default.svc }]`,
     );
   const deliver = async () => {
     // Any command that changes DIR renders the Secret.
-    await done('cert', 'renew', 'root');
+    await runOk('cert', 'renew', 'root');
     await shell(`kubectl apply -f ${site.dir}/kubernetes`);
   };
-  await done('apply');
+  await runOk('apply');
   await deliver();
   let applied = '';
   const rotate = (line: string) =>

@@ -43,7 +43,7 @@ onServers.serial(`a host of 0.5.0 takes the installer, and then stays down witho
   const { network, host, admin, install } = await bootHost(t, engine, 'systemd, filesOnly: true');
   await install(adminAt(t, network, admin.dir, await releasedMain('0.5.0')));
   await eventually(() => host.run('curl -fs 127.0.0.1:2381/health'));
-  await admin.done('bootstrap', '--yes');
+  await admin.runOk('bootstrap', '--yes');
   const app = await clientOf(t, network, admin, 'app');
   t.is(await app('put', '/app/a', 'kept'), 'OK');
   const dropIns = `/etc/systemd/system/${unit}.service.d`;
@@ -54,7 +54,7 @@ onServers.serial(`a host of 0.5.0 takes the installer, and then stays down witho
   t.regex(await install(), /restarting m1.*m1 is healthy/s);
   t.is(await app('get', '/app/a'), '/app/a\nkept');
   t.is(await host.run(`systemctl show -P TasksMax ${unit}`), '4000\n');
-  t.notRegex(await admin.done('deploy', '--script', join(admin.dir, 'scripts')), /bootstrap/);
+  t.notRegex(await admin.runOk('deploy', '--script', join(admin.dir, 'scripts')), /bootstrap/);
 
   await host.run(`systemctl stop ${unit}; mv ${data} /root/disk`);
   await host.stop();
@@ -73,7 +73,7 @@ onServers.serial(`a host of 0.5.0 takes the installer, and then stays down witho
 onServers.serial(`both routes roll back settings and unit lines, and status names lost data: ${engine}`, async (t) => {
   const { network, host, admin, install } = await bootHost(t, engine);
   const edit = await planEditor(admin);
-  await admin.done('deploy', '--yes', ...programOf(engine));
+  await admin.runOk('deploy', '--yes', ...programOf(engine));
   t.is(await host.run('find /etc/quorate -type f -mtime +1'), '');
   const app = await clientOf(t, network, admin, 'app');
   const readFiles = () => host.run(`cat /etc/quorate/member.env /etc/systemd/system/${unit}.service`);
@@ -89,16 +89,16 @@ onServers.serial(`both routes roll back settings and unit lines, and status name
   }
 
   await edit('');
-  await admin.done('deploy', '--yes');
+  await admin.runOk('deploy', '--yes');
   const snapshot = join(admin.dir, 'saved.db');
-  await admin.done('snapshot', 'save', snapshot);
+  await admin.runOk('snapshot', 'save', snapshot);
   await t.throwsAsync(host.run(`systemctl stop ${unit}; rm -r ${data}/*; systemctl start ${unit}`));
   t.regex(await refused(t, admin, 'status'), /m1: its data is gone/);
-  await admin.done('recover', '--backup', snapshot, '--yes');
+  await admin.runOk('recover', '--backup', snapshot, '--yes');
 
   await host.run(`systemctl stop ${unit}; chown -R root: ${data}/*; systemctl start --no-block ${unit}`);
   await eventually(() => host.run(`[ $(systemctl show -P NRestarts ${unit}) -gt 0 ]`));
-  t.regex(await admin.done('recover', '--yes'), /what may be lost: nothing\n/);
+  t.regex(await admin.runOk('recover', '--yes'), /what may be lost: nothing\n/);
   t.is(await app('get', '/app/a'), '/app/a\nkept');
 });
 
@@ -117,13 +117,13 @@ onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5').serial(
     const edit = await planEditor(admin);
     const run = async (line: string) => (await execute(...network.admin('ssh', nodeAddress, line))).stdout;
     const install = async (): Promise<string> => {
-      await admin.done('deploy', '--script', admin.dir);
+      await admin.runOk('deploy', '--script', admin.dir);
       await execute(...network.admin('scp', join(admin.dir, 'install-m1.sh'), `${nodeAddress}:`));
       return run('sh install-m1.sh');
     };
     t.regex(await install(), /m1 is healthy/);
-    await admin.done('deploy', '--yes');
-    await admin.done('kv', 'put', 'a', 'kept');
+    await admin.runOk('deploy', '--yes');
+    await admin.runOk('kv', 'put', 'a', 'kept');
 
     const manifest = '/etc/kubernetes/manifests/m1.yaml';
     const before = await run(`cat ${manifest}`);

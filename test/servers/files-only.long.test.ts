@@ -206,7 +206,7 @@ onServers.serial(`${engine}: a member from the tar files of 0.4.0 takes an updat
   const bin = await releasedMain('0.4.0');
   const released = adminAt(t, network, admin.dir, bin);
   const members = join(admin.dir, 'members');
-  await released.done('init', host.address, '--files-only', '--engine', engine);
+  await released.runOk('init', host.address, '--files-only', '--engine', engine);
   await released.quorate('invite', 'ann', '--role', 'app-writer', '--yes');
   const guide = await readFile(join(members, 'README.md'), 'utf8');
   const saveEtcd = 'mkdir v; cp "$(command -v etcd)" v/etcd; tar -c v | gzip -1 >etcd.tar.gz; rm -r v';
@@ -215,11 +215,11 @@ onServers.serial(`${engine}: a member from the tar files of 0.4.0 takes an updat
   for (const file of filesFor(guide, host.address)) await copyFile(join(members, file), join(host.disk, 'root', file));
   await runIn(host, '/root', commandsUnder(guide, '2.').join(''));
   await until('the member serves', async () => (await released.quorate('status')).code === 0);
-  await released.done('bootstrap', '--yes');
+  await released.runOk('bootstrap', '--yes');
   const app = await clientOf(t, network, admin, 'app');
   t.is(await app('put', '/app/a', 'kept'), 'OK');
 
-  await admin.done('deploy', '--script', members);
+  await admin.runOk('deploy', '--script', members);
   await copyFile(join(members, 'install-m1.sh'), join(host.disk, 'root/install.sh'));
   t.regex(await host.run('sh install.sh'), /restarting m1/);
   t.is(await app('get', '/app/a', '--print-value-only'), 'kept');
@@ -233,7 +233,7 @@ onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'kube-apiserve
     const network = await bootServers(t, 0);
     await startKubelet(t, network);
     const admin = await adminIn(t, network);
-    await admin.done('init', nodeAddress, '--files-only', '--static-pods', '--engine', engine, '--for', 'kubernetes');
+    await admin.runOk('init', nodeAddress, '--files-only', '--static-pods', '--engine', engine, '--for', 'kubernetes');
     const run = (script = 'false'): Promise<unknown> => {
       const prelude = `quorate() { '${process.execPath}' '${main}' "$@"; }; cd '${admin.dir}/members'`;
       return execute(...network.admin('sh', '-ec', `${prelude}\n${script}`));
@@ -263,7 +263,7 @@ onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'kube-apiserve
       `curl -fsSk --noproxy '*' ${retries} -H 'authorization: Bearer ${api.token}' ${api.url}/api/v1/namespaces/default`,
     );
 
-    await admin.done('user', 'add', 'app', '--readwrite', '/app/');
+    await admin.runOk('user', 'add', 'app', '--readwrite', '/app/');
     await run('. ../users/app/app.env; etcdctl put /app/a 1');
     await t.throwsAsync(run('. ../users/app/app.env; etcdctl put /other 1'), { message: /permission denied/ });
   },
@@ -273,20 +273,20 @@ onServers.test('with filesOnly, deploy logs in, and no other command does afterw
   const network = await bootServers(t, 1);
   const [host] = network.servers;
   const admin = await folderWithPlan(t, network, { engine: 'etcd', run: 'systemd, filesOnly: true' });
-  await admin.done('deploy', '--yes', ...programOf('etcd'));
+  await admin.runOk('deploy', '--yes', ...programOf('etcd'));
   const eve = await clientOf(t, network, admin, 'eve');
   t.is(await eve('put', '/app/a', '1'), 'OK');
 
   const logins = join(host.disk, 'root/logins');
   await writeFile(logins, '');
   await appendFile(join(host.disk, 'etc/ssh/sshrc'), 'echo login >>/root/logins\n');
-  await admin.done('cert', 'renew', '--all', '--yes');
-  await admin.done('user', 'remove', 'eve', '--yes');
+  await admin.runOk('cert', 'renew', '--all', '--yes');
+  await admin.runOk('user', 'remove', 'eve', '--yes');
   t.is((await admin.quorate('apply', '--live', '--yes')).code, 2);
   for (const name of ['status', 'doctor', 'upkeep']) await admin.quorate(name);
   t.is(await readFile(logins, 'utf8'), '');
 
-  await admin.done('deploy', '--yes');
+  await admin.runOk('deploy', '--yes');
   t.not(await readFile(logins, 'utf8'), '');
   await until('the cluster matches', async () => (await admin.quorate('plan', '--live')).code === 0);
 });

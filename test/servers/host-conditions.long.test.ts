@@ -115,7 +115,7 @@ for (const [condition, commands] of Object.entries(replaceable))
       await host.run(commands);
       const unit = await host.run('cat /etc/systemd/system/etcd.service');
       const warning = /warning: .*its data (is|are) kept/;
-      if (route === 'deploy') t.regex(await admin.done('deploy', '--yes', ...programOf('etcd')), warning);
+      if (route === 'deploy') t.regex(await admin.runOk('deploy', '--yes', ...programOf('etcd')), warning);
       await copyInstaller(admin, host, 'replace.sh', ...programOf('etcd'));
       t.teardown(() => host.run(`sh replace.sh --uninstall --data; ${removeEtcd}`));
       if (route !== 'deploy')

@@ -17,10 +17,10 @@ onServers.serial(
     const booted = await bootServers(t, 3);
     const [h1, h2, h3] = booted.servers;
     const admin = await folderWithPlan(t, booted, { engine });
-    const { dir, done, quorate } = admin;
+    const { dir, runOk, quorate } = admin;
     const deploy = ['deploy', '--yes', ...programOf(engine)];
     let start = performance.now();
-    await done(...deploy);
+    await runOk(...deploy);
     t.log(`three bare hosts were healthy after ${secondsSince(start)}`);
     const eves = await Promise.all(
       booted.servers.map((each) => clientOf(t, { ...booted, servers: [each] }, admin, 'eve')),
@@ -31,7 +31,7 @@ onServers.serial(
 
     await rm(join(dir, 'run'), { recursive: true });
     const before = await stateOf(h1);
-    t.regex(await done(...deploy, '--verbose'), /m1 \(10\.78\.0\.11\): up to date\n/);
+    t.regex(await runOk(...deploy, '--verbose'), /m1 \(10\.78\.0\.11\): up to date\n/);
     t.is(await stateOf(h1), before);
 
     // As in an incident.

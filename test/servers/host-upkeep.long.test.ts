@@ -9,7 +9,7 @@ import { bootServers, onServers } from './servers.js';
 onServers.test('a failing upload and a full disk are reported, and cost no backup', async (t) => {
   const booted = await bootServers(t, 1);
   const [host] = booted.servers;
-  const { dir, quorate, done } = await adminIn(t, booted);
+  const { dir, quorate, runOk } = await adminIn(t, booted);
   const config = join(dir, 'ssh_config');
   const usual = await readFile(booted.sshConfig, 'utf8');
   await writeFile(config, usual);
@@ -19,12 +19,12 @@ members: [{ name: m1, host: ${host.address} }]
 upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 'cat >/mnt/remote/{name}' } }
 `;
   await writeFile(join(dir, 'quorate.yaml'), plan);
-  await done('deploy', '--script', dir, ...programOf('etcd'));
+  await runOk('deploy', '--script', dir, ...programOf('etcd'));
   await copyFile(join(dir, 'install-m1.sh'), join(host.disk, 'root/install.sh'));
   await host.run(
     'sh install.sh && systemctl stop quorate-upkeep.timer && mkdir -p /mnt/backups /var/lib/prometheus/node-exporter',
   );
-  await done('bootstrap');
+  await runOk('bootstrap');
   const upkeep = () => host.run('quorate upkeep 2>&1; echo "exit $?"');
   const old = 'demo-20200101T000000Z.db';
 
@@ -51,7 +51,7 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
   );
 
   // A login that only works with an agent.
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   const [, key] = /IdentityFile (.*)/.exec(usual) ?? [];
   await writeFile(config, usual.replace(/^ *Identit.*\n/gm, ''));
   const command = `ssh-add -q ${key} && ${process.execPath} ${main} upkeep --install --dir ${dir}`;
@@ -66,7 +66,7 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
 onServers.test("the hosts' upkeep revokes a role at its end date, without DIR or a portal", async (t) => {
   const booted = await bootServers(t, 1);
   const [host] = booted.servers;
-  const { dir, quorate, done } = await adminIn(t, booted);
+  const { dir, quorate, runOk } = await adminIn(t, booted);
   const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd, ssh: { config: ${booted.sshConfig} } }
 members: [{ name: m1, host: ${host.address} }]
@@ -74,7 +74,7 @@ access: { users: [{ name: ann, roles: [root] }, { name: bob, roles: [root], unti
 upkeep: { onHosts: true }
 `;
   await writeFile(join(dir, 'quorate.yaml'), plan);
-  t.regex(await done('deploy', '--yes', ...programOf('etcd')), /hosts' upkeep revokes the role of bob within an hour/);
+  t.regex(await runOk('deploy', '--yes', ...programOf('etcd')), /hosts' upkeep revokes the role of bob within an hour/);
   const [timer, dropIns] = ['quorate-upkeep.timer', '/run/systemd/system/quorate-upkeep.timer.d'];
   await host.run(
     `systemctl stop ${timer}; mkdir -p ${dropIns}; printf '[Unit]\\nConditionPathExists=/none' >${dropIns}/a.conf`,
@@ -82,31 +82,31 @@ upkeep: { onHosts: true }
   t.regex((await quorate('deploy', '--yes')).stderr, /m1: quorate-upkeep\.timer was installed, but is not active/);
   for (const change of [`rm -r ${dropIns}`, `systemctl disable ${timer}`]) {
     await host.run(change);
-    t.notRegex(await done('deploy', '--yes'), /restart/);
+    t.notRegex(await runOk('deploy', '--yes'), /restart/);
     t.is(await host.run(`systemctl is-active ${timer}; systemctl is-enabled ${timer}`), 'active\nenabled\n');
   }
-  t.regex(await done('deploy'), /up to date/);
+  t.regex(await runOk('deploy'), /up to date/);
   await host.run('systemctl stop quorate-upkeep.timer');
   t.regex(
-    await done('user', 'grant', 'bob', 'root', '--until', '10s'),
+    await runOk('user', 'grant', 'bob', 'root', '--until', '10s'),
     /hosts' upkeep revokes the role of bob within an hour/,
   );
-  await done('user', 'grant', 'bob', 'root', '--until', '1h');
-  await done('user', 'grant', 'ann', 'root', '--until', '10s');
+  await runOk('user', 'grant', 'bob', 'root', '--until', '1h');
+  await runOk('user', 'grant', 'ann', 'root', '--until', '10s');
   await delay(10_000);
   t.regex((await quorate('user', 'list')).stdout, /^ann +root \(until .*, overdue\)/m);
   await host.run('systemctl start quorate-upkeep.service');
   t.regex(await host.run('journalctl -u quorate-upkeep'), /revoked role root from user ann: its end date has passed/);
   const writes = async (name: string) => (await quorate('kv', 'put', '/x', '1', '--as', name)).code === 0;
   t.deepEqual([await writes('ann'), await writes('bob')], [false, true]);
-  await done('apply');
+  await runOk('apply');
   t.regex((await quorate('access', 'history', '--events')).stdout, /ann +end date +role root expired/);
 });
 
 onServers.test("the hosts' upkeep saves backups in a sandbox, which a backup command does not get", async (t) => {
   const booted = await bootServers(t, 1);
   const [host] = booted.servers;
-  const { dir, done } = await adminIn(t, booted);
+  const { dir, runOk } = await adminIn(t, booted);
   const backUpWith = async (backups: string): Promise<void> => {
     const plan = `version: 1
 cluster: { name: demo, run: systemd, ssh: { config: ${booted.sshConfig} } }
@@ -114,13 +114,13 @@ members: [{ name: m1, host: ${host.address} }]
 upkeep: { onHosts: true, backups: { ${backups} } }
 `;
     await writeFile(join(dir, 'quorate.yaml'), plan);
-    await done('deploy', '--yes', ...programOf('included'));
+    await runOk('deploy', '--yes', ...programOf('included'));
     await host.run('systemctl start quorate-upkeep.service');
   };
   await host.run('install -d -o admin -m 2700 /home/admin/backups /var/lib/prometheus/node-exporter');
 
   const forgetBackups = async (): Promise<void> => {
-    await done('kv', 'del', '/quorate/upkeep/', '--prefix', '--yes');
+    await runOk('kv', 'del', '/quorate/upkeep/', '--prefix', '--yes');
     await host.run('rm -r /var/lib/quorate-upkeep');
   };
   const probes = ['/etc/probe', '/root/probe', '/home/admin/probe', '/usr/local/bin/probe', '/var/lib/quorate/probe'];

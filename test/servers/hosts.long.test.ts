@@ -34,7 +34,7 @@ onServers.test(
     await writeFile(join(bin, 'ssh'), losingSsh, { mode: 0o755 });
     const admin: Servers<3>['admin'] = (...words) =>
       booted.admin('env', `PATH=${bin}${delimiter}${process.env.PATH}`, ...words);
-    const { dir, quorate, done } = adminAt(t, { admin }, (await adminOf(t, booted, engine)).dir);
+    const { dir, quorate, runOk } = adminAt(t, { admin }, (await adminOf(t, booted, engine)).dir);
     const deployLosing = async (steps: readonly string[], ...words: readonly string[]): Promise<void> => {
       for (const step of steps) {
         await writeFile(join(bin, 'step'), step);
@@ -43,19 +43,19 @@ onServers.test(
         t.regex(stderr, /^error: m2: .*Broken pipe/m, step);
       }
       await writeFile(join(bin, 'step'), 'none');
-      await done('deploy', '--yes', ...words);
+      await runOk('deploy', '--yes', ...words);
     };
 
     await deployLosing(
       ['inspect', 'probe_host', 'upload_release', 'test_release', 'record', 'switch_release', 'upload_files', 'start'],
       ...program,
     );
-    await done('kv', 'put', '/app/x', 'saved');
+    await runOk('kv', 'put', '/app/x', 'saved');
     await deployLosing(['restart'], '--restart');
     const snapshot = join(dir, 'backup.db');
-    await done('snapshot', 'save', snapshot);
-    await done('kv', 'put', '/app/x', 'later');
-    await done('snapshot', 'restore', snapshot);
+    await runOk('snapshot', 'save', snapshot);
+    await runOk('kv', 'put', '/app/x', 'later');
+    await runOk('snapshot', 'restore', snapshot);
     await deployLosing(['receive_data', 'stop', 'use_data'], '--restore');
     t.is((await quorate('kv', 'get', '/app/x')).stdout, '/app/x\nsaved\n');
     await deployLosing(['remove', 'remove_data'], '--remove', '--data');

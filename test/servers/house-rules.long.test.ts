@@ -36,7 +36,7 @@ for (const engine of engineNames)
     const readAccounts = (): Promise<string> => host.run('cat /etc/passwd /etc/group');
     const accounts = await readAccounts();
 
-    await admin.done('deploy', '--yes', ...programOf(engine));
+    await admin.runOk('deploy', '--yes', ...programOf(engine));
     const app = await clientOf(t, network, admin, 'app');
     t.is(await app('put', '/app/a', 'saved'), 'OK');
     const assertRules = async (): Promise<void> => {
@@ -65,18 +65,18 @@ for (const engine of engineNames)
     const readServed = (): Promise<string> =>
       host.run('openssl s_client -connect 127.0.0.1:2379 </dev/null 2>/dev/null | openssl x509 -noout -serial');
     const served = await readServed();
-    await admin.done('cert', 'renew', '--all', '--yes');
+    await admin.runOk('cert', 'renew', '--all', '--yes');
     await until('m1 serves its new certificate', async () => (await readServed()) !== served);
 
     await host.run('systemctl start quorate-upkeep.service && ls /var/backups/quorate/*.db');
     const snapshot = join(admin.dir, 'saved.db');
-    await admin.done('snapshot', 'save', snapshot);
+    await admin.runOk('snapshot', 'save', snapshot);
     t.is(await app('put', '/app/a', 'later'), 'OK');
-    await admin.done('snapshot', 'restore', snapshot, '--yes');
+    await admin.runOk('snapshot', 'restore', snapshot, '--yes');
     await host.stop();
     await host.boot();
     await assertRules();
-    await admin.done('plan', '--live');
+    await admin.runOk('plan', '--live');
 
     const plan = await readFile(planFile, 'utf8');
     const state = await stateOf(host);
@@ -85,11 +85,11 @@ for (const engine of engineNames)
       t.regex(await refused(t, admin, ...words, '--yes'), /installed with the account svc-etcd/);
     t.is(await stateOf(host), state);
     await writeFile(planFile, plan);
-    await admin.done('deploy', '--remove', '--yes');
+    await admin.runOk('deploy', '--remove', '--yes');
     t.is(await readAccounts(), accounts);
 
     // The way that the refusal names.
     await writeFile(planFile, plan.replace('svc-etcd', 'other'));
-    await admin.done('deploy', '--yes', ...programOf(engine));
+    await admin.runOk('deploy', '--yes', ...programOf(engine));
     t.is(await app('get', '/app/a'), '/app/a\nsaved');
   });

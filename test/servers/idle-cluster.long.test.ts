@@ -16,13 +16,13 @@ onServers.serial('a member of etcd joins a restored, idle cluster over SSH', asy
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });
   const [, , h3] = network.servers;
   const snapshot = join(admin.dir, 'saved.db');
-  await admin.done('deploy', '--yes', ...programOf('etcd'));
-  await admin.done('snapshot', 'save', snapshot);
-  await admin.done('snapshot', 'restore', snapshot, '--yes');
+  await admin.runOk('deploy', '--yes', ...programOf('etcd'));
+  await admin.runOk('snapshot', 'save', snapshot);
+  await admin.runOk('snapshot', 'restore', snapshot, '--yes');
   const app = await clientOf(t, { ...network, servers: [h3] }, admin, 'app');
   for (const _ of await roundsOnIdleCluster(3)) {
     await h3.run(loseData);
-    await admin.done('member', 'replace', 'm3', '--yes');
+    await admin.runOk('member', 'replace', 'm3', '--yes');
     t.is(await app('get', '/app/a'), '');
   }
 });
@@ -33,7 +33,7 @@ onServers.serial('a member of etcd joins a restored, idle cluster without SSH', 
   const { servers } = network;
   const [, , h3] = servers;
   const install = async (...options: readonly string[]): Promise<void> => {
-    await admin.done('deploy', '--script', join(admin.dir, 'scripts'), ...options);
+    await admin.runOk('deploy', '--script', join(admin.dir, 'scripts'), ...options);
     for (const [at, host] of servers.entries()) {
       await copyFile(join(admin.dir, `scripts/install-m${at + 1}.sh`), join(host.disk, 'root/install.sh'));
       const output = await host.run('sh install.sh');
@@ -41,9 +41,9 @@ onServers.serial('a member of etcd joins a restored, idle cluster without SSH', 
     }
   };
   await install(...programOf('etcd'));
-  await admin.done('bootstrap', '--yes');
+  await admin.runOk('bootstrap', '--yes');
   const snapshot = join(admin.dir, 'saved.db');
-  await admin.done('snapshot', 'save', snapshot);
+  await admin.runOk('snapshot', 'save', snapshot);
   for (const host of servers) await host.run(loseData);
   await admin.quorate('snapshot', 'restore', snapshot, '--yes');
   for (const [at, host] of servers.entries()) {
@@ -52,7 +52,7 @@ onServers.serial('a member of etcd joins a restored, idle cluster without SSH', 
       'cp -r restored/* /var/lib/etcd; chown -R --reference=/var/lib/etcd /var/lib/etcd; systemctl start etcd',
     );
   }
-  await admin.done('bootstrap', '--yes');
+  await admin.runOk('bootstrap', '--yes');
 
   const others = await clientOf(t, network, admin, 'app');
   const app = await clientOf(t, { ...network, servers: [h3] }, admin, 'app');
@@ -62,8 +62,8 @@ onServers.serial('a member of etcd joins a restored, idle cluster without SSH', 
     await until('the others have a leader', async () => (await others('get', '/app/a')) === '');
     t.like(await admin.quorate(...replace), { code: 2 });
     await install();
-    t.regex(await admin.done(...replace), /m3 has joined the cluster as a voter/);
-    t.regex(await admin.done(...replace), /nothing changed/);
+    t.regex(await admin.runOk(...replace), /m3 has joined the cluster as a voter/);
+    t.regex(await admin.runOk(...replace), /nothing changed/);
     t.is(await app('get', '/app/a'), '');
   }
 });

@@ -16,5 +16,5 @@ onServers.serial('init and its dry run refuse a host that can run etcd, but not 
     t.notRegex(failure, /ok +preflight/);
     t.deepEqual(await readdir(admin.dir), []);
   }
-  t.regex(await admin.done(...init, '--dry-run', '--set', 'upkeep.onHosts=false'), /ok +preflight/);
+  t.regex(await admin.runOk(...init, '--dry-run', '--set', 'upkeep.onHosts=false'), /ok +preflight/);
 });

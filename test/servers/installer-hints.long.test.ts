@@ -45,13 +45,13 @@ onServers.serial(`a reinstalled host, and an upgrade without a quorum: ${engine}
   const [h1, , h3] = servers;
   const admin = await folderWithPlan(t, network, { engine, run });
   const copyInstallers = async (): Promise<void> => {
-    await admin.done('deploy', '--script', join(admin.dir, 'scripts'), ...programOf(engine));
+    await admin.runOk('deploy', '--script', join(admin.dir, 'scripts'), ...programOf(engine));
     for (const [at, { disk }] of servers.entries())
       await copyFile(join(admin.dir, `scripts/install-m${at + 1}.sh`), join(disk, 'root/install.sh'));
   };
   await copyInstallers();
   await Promise.all(servers.map((host) => host.run('sh install.sh')));
-  await admin.done('bootstrap', '--yes');
+  await admin.runOk('bootstrap', '--yes');
   const app = await clientOf(t, network, admin, 'app');
 
   await h3.run('sh install.sh --uninstall --data');
@@ -61,7 +61,7 @@ onServers.serial(`a reinstalled host, and an upgrade without a quorum: ${engine}
   t.like(await admin.quorate(...replace.split(' '), '--yes'), { code: 2 });
   await copyInstallers();
   await h3.run('sh install.sh');
-  t.regex(await admin.done(...replace.split(' '), '--yes'), /m3 has joined the cluster as a voter/);
+  t.regex(await admin.runOk(...replace.split(' '), '--yes'), /m3 has joined the cluster as a voter/);
 
   await Promise.all(servers.map((host) => host.run(`systemctl stop ${unit}`)));
   const older = `/opt/${unit}/0.0.1-00000000`;

@@ -24,13 +24,13 @@ async function installCluster(t: ExecutionContext, engine: EngineName) {
   const writeInstallers = async (settings: string, hosts: readonly Server[] = founders): Promise<void> => {
     const plan = await readFile(planFile, 'utf8');
     await writeFile(planFile, plan.replace(/settings:\s*\{.*?\}/s, `settings: { ${settings} }`));
-    await admin.done('deploy', '--script', join(admin.dir, 'scripts'), ...programOf(engine));
+    await admin.runOk('deploy', '--script', join(admin.dir, 'scripts'), ...programOf(engine));
     for (const [at, { disk }] of hosts.entries())
       await execute('cp', [join(admin.dir, `scripts/install-m${at + 1}.sh`), join(disk, 'root/install.sh')]);
   };
   await writeInstallers('');
   for (const host of founders) await host.run('sh install.sh');
-  await admin.done('bootstrap', '--yes');
+  await admin.runOk('bootstrap', '--yes');
   const app = await clientOf(t, network, admin, 'app');
   const untilWritable = () => until('a put succeeds', async () => (await app('put', '/app/a', '1')) === 'OK');
   return { admin, hosts: network.servers, writeInstallers, untilWritable };

@@ -39,7 +39,7 @@ for (const engine of engineNames) {
     const setting = 'settings: { max-txn-ops: 200 },';
     await write(setting);
     t.regex(await installAsPredicted(t, host), /\+ ETCD_MAX_TXN_OPS="?200.*would restart m1/s);
-    await admin.done('cert', 'renew', 'm1', '--yes');
+    await admin.runOk('cert', 'renew', 'm1', '--yes');
     await write(setting);
     t.regex(await installAsPredicted(t, host), /would replace \S+server\.crt.*m1 needs no restart/s);
     // The path unit copies the certificates once more.
@@ -63,7 +63,7 @@ for (const engine of engineNames) {
     const { network, host, admin, write } = await bootHost(t, engine);
     await write('', adminAt(t, network, admin.dir, await releasedMain('0.6.0')));
     await host.run('sh install.sh');
-    await admin.done('bootstrap', '--yes');
+    await admin.runOk('bootstrap', '--yes');
     const app = await clientOf(t, network, admin, 'app');
     t.is(await app('put', '/app/a', 'kept'), 'OK');
     const dropIn = `/etc/systemd/system/${unit}.service.d/own.conf`;

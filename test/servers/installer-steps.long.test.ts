@@ -15,14 +15,14 @@ onServers.serial(`without SSH, a command names its step, and repeating it contin
   const admin = await folderWithPlan(t, network, { engine, run: 'systemd, filesOnly: true' });
   const [, , h3] = network.servers;
   const install = async (...options: readonly string[]): Promise<void> => {
-    await admin.done('deploy', '--script', join(admin.dir, 'scripts'), ...options);
+    await admin.runOk('deploy', '--script', join(admin.dir, 'scripts'), ...options);
     for (const [at, host] of network.servers.entries()) {
       await copyFile(join(admin.dir, `scripts/install-m${at + 1}.sh`), join(host.disk, 'root/install.sh'));
       await host.run('sh install.sh');
     }
   };
   await install(...programOf(engine));
-  await admin.done('bootstrap', '--yes');
+  await admin.runOk('bootstrap', '--yes');
 
   const replace = ['member', 'replace', 'm3', h3.address, '--yes'];
   t.regex(await refused(t, admin, ...replace), /m3 is a healthy voter/);
@@ -44,36 +44,36 @@ onServers.serial(`without SSH, a command names its step, and repeating it contin
   );
   await h3.run(`systemctl kill --signal=STOP ${unit}`);
   const [promoted] = await Promise.all([
-    admin.done(...replace),
+    admin.runOk(...replace),
     h3.run(`sleep 10; systemctl kill --signal=CONT ${unit}`),
   ]);
   t.regex(promoted, /m3 has joined the cluster as a voter/);
-  t.regex(await admin.done(...replace), /nothing changed/);
+  t.regex(await admin.runOk(...replace), /nothing changed/);
   t.is(await readCertificate(), certificate);
 
   const rotate = ['cert', 'rotate-ca', '--yes'];
   t.regex(await refused(t, admin, ...rotate), /step 1 of 3.*deploy --script \/\S+members/s);
   await install();
-  await admin.done(...rotate);
+  await admin.runOk(...rotate);
   for (const step of [/step 2 of 3/, /step 3 of 3/]) {
     t.regex(await refused(t, admin, ...rotate, '--finish'), step);
     await install();
   }
-  await admin.done(...rotate, '--finish');
+  await admin.runOk(...rotate, '--finish');
   t.is(await (await clientOf(t, network, admin, 'app'))('get', '/app/a'), '/app/a\nkept');
-  await admin.done('plan', '--live');
+  await admin.runOk('plan', '--live');
 
   const planFile = join(admin.dir, 'quorate.yaml');
   const plan = await readFile(planFile, 'utf8');
   await writeFile(planFile, plan.replace('filesOnly: true', '$&, systemd: { Service: { User: other } }'));
   t.regex(await refused(t, admin, ...rotate), /installed with the account/);
-  await admin.done('user', 'add', 'ann', '--role', 'writer');
+  await admin.runOk('user', 'add', 'ann', '--role', 'writer');
   t.notRegex(await readFile(join(admin.dir, `members/m1/etc/systemd/system/${unit}.service`), 'utf8'), /=other/);
 
   if (engine !== 'etcd') return;
   const edited = await readFile(planFile, 'utf8');
   await writeFile(planFile, edited.replace(/systemd: \{[^}]*\}\s*\}/, 'etcdVersion: 3.6.99'));
-  await admin.done('apply', '--yes');
+  await admin.runOk('apply', '--yes');
   const { code, stdout } = await admin.quorate('plan', '--live');
   t.is(code, 2);
   t.regex(stdout, /m1 +runs 3\.\d+\.\d+, the plan has 3\.6\.99/);

@@ -9,13 +9,13 @@ import { clientOf, copyInstaller, copyOf, folderWithPlan } from './site.js';
 
 /** After the plan has replaced a user, `deploy --keep-access` neither deletes the old one nor adds the new one. */
 async function checkKeptAccess(t: ExecutionContext, admin: Admin, asRoot: Etcdctl): Promise<void> {
-  await admin.done('bootstrap');
+  await admin.runOk('bootstrap');
   const plan = join(admin.dir, 'quorate.yaml');
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('name: app,', 'name: shop,'));
   const before = await asRoot('user', 'list');
   t.regex(before, /^app$/m);
   for (const route of [['--script', join(admin.dir, 'members')], []]) {
-    const output = await admin.done('deploy', ...route, '--keep-access', '--yes');
+    const output = await admin.runOk('deploy', ...route, '--keep-access', '--yes');
     t.is(await asRoot('user', 'list'), before, output);
   }
 }
@@ -31,14 +31,14 @@ onServers.test('installers continue from an older or a new folder only on reques
   t.is(revocation.code, 1);
   t.regex(revocation.stderr, /the revoked certificate of eve still works at m1/);
   t.regex(revocation.stderr, /to install the revocation list: .*then, to close the connections that it has opened/s);
-  t.regex(await admin.done('status'), /the revoked certificate of eve still works at m1/);
+  t.regex(await admin.runOk('status'), /the revoked certificate of eve still works at m1/);
   await copyInstaller(admin, host, 'install.sh');
   await host.run('sh install.sh');
-  t.notRegex(await admin.done('status'), /revoked certificate/);
-  t.regex(await admin.done('status'), /a certificate of eve was revoked, but etcd keeps serving connections/);
+  t.notRegex(await admin.runOk('status'), /revoked certificate/);
+  t.regex(await admin.runOk('status'), /a certificate of eve was revoked, but etcd keeps serving connections/);
 
   const list = join(host.disk, 'etc/quorate-crl/ca.crl.der');
-  t.regex(await old.done('deploy', '--recover', '--crl', list, '--yes'), /imported 1 revocation/);
+  t.regex(await old.runOk('deploy', '--recover', '--crl', list, '--yes'), /imported 1 revocation/);
   await copyInstaller(old, host, 'install.sh');
   await t.throwsAsync(host.run('sh install.sh'), { message: /deployed from a newer copy/ });
   await host.run('sh install.sh --recover');

@@ -15,11 +15,11 @@ const engine = testEngine();
 const pki = '/etc/kubernetes/pki';
 
 /** After a restore, lists come from the API server's cache, and single objects from the store. Both have to agree. */
-async function checkRestore(t: ExecutionContext, { shell }: KubernetesNode, { dir, done }: Admin): Promise<void> {
+async function checkRestore(t: ExecutionContext, { shell }: KubernetesNode, { dir, runOk }: Admin): Promise<void> {
   await shell('kubectl create secret generic before');
-  await done('snapshot', 'save', join(dir, 'backup.db'));
+  await runOk('snapshot', 'save', join(dir, 'backup.db'));
   await shell('kubectl create secret generic after && kubectl delete secret before');
-  await done('snapshot', 'restore', join(dir, 'backup.db'), '--yes');
+  await runOk('snapshot', 'restore', join(dir, 'backup.db'), '--yes');
   const cached = `kubectl get --raw '/api/v1/namespaces/default/secrets?resourceVersion=0' >${dir}/list`;
   await eventually(() =>
     shell(`${cached}; grep -q '"before"' ${dir}/list; if grep -q '"after"' ${dir}/list; then exit 1; fi`),
@@ -32,7 +32,7 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   const node = await startNode(t, servers);
   await node.init();
   const admin = await adminIn(t, servers);
-  const { dir, quorate, done } = admin;
+  const { dir, quorate, runOk } = admin;
   const copy = temporaryFolder(t);
   await node.shell(`ssh ${nodeAddress} tar -cC ${pki} . | tar -xC ${copy}`);
   const [ca, client] = [`${copy}/etcd/ca`, `${copy}/etcd/healthcheck-client`];
@@ -51,8 +51,8 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   // The node has the address of the admin's machine, which would otherwise be taken for it.
   const plan = join(dir, 'quorate.yaml');
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('cluster:\n', 'cluster:\n  ssh: { user: root }\n'));
-  t.regex(await done('cert', 'verify', copy), /0 errors/);
-  await done('upkeep');
+  t.regex(await runOk('cert', 'verify', copy), /0 errors/);
+  await runOk('upkeep');
   // As after a manual restore: the volume has another path, and --data-dir is unchanged.
   const manifest = '/etc/kubernetes/manifests/etcd.yaml';
   await node.run(`mv ${manifest} /run/etcd.yaml`);
@@ -70,11 +70,11 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
     (await quorate('cert', 'ca-import', `${copy}/ca.crt`, `${copy}/ca.key`)).stderr,
     /is not the CA of the adopted/,
   );
-  await done('cert', 'ca-import', `${ca}.crt`, `${ca}.key`);
-  await done('apply');
+  await runOk('cert', 'ca-import', `${ca}.crt`, `${ca}.key`);
+  await runOk('apply');
   const keys = () => node.run(`sha256sum ${pki}/etcd/*.key ${pki}/apiserver-etcd-client.key`);
   const before = await keys();
-  t.deepEqual(await whileWriting(node, () => done('cert', 'renew', 'node1', '--days', '20', '--yes')), []);
+  t.deepEqual(await whileWriting(node, () => runOk('cert', 'renew', 'node1', '--days', '20', '--yes')), []);
   t.regex((await quorate('status')).stdout, /node1 server +19 days left/);
   t.regex(
     await node.run('kubeadm certs check-expiration --config /run/kubeadm.yaml'),
@@ -83,9 +83,9 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   t.is(await keys(), before);
 
   t.regex((await quorate('bootstrap')).stderr, /would be locked out: kube-apiserver-etcd-client/);
-  await done('user', 'add', 'kube-apiserver-etcd-client', '--role', 'root');
+  await runOk('user', 'add', 'kube-apiserver-etcd-client', '--role', 'root');
   const lockOut = ['--lock-out', 'kube-etcd-healthcheck-client'];
-  t.deepEqual(await whileWriting(node, () => done('bootstrap', '--yes', ...lockOut)), []);
+  t.deepEqual(await whileWriting(node, () => runOk('bootstrap', '--yes', ...lockOut)), []);
   await node.restartApiServer();
   await node.shell('kubectl create configmap last');
   const { code, stdout } = await quorate('doctor');
@@ -96,29 +96,29 @@ onKubernetes.serial(`an API server keeps serving through renewal, CA rotation an
   const servers = await bootServers(t, 3);
   const node = await startNode(t, servers);
   const admin = await adminOf(t, servers, engine);
-  const { dir, quorate, done } = admin;
+  const { dir, quorate, runOk } = admin;
   await appendFile(join(dir, 'quorate.yaml'), `controlPlane: { hosts: [root@${nodeAddress}] }\n`);
   // Kubernetes 1.34 needs etcd 3.5 or later.
   const etcd =
     engine === 'etcd'
       ? ['--etcd', (await node.shell('readlink -f "$(command -v etcd-3.5)"')).trim()]
       : programOf(engine);
-  await done('deploy', '--yes', ...etcd);
+  await runOk('deploy', '--yes', ...etcd);
   await node.init(parse((await quorate('kubeadm', '--yes')).stdout).etcd);
   const serial = () => node.run(`openssl x509 -noout -serial -in ${pki}/etcd/apiserver-etcd-client.crt`);
 
   const first = await serial();
-  t.deepEqual(await whileWriting(node, () => done('cert', 'renew', '--all', '--yes')), []);
+  t.deepEqual(await whileWriting(node, () => runOk('cert', 'renew', '--all', '--yes')), []);
   t.not(await serial(), first);
   let said = '';
   const rotate = async (): Promise<void> => {
-    said = await done('cert', 'rotate-ca', '--yes');
+    said = await runOk('cert', 'rotate-ca', '--yes');
   };
   t.deepEqual(await whileWriting(node, rotate), []);
   t.regex(said, /restart the API servers of root@/);
   await node.restartApiServer();
-  t.deepEqual(await whileWriting(node, () => done('cert', 'rotate-ca', '--finish', '--yes')), []);
-  t.deepEqual(await whileWriting(node, () => done('deploy', '--restart', '--yes')), []);
+  t.deepEqual(await whileWriting(node, () => runOk('cert', 'rotate-ca', '--finish', '--yes')), []);
+  t.deepEqual(await whileWriting(node, () => runOk('deploy', '--restart', '--yes')), []);
   await checkRestore(t, node, admin);
   t.notRegex((await quorate('doctor')).stdout, /API server/);
 
@@ -128,8 +128,8 @@ onKubernetes.serial(`an API server keeps serving through renewal, CA rotation an
     join(pods.dir, 'quorate.yaml'),
     `version: 1\ncluster: { name: a, run: static-pod, engine: ${engine} }\nmembers: [{ name: m1, host: m1 }]\n`,
   );
-  await pods.done('apply');
-  await done('cert', 'export', 'app', '--format', 'k8s-secret', '--out', join(pods.dir, 'app.yaml'));
+  await pods.runOk('apply');
+  await runOk('cert', 'export', 'app', '--format', 'k8s-secret', '--out', join(pods.dir, 'app.yaml'));
   await node.shell(
     `kubectl create --dry-run=server --validate=strict -f ${pods.dir}/members/m1/etc/kubernetes/manifests -f ${pods.dir}/app.yaml`,
   );

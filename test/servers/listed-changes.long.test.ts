@@ -128,11 +128,11 @@ onServers.serial(`apply changes on the hosts exactly what it lists: ${engine}`, 
   const file = join(admin.dir, 'quorate.yaml');
   const readPlan = () => readFile(file, 'utf8');
   const edit = async (from: string, to: string) => writeFile(file, (await readPlan()).replace(from, to));
-  await admin.done('deploy', '--yes', ...programOf(engine));
+  await admin.runOk('deploy', '--yes', ...programOf(engine));
 
   const fields = 'settings: { quota-backend-bytes: 3000000000 }, systemd: { Service: { LimitNOFILE: 9000 } },';
   await edit('cluster: {', `$& ${fields}`);
-  await admin.done('apply', '--yes');
+  await admin.runOk('apply', '--yes');
   await edit('settings: {', '$& snapshot-count: 20000,');
   await edit('name: m1,', '$& addresses: [db.example.org],');
   const pending = await applyAsListed(t, site, 'after apply --yes');
@@ -167,7 +167,7 @@ onServers.serial(`apply changes on the hosts exactly what it lists: ${engine}`, 
   t.regex(ofHandEdit, /the plan still has cluster\.systemd\.Service\.LimitNOFILE: 8$/m);
   t.regex((await admin.quorate('plan', '--live')).stdout, /LimitNOFILE=8 +was 9000; restarts m\d, m\d, m\d/);
   await writeFile(file, plan);
-  await admin.done('apply', '--yes');
+  await admin.runOk('apply', '--yes');
   t.deepEqual(await applyAsListed(t, site, 'after an edit was rolled back and undone'), []);
   t.notRegex((await admin.quorate('status')).stderr, /lacks changed settings/);
 });

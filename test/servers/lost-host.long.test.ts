@@ -30,25 +30,25 @@ onServers.serial(`${engine}: with the former leader's host off, recover finds a 
   const network = withCommandHost(t, await bootServers(t, 3));
   const admin = await folderWithPlan(t, network, { engine });
   await appendFile(join(admin.dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
-  await admin.done('apply', '--live', '--yes', ...programOf(engine));
-  await admin.done('kv', 'put', '/app/a', 'kept');
+  await admin.runOk('apply', '--live', '--yes', ...programOf(engine));
+  await admin.runOk('kv', 'put', '/app/a', 'kept');
   await runUpkeep(network.servers);
   const { lost, others } = await loseLeader(t, admin, network.servers);
   const { stdout } = await admin.quorate('status');
   t.regex(stdout, new RegExp(`newest backup on a host: /var/backups/quorate/demo-\\S+ at (?!${lost})m\\d`));
 
   for (const host of others) await host.run(`systemctl stop ${unit}; rm -r /var/lib/${unit}/*`);
-  const recovery = await admin.done('recover', '--drop', lost, '--yes');
+  const recovery = await admin.runOk('recover', '--drop', lost, '--yes');
   t.regex(recovery, new RegExp(`restore (?!${lost})m\\d:demo-`));
   const app = await clientOf(t, { ...network, servers: others }, admin, 'app');
   t.is(await app('get', '/app/a'), '/app/a\nkept');
 
   // A new cluster with the same name, on a host that has the backups of this one.
-  await admin.done('deploy', '--remove', '--data', '--yes');
+  await admin.runOk('deploy', '--remove', '--data', '--yes');
   const [host = t.fail()] = others;
   const next = await folderWithPlan(t, { ...network, servers: [host] }, { engine });
   await appendFile(join(next.dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
-  await next.done('apply', '--live', '--yes', ...programOf(engine));
+  await next.runOk('apply', '--live', '--yes', ...programOf(engine));
   t.regex((await next.quorate('snapshot', 'list')).stdout, /^m1:demo-\S+ \(other cluster\)/m);
   await host.run(`systemctl stop ${unit}; rm -r /var/lib/${unit}/*`);
   t.regex(await refused(t, next, 'recover', '--yes'), /is a backup of another cluster named demo/);
@@ -58,12 +58,12 @@ onServers.serial(`${engine}: without SSH, status and recover lead to the backup 
   const network = withCommandHost(t, await bootServers(t, 4));
   const [h1, h2, h3, spare] = network.servers;
   const admin = await folderWithPlan(t, { ...network, servers: [h1, h2, h3] }, { engine });
-  const { dir, done, quorate } = admin;
+  const { dir, runOk, quorate } = admin;
   const planFile = join(dir, 'quorate.yaml');
   const plan = `${(await readFile(planFile, 'utf8')).replace('run: systemd', '$&, filesOnly: true')}upkeep: { onHosts: true }\n`;
   await writeFile(planFile, plan);
   const install = async (name: string, host: Server): Promise<void> => {
-    await done('deploy', name, '--script', join(dir, 'scripts'), ...programOf(engine));
+    await runOk('deploy', name, '--script', join(dir, 'scripts'), ...programOf(engine));
     await copyFile(join(dir, `scripts/install-${name}.sh`), join(host.disk, 'root/install.sh'));
     await host.run('sh install.sh');
   };
@@ -71,8 +71,8 @@ onServers.serial(`${engine}: without SSH, status and recover lead to the backup 
   const hosts = new Map([h1, h2, h3].map((host, at) => [`m${at + 1}`, host]));
   for (const [name, host] of hosts) await install(name, host);
   await untilHealthy();
-  await done('bootstrap', '--yes');
-  await done('kv', 'put', '/app/a', 'kept');
+  await runOk('bootstrap', '--yes');
+  await runOk('kv', 'put', '/app/a', 'kept');
   await runUpkeep([h1, h2, h3]);
 
   const { lost, lostHost, others } = await loseLeader(t, admin, [h1, h2, h3]);
@@ -87,7 +87,7 @@ onServers.serial(`${engine}: without SSH, status and recover lead to the backup 
   await install(lost, spare);
   const file = join(dir, basename(path));
   await copyFile(join(others[1]?.disk ?? '', path), file);
-  t.regex(await done('snapshot', 'restore', file, '--yes'), /stop the member/);
+  t.regex(await runOk('snapshot', 'restore', file, '--yes'), /stop the member/);
   const folder = `/var/lib/${unit}`;
   for (const host of hosts.values()) await host.run(`systemctl stop ${unit}; rm -rf ${folder}/*`);
   for (const [name, host] of hosts) {
@@ -95,7 +95,7 @@ onServers.serial(`${engine}: without SSH, status and recover lead to the backup 
     await host.run(`chown -R --reference=${folder} ${folder}; systemctl start --no-block ${unit}`);
   }
   await untilHealthy();
-  await done('bootstrap', '--yes');
+  await runOk('bootstrap', '--yes');
   const app = await clientOf(t, { ...network, servers: [spare] }, admin, 'app');
   t.is(await app('get', '/app/a'), '/app/a\nkept');
 });

@@ -29,9 +29,9 @@ onServersWith('prometheus', 'prometheus-node-exporter').serial(
     for (const host of servers)
       await host.run('mkdir -p /var/lib/prometheus/node-exporter && systemd-run prometheus-node-exporter');
     const admin = await adminIn(t, booted);
-    await admin.done('init', 'h1', 'h2', 'h3', '--engine', engine, ...programOf(engine), '--yes');
+    await admin.runOk('init', 'h1', 'h2', 'h3', '--engine', engine, ...programOf(engine), '--yes');
     const folder = join(monitor.disk, 'srv/prometheus');
-    await admin.done('monitoring', folder);
+    await admin.runOk('monitoring', folder);
     for (const host of servers) await host.run('systemctl start quorate-upkeep');
     await monitor.run(
       `cd /srv/prometheus && sed -i 's/15s/3s/' prometheus.yml && systemd-run --same-dir prometheus --config.file=prometheus.yml --storage.tsdb.path=data`,

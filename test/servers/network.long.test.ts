@@ -5,7 +5,7 @@ import { bootServers, onServers } from './servers.js';
 
 onServers.test('a deploy ends when a host gets unreachable, and names it; the next one goes on', async (t) => {
   const booted = await bootServers(t, 3);
-  const { quorate, done } = await adminOf(t, booted, 'included');
+  const { quorate, runOk } = await adminOf(t, booted, 'included');
   const link = (state: 'up' | 'down') => execute(...booted.admin('ip', 'link', 'set', 'vb-h2', state));
   const cutAfter = async (ms: number, ...words: readonly string[]): Promise<void> => {
     const deploy = quorate('deploy', '--yes', ...words);
@@ -20,16 +20,16 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
     await cutAfter(ms);
     await link('up');
   }
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   // While members restart. The others serve.
   const from = performance.now();
-  await done('deploy', '--restart', '--yes');
+  await runOk('deploy', '--restart', '--yes');
   const restartMs = performance.now() - from;
   for (const ms of [0.2, 0.35].map((share) => Math.round(share * restartMs))) {
     await cutAfter(ms, '--restart');
     t.is((await quorate('kv', 'put', '/app/x', `${ms}`)).code, 0);
     await link('up');
-    await done('deploy', '--yes');
+    await runOk('deploy', '--yes');
   }
   t.is((await quorate('status')).code, 0);
 });

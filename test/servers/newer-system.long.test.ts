@@ -17,7 +17,7 @@ async function initForHost(t: ExecutionContext, ...options: readonly string[]) {
   const network = await bootServers(t, 1, newerSystem());
   const [host] = network.servers;
   const admin = await adminIn(t, network);
-  await admin.done('init', host.address, '--files-only', '--engine', 'etcd', '--yes', ...options);
+  await admin.runOk('init', host.address, '--files-only', '--engine', 'etcd', '--yes', ...options);
   const asAdmin = async (command: string): Promise<string> =>
     (await execute(...network.admin('ssh', `admin@${host.name}`, command))).stdout;
   return { host, admin, asAdmin };
@@ -28,13 +28,13 @@ onNewerServers.serial('an installer installs, updates and removes a member', asy
   t.regex(await asAdmin('install --version; sudo --version; umask; sudo sh -c umask'), /uutils.*sudo-rs.*0077\n0077/s);
   await copyInstaller(admin, host, 'install.sh', ...programOf('etcd'));
   t.regex(await asAdmin('sudo sh /root/install.sh'), /m1 is healthy\nresult: changed\n$/);
-  await admin.done('bootstrap', '--yes');
+  await admin.runOk('bootstrap', '--yes');
   t.regex(await installAsPredicted(t, host), /result: unchanged/);
 
-  await admin.done('cert', 'renew', 'm1');
+  await admin.runOk('cert', 'renew', 'm1');
   await copyInstaller(admin, host, 'install.sh');
   t.regex(await installAsPredicted(t, host), /server\.crt.*m1 needs no restart/s);
-  await admin.done('cert', 'verify', '--live', '--strict');
+  await admin.runOk('cert', 'verify', '--live', '--strict');
 
   for (const result of [/result: changed\n$/, /result: unchanged\n$/])
     t.regex(await asAdmin('sudo sh /root/install.sh --uninstall --data'), result);
@@ -48,13 +48,13 @@ onNewerServers.serial("copied files start a member, which leaves its account's s
   await host.run('useradd --system postgres && install -o postgres /dev/null /dev/shm/of-postgres');
   await host.run('cp -a etc/quorate etc/quorate-crl /etc && cp -a etc/systemd/system/* /etc/systemd/system');
   await host.run('systemctl daemon-reload && systemctl enable --now etcd');
-  await admin.done('bootstrap', '--yes');
+  await admin.runOk('bootstrap', '--yes');
   t.is(await host.run('systemctl stop etcd && ls /dev/shm'), 'of-postgres\n');
 });
 
 onNewerServers.serial("an application can read the files that its kit's README installs", async (t) => {
   const { host, admin, asAdmin } = await initForHost(t);
-  await admin.done('user', 'add', 'patroni', '--for', 'patroni', '--readwrite', '/service/');
+  await admin.runOk('user', 'add', 'patroni', '--for', 'patroni', '--readwrite', '/service/');
   const kit = join(host.disk, 'home/admin/kit');
   await execute('cp', ['-a', join(admin.dir, 'users/patroni'), kit]);
   const commands = (await readFile(join(kit, 'README.md'), 'utf8')).match(/^ {4}sudo .*\n/gm) ?? [];

@@ -45,7 +45,7 @@ upkeep: { onHosts: true }
     };
 
     useMirror('/empty');
-    const first = await admin.done('deploy', '--yes', ...programOf(engine));
+    const first = await admin.runOk('deploy', '--yes', ...programOf(engine));
     t.is(first.match(/warning: continuing without Node\.js/g)?.length, 1, first);
     const found = await findOutdated();
     t.deepEqual(
@@ -59,9 +59,9 @@ upkeep: { onHosts: true }
 
     useMirror('');
     const [, ...words] = found[0]?.next.split(' ') ?? [];
-    const preview = await admin.done(...words, '--dry-run');
+    const preview = await admin.runOk(...words, '--dry-run');
     t.is(preview.includes(`Node.js ${defaultNodeVersion})`), engine === 'included', preview);
-    await admin.done(...words, '--yes');
+    await admin.runOk(...words, '--yes');
     t.deepEqual(await findOutdated(), []);
     for (const unit of engine === 'etcd' ? ['quorate-portal'] : ['quorate', 'quorate-portal']) {
       const end = await host.run(`tail -c 32 /proc/$(systemctl show --value -p MainPID ${unit})/exe`);
@@ -71,7 +71,7 @@ upkeep: { onHosts: true }
     // Another administrator, who can't download it.
     useMirror('/empty');
     const before = await stateOf(host);
-    t.regex(await admin.done('deploy', '--yes'), /keeping the installed release/);
+    t.regex(await admin.runOk('deploy', '--yes'), /keeping the installed release/);
     t.is(await stateOf(host), before);
     t.deepEqual(await findOutdated(), []);
     await copyInstaller(admin, host, 'install.sh');

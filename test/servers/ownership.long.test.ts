@@ -55,8 +55,8 @@ async function otherClustersAreRefused({ t, engine, network, host }: Site): Prom
 async function revocationsOfEarlierReleaseStay({ t, network, host, admin }: Site, released: Admin): Promise<void> {
   const old = await copyOf(t, network, admin);
   await copyInstaller(old, host, 'old.sh');
-  await released.done('user', 'add', 'guest', '--role', 'writer');
-  await released.done('user', 'remove', 'guest', '--yes');
+  await released.runOk('user', 'add', 'guest', '--role', 'writer');
+  await released.runOk('user', 'remove', 'guest', '--yes');
   const before = await stateOf(host);
   t.regex(await refused(t, old, 'deploy', '--yes'), /m1: it rejects 1 certificate that this copy has not revoked/);
   t.regex(await refused(t, old, 'bootstrap'), outdated);
@@ -69,8 +69,8 @@ async function filesAreRenamedIntoPlace({ t, host, admin }: Site): Promise<void>
   await host.run('chmod 751 /etc/systemd');
   const trace = 'strace -f -y -qq -e trace=%file,fchmod -o /root/trace -p $(systemctl show --value -p MainPID ssh)';
   await host.run(`systemd-run --quiet --unit=trace ${trace}`);
-  await admin.done('cert', 'renew', 'm1', '--yes');
-  await admin.done('cert', 'crl', '--renew', '--yes');
+  await admin.runOk('cert', 'renew', 'm1', '--yes');
+  await admin.runOk('cert', 'crl', '--renew', '--yes');
   await host.run('systemctl stop trace');
   const calls = await readFile(join(host.disk, 'root/trace'), 'utf8');
   t.deepEqual(calls.match(/chmod.*["<]\/?etc(\/systemd(\/system)?)?\/?[">].*/g), null);
@@ -87,7 +87,7 @@ async function filesAreRenamedIntoPlace({ t, host, admin }: Site): Promise<void>
 async function unexpectedRestartIsReported({ t, engine, host, admin }: Site): Promise<void> {
   const crash = `#!/bin/sh\nrm /usr/local/bin/tar\nsystemctl restart ${serviceName({ engine })}\nexec /bin/tar "$@"\n`;
   await writeFile(join(host.disk, 'usr/local/bin/tar'), crash, { mode: 0o755 });
-  t.regex(await admin.done('cert', 'crl', '--renew', '--yes'), /warning: m1 restarted unexpectedly/);
+  t.regex(await admin.runOk('cert', 'crl', '--renew', '--yes'), /warning: m1 restarted unexpectedly/);
 }
 
 async function tcshRunsNoScript({ t, host, admin }: Site): Promise<void> {
@@ -95,7 +95,7 @@ async function tcshRunsNoScript({ t, host, admin }: Site): Promise<void> {
   await host.run(
     'usermod --shell /usr/bin/tcsh root 2>/dev/null || sed -i "/^root:/ s,[^:]*$,/usr/bin/tcsh," /etc/passwd',
   );
-  t.regex(await admin.done('deploy', '--dry-run'), /m1 .*: up to date/);
+  t.regex(await admin.runOk('deploy', '--dry-run'), /m1 .*: up to date/);
   await host.run("sed -i '/^root:/ s,[^:]*$,/bin/bash,' /etc/passwd");
   t.is(await stateOf(host), before);
 }
@@ -107,8 +107,8 @@ async function oldCopiesAreRefused(site: Site): Promise<void> {
   const [old, diverged] = [await copyOf(t, network, admin), await copyOf(t, network, admin)];
   await copyInstaller(old, host, 'old.sh');
   // Commands that change nothing leave all copies current.
-  await old.done('bootstrap');
-  await admin.done('user', 'add', 'ann', '--role', 'writer');
+  await old.runOk('bootstrap');
+  await admin.runOk('user', 'add', 'ann', '--role', 'writer');
   t.regex(await refused(t, old, 'access', 'apply', '--prune'), outdated);
   await t.throwsAsync(host.run('sh old.sh'), { message: /this host was deployed from a newer copy/ });
 
@@ -116,12 +116,12 @@ async function oldCopiesAreRefused(site: Site): Promise<void> {
   const plan = join(diverged.dir, 'quorate.yaml');
   const text = await readFile(plan, 'utf8');
   await writeFile(plan, text.replace('ssh: {', 'ssh: { port: 23,'));
-  t.regex(await diverged.done('user', 'add', 'bob', '--role', 'writer'), /warning: no host can confirm/);
+  t.regex(await diverged.runOk('user', 'add', 'bob', '--role', 'writer'), /warning: no host can confirm/);
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('port: 23,', ''));
   t.regex(await refused(t, diverged, 'deploy', '--yes'), outdated);
 
   await rm(join(admin.dir, 'run'), { recursive: true });
-  await admin.done('user', 'remove', 'eve', '--yes');
+  await admin.runOk('user', 'remove', 'eve', '--yes');
   const before = await stateOf(host);
   const commands = [
     'deploy --yes',
@@ -135,10 +135,10 @@ async function oldCopiesAreRefused(site: Site): Promise<void> {
   t.is(await stateOf(host), before);
 
   // The newest copy is lost.
-  t.regex(await old.done('deploy', '--recover', '--yes'), /imported 1 revocation[\s\S]*quorate user remove eve/);
-  await old.done('deploy', '--yes');
+  t.regex(await old.runOk('deploy', '--recover', '--yes'), /imported 1 revocation[\s\S]*quorate user remove eve/);
+  await old.runOk('deploy', '--yes');
   t.is(await eve('put', '/app/x', 'back'), 'refused');
-  await old.done('user', 'remove', 'eve', '--yes');
+  await old.runOk('user', 'remove', 'eve', '--yes');
   t.regex(await refused(t, admin, 'bootstrap'), outdated);
   site.admin = old;
 }
@@ -148,7 +148,7 @@ async function newCaIsInstalledOnRequest(site: Site): Promise<void> {
   const fresh = await folderWithPlan(t, network, { engine });
   await copyInstaller(fresh, host, 'fresh.sh');
   await t.throwsAsync(host.run('sh fresh.sh'), { message: /this host trusts another CA/ });
-  await fresh.done('deploy', '--yes', '--replace-ca');
+  await fresh.runOk('deploy', '--yes', '--replace-ca');
   t.is(await (await clientOf(t, network, fresh, 'app'))('get', '/app/x', '--print-value-only'), 'kept');
   t.regex(await refused(t, admin, 'deploy', '--yes'), /trust a CA that .* does not have/);
   site.admin = fresh;
@@ -170,10 +170,10 @@ async function dataIsNeitherReplacedNorDeletedByMistake({ t, engine, network, ho
   await t.throwsAsync(host.run('sh fresh.sh'), { message: /the data of m1 is gone/ });
   await host.run(`mv /root/data /var/lib/${unit}`);
 
-  await admin.done('deploy', '--remove', '--yes');
+  await admin.runOk('deploy', '--remove', '--yes');
   for (const name of ['demo', 'events'])
     await refused(t, await folderWithPlan(t, network, { engine, name }), 'deploy', '--remove', '--yes', '--data');
-  await admin.done('deploy', '--yes', ...programOf(engine));
+  await admin.runOk('deploy', '--yes', ...programOf(engine));
   const app = await clientOf(t, network, admin, 'app');
   await until('the data is there', async () => (await app('get', '/app/x', '--print-value-only')) === 'kept');
 }
@@ -185,10 +185,10 @@ onServersWith('tcsh', 'strace', 'etcdctl').test(
     const admin = await folderWithPlan(t, network, { engine });
     const site: Site = { t, engine, network, host: network.servers[0], admin };
     const released = adminAt(t, network, admin.dir, await releasedMain('0.1.0'));
-    await released.done('deploy', '--yes', ...programOf(engine));
+    await released.runOk('deploy', '--yes', ...programOf(engine));
     await otherClustersAreRefused(site);
     await revocationsOfEarlierReleaseStay(site, released);
-    await admin.done('deploy', '--yes');
+    await admin.runOk('deploy', '--yes');
     await filesAreRenamedIntoPlace(site);
     await unexpectedRestartIsReported(site);
     await tcshRunsNoScript(site);

@@ -54,30 +54,30 @@ onServersWith('nft').serial(
     const network = withCommandHost(t, await bootServers(t, 4));
     const [h1, h2, h3, h4] = network.servers;
     const admin = await folderWithPlan(t, { ...network, servers: [h1, h2, h3] }, { engine });
-    const { done, quorate } = admin;
+    const { runOk, quorate } = admin;
     const program = programOf(engine);
     await blockPeerPort(network.servers);
     t.regex(await refused(t, admin, 'deploy', '--yes', ...program), /a firewall blocks it/);
     await editPlan(admin, withPeerHosts);
     t.regex(await refused(t, admin, 'deploy', '--yes', ...program), /10\.79\.0\.11 is not an address of its host/);
     await addPeerNetwork(network.servers);
-    await done('apply', '--live', '--yes', ...program);
+    await runOk('apply', '--live', '--yes', ...program);
     t.deepEqual(await peerUrls(t, network, admin, [h1, h2, h3]), [h1, h2, h3].map(peerAddress));
     t.regex(await h1.run('ss -Hltn sport = :2380'), /^LISTEN.* 10\.79\.0\.11:2380 .*\n$/);
-    t.notRegex(await done('status'), /peer/);
+    t.notRegex(await runOk('status'), /peer/);
     t.notRegex((await quorate('doctor')).stdout, /peer port|peer certificate/);
-    await done('cert', 'verify', '--live');
+    await runOk('cert', 'verify', '--live');
 
     t.is((await quorate('member', 'replace', 'm3', h4.address, '--yes')).code, 2);
-    await done('member', 'replace', 'm3', `${h4.address},${peerAddress(h4)}`, '--yes', ...program);
+    await runOk('member', 'replace', 'm3', `${h4.address},${peerAddress(h4)}`, '--yes', ...program);
     t.deepEqual(await peerUrls(t, network, admin, [h1, h2, h4]), [h1, h2, h4].map(peerAddress));
 
-    await done('member', 'add', 'm5', `${h3.address},${peerAddress(h3)}`, '--yes', ...program);
-    await done('member', 'remove', 'm5', '--yes');
+    await runOk('member', 'add', 'm5', `${h3.address},${peerAddress(h3)}`, '--yes', ...program);
+    await runOk('member', 'remove', 'm5', '--yes');
     await Promise.all([h2.stop(), h4.stop()]);
     // The host of m5 still has its data, and the cluster has no quorum to confirm its removal.
     const replacement = `m2=${h3.address},${peerAddress(h3)}`;
-    await done('recover', '--replace', replacement, '--drop', 'm3', '--yes', ...program);
+    await runOk('recover', '--replace', replacement, '--drop', 'm3', '--yes', ...program);
     t.deepEqual(await peerUrls(t, network, admin, [h1, h3]), [h1, h3].map(peerAddress));
   },
 );
@@ -87,7 +87,7 @@ onServersWith('nft').serial(`${engine}: all members move to another network, or 
   const [h1, h2, h3, h4] = network.servers;
   const hosts = [h1, h2, h3];
   const admin = await folderWithPlan(t, { ...network, servers: hosts }, { engine });
-  const apply = () => admin.done('apply', '--live', '--yes', ...programOf(engine));
+  const apply = () => admin.runOk('apply', '--live', '--yes', ...programOf(engine));
   await addPeerNetwork(hosts);
   await apply();
   const original = await readFile(join(admin.dir, 'quorate.yaml'), 'utf8');
@@ -135,7 +135,7 @@ onServersWith('nft').serial(
     const admin = await folderWithPlan(t, network, { engine: 'etcd' });
     await editPlan(admin, (text) => text.replace('run: systemd', '$&, filesOnly: true'));
     const original = await readFile(join(admin.dir, 'quorate.yaml'), 'utf8');
-    const writeInstallers = () => admin.done('deploy', '--script', join(admin.dir, 'scripts'), ...programOf('etcd'));
+    const writeInstallers = () => admin.runOk('deploy', '--script', join(admin.dir, 'scripts'), ...programOf('etcd'));
     const install = async (host: Server): Promise<void> => {
       await copyFile(
         join(admin.dir, `scripts/install-m${hosts.indexOf(host) + 1}.sh`),
@@ -147,7 +147,7 @@ onServersWith('nft').serial(
     await writeInstallers();
     await Promise.all(hosts.map(install));
     await until('the cluster is healthy', async () => (await admin.quorate('status')).code === 0);
-    await admin.done('bootstrap', '--yes');
+    await admin.runOk('bootstrap', '--yes');
 
     await editPlan(admin, withPeerHosts);
     t.regex(

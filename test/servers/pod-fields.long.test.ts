@@ -41,7 +41,7 @@ onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5').serial(
     };
     const onLastHost = (script: string): Promise<string> => run(`ssh ${hosts.at(-1)} ${quoteShell(script)}`);
 
-    await admin.done('init', ...hosts, '--files-only', '--static-pods', '--engine', engine);
+    await admin.runOk('init', ...hosts, '--files-only', '--static-pods', '--engine', engine);
     const planFile = join(admin.dir, 'quorate.yaml');
     // No registry can be reached.
     const plan = (await readFile(planFile, 'utf8')).replace(/image: .*/, 'image: localhost/etcd:3.5');

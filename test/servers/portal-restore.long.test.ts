@@ -7,7 +7,7 @@ import { bootServers, onServers } from './servers.js';
 onServers.test('a portal beside a member knows after a restore who was removed, and who joined', async (t) => {
   const booted = withCommandHost(t, await bootServers(t, 1));
   const [h1] = booted.servers;
-  const { dir, quorate, done } = await adminIn(t, booted);
+  const { dir, quorate, runOk } = await adminIn(t, booted);
   await writeFile(
     join(dir, 'quorate.yaml'),
     `version: 1
@@ -22,23 +22,23 @@ portal: { host: ${h1.address}, member: m1 }
   const joined = async (name: string, folder: string): Promise<string> => {
     const { link, code } = JSON.parse((await quorate('invite', name, '--role', 'writer', '--json')).stdout);
     process.env.CODE = code;
-    await done('join', link, '--code-env', 'CODE', '--out', join(dir, folder));
+    await runOk('join', link, '--code-env', 'CODE', '--out', join(dir, folder));
     return join(dir, folder);
   };
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   await until('the portal is healthy', isHealthy);
   const dan = await joined('dan', 'dan');
-  await done('snapshot', 'save', join(dir, 'snapshot.db'));
-  t.notRegex(await done('user', 'remove', 'dan', '--yes'), /the portal did not answer/);
+  await runOk('snapshot', 'save', join(dir, 'snapshot.db'));
+  t.notRegex(await runOk('user', 'remove', 'dan', '--yes'), /the portal did not answer/);
   const eve = await joined('eve', 'eve');
 
-  await done('snapshot', 'restore', join(dir, 'snapshot.db'));
-  const said = await done('deploy', '--restore', '--yes');
+  await runOk('snapshot', 'restore', join(dir, 'snapshot.db'));
+  const said = await runOk('deploy', '--restore', '--yes');
   t.regex(said, /were removed again: dan\n/);
   await until('the portal is healthy again', isHealthy);
-  await done('user', 'renew', eve);
+  await runOk('user', 'renew', eve);
   await joined('dan', 'dan-again');
   t.regex((await quorate('user', 'renew', dan)).stderr, /does not renew this certificate/);
   t.is((await quorate('user', 'kit', dan)).code, 1);
-  t.regex(await done('user', 'remove', 'eve', '--yes'), /revoked 2 certificates/);
+  t.regex(await runOk('user', 'remove', 'eve', '--yes'), /revoked 2 certificates/);
 });

@@ -9,16 +9,16 @@ const engine = testEngine();
 
 onServers.serial(`deploy runs the portal beside a member, moves it, and removes it: ${engine}`, async (t) => {
   const servers = await bootServers(t, 3);
-  const { dir, quorate, done } = await adminOf(t, servers, engine);
+  const { dir, quorate, runOk } = await adminOf(t, servers, engine);
   const [h1, h2] = servers.servers;
-  await done('deploy', '--yes', ...programOf(engine));
-  t.regex(await done('invite', 'ann', '--role', 'writer'), /the portal must be running: quorate deploy/);
-  await done('deploy', '--yes');
-  t.regex(await done('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
+  await runOk('deploy', '--yes', ...programOf(engine));
+  t.regex(await runOk('invite', 'ann', '--role', 'writer'), /the portal must be running: quorate deploy/);
+  await runOk('deploy', '--yes');
+  t.regex(await runOk('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
   const { link, code } = JSON.parse((await quorate('invite', 'ann', '--json')).stdout);
   process.env.CODE = code;
   const kit = join(dir, 'ann');
-  await done('join', link, '--code-env', 'CODE', '--out', kit);
+  await runOk('join', link, '--code-env', 'CODE', '--out', kit);
   t.regex((await quorate('user', 'kit', kit)).stdout, /signed in as ann, with the roles writer/);
   t.regex(await h1.run('systemd-analyze security --no-pager quorate-portal | tail -n 1'), /: 1\.\d OK/);
 
@@ -27,24 +27,24 @@ onServers.serial(`deploy runs the portal beside a member, moves it, and removes 
   await edit((text) =>
     text.replace(`\n  host: ${h1.address}`, `\n  host: ${h2.address}`).replace('member: m1', 'member: m2'),
   );
-  const [, address = ''] = /renew\.sh --portal '(.*)'/.exec(await done('deploy', '--yes')) ?? [];
+  const [, address = ''] = /renew\.sh --portal '(.*)'/.exec(await runOk('deploy', '--yes')) ?? [];
   t.is(
     await h1.run(
       'ls -d /opt/quorate-tools /etc/systemd/system/quorate-portal.service /etc/quorate/portal 2>/dev/null || true',
     ),
     '',
   );
-  await done('member', 'remove', 'm1', '--yes');
+  await runOk('member', 'remove', 'm1', '--yes');
   await until(
     'the kit renews at the moved portal',
     async () => (await quorate('user', 'renew', kit, '--portal', address)).code === 0,
   );
-  await done('user', 'kit', kit);
+  await runOk('user', 'kit', kit);
 
   await edit((text) => text.replace(/^portal:\n(?: .*\n)*/m, ''));
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   t.is(await h2.run('systemctl is-active quorate-portal || true'), 'inactive\n');
-  t.regex(await done('deploy'), /m2 \(10\.78\.0\.12\): up to date\n/);
+  t.regex(await runOk('deploy'), /m2 \(10\.78\.0\.12\): up to date\n/);
 });
 
 // Nobody signs in, so the provider need not run. Without a warning, the running portal has reported the plan's
@@ -52,7 +52,7 @@ onServers.serial(`deploy runs the portal beside a member, moves it, and removes 
 onServers.serial(`apply uploads the roles of groups to the portal, and no other change: ${engine}`, async (t) => {
   const booted = await bootServers(t, 1);
   const [h1] = booted.servers;
-  const { dir, quorate, done } = await adminIn(t, booted);
+  const { dir, quorate, runOk } = await adminIn(t, booted);
   const plan = join(dir, 'quorate.yaml');
   await writeFile(
     plan,
@@ -70,11 +70,11 @@ portal:
   const onHost = async () => JSON.parse(await h1.run('cat /etc/quorate/portal/portal.json')).signIn;
   const member = () => h1.run('systemctl show -p InvocationID quorate etcd && cat /etc/quorate/member.env');
   const outdated = /still uses the previous portal\.signIn/;
-  await done('deploy', '--yes', ...programOf(engine));
+  await runOk('deploy', '--yes', ...programOf(engine));
   const { stdout, stderr } = await quorate('status');
   t.regex(stdout + stderr, /set portal\.member to m1/);
   await edit('portal:', 'portal:\n  member: m1');
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   const before = await member();
 
   await edit('[root]', '[writer]');
@@ -84,9 +84,9 @@ portal:
   t.regex(failed.stderr, outdated);
   t.is(failed.code, 2);
   await h1.run('mv ~admin/locked ~admin/.ssh');
-  await done('deploy', '--certificates', '--yes');
+  await runOk('deploy', '--certificates', '--yes');
   t.deepEqual((await onHost()).roles, { dev: ['root'] });
-  const said = await done('apply');
+  const said = await runOk('apply');
   t.regex(said, /uploaded the roles of groups to the portal on m1/);
   t.notRegex(said, outdated);
   t.deepEqual((await onHost()).roles, { dev: ['writer'] });
@@ -94,14 +94,14 @@ portal:
 
   await h1.run('systemctl stop quorate-portal');
   await edit('roles: { dev', 'blocked: [eve], roles: { dev');
-  await done('apply');
+  await runOk('apply');
   t.deepEqual((await onHost()).blocked, ['eve'], 'a stopped portal is updated too');
 
   await edit('clientId: first', 'clientId: second');
-  t.regex(await done('apply', '--yes'), outdated);
+  t.regex(await runOk('apply', '--yes'), outdated);
   t.is((await onHost()).clientId, 'first');
-  t.notRegex(await done('deploy', '--yes'), outdated);
+  t.notRegex(await runOk('deploy', '--yes'), outdated);
   await edit('dev:', 'ops:');
-  t.notRegex(await done('deploy', '--yes'), outdated);
+  t.notRegex(await runOk('deploy', '--yes'), outdated);
   t.deepEqual((await onHost()).roles, { ops: ['writer'] });
 });

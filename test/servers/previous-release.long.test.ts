@@ -23,7 +23,7 @@ function expectRefusal(error: Error): string {
 
 /** Installs or updates Quorate on the administrator's own machine, which needs systemd for the timer. */
 async function install(t: ExecutionContext, booted: Servers<4>, machine: Server, bin: string): Promise<void> {
-  await adminAt(t, booted, machine.disk, bin).done('program', join(machine.disk, 'root/quorate.tar.gz'));
+  await adminAt(t, booted, machine.disk, bin).runOk('program', join(machine.disk, 'root/quorate.tar.gz'));
   await machine.run(
     'rm -rf /opt/quorate && tar -xzf quorate.tar.gz -C / && ln -sfn /opt/quorate/*/bin/quorate /usr/local/bin/quorate',
   );

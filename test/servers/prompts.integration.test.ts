@@ -13,7 +13,7 @@ const redrawMs = 400;
 
 onServers.test("ssh's questions stay on the screen, also those for a jump host", async (t) => {
   const booted = await bootServers(t, 1);
-  const { dir, done } = await adminIn(t, booted);
+  const { dir, runOk } = await adminIn(t, booted);
   const key = join(booted.sshConfig, '../key');
   copyFileSync(key, `${key}-encrypted`);
   execFileSync('ssh-keygen', ['-q', '-p', '-N', 'open sesame', '-f', `${key}-encrypted`]);
@@ -33,7 +33,7 @@ Host 10.78.0.11
     join(dir, 'quorate.yaml'),
     'version: 1\ncluster: { name: demo, run: systemd, ssh: { config: ssh_config } }\nmembers: [{ name: m1, host: 10.78.0.11 }]\n',
   );
-  await done('apply');
+  await runOk('apply');
   const command = booted.admin('env', '-u', 'NO_COLOR', process.execPath, main, 'deploy', '--dir', dir);
   const pane = openPane(t, command.flat().map(quoteShell).join(' '));
   for (const [question, reply] of [

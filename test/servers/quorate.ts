@@ -26,7 +26,7 @@ export interface Admin {
    * The same, which has to succeed.
    * @returns what it says on stderr
    */
-  done(...args: readonly string[]): Promise<string>;
+  runOk(...args: readonly string[]): Promise<string>;
 }
 
 export interface AdminMachine extends Pick<Servers<0>, 'admin'> {
@@ -102,11 +102,11 @@ export function adminAt(t: ExecutionContext, { admin, runCommand }: AdminMachine
       ({ code, stdout, stderr }) => ({ code, stdout, stderr }),
     );
   };
-  const done = async (...args: readonly string[]): Promise<string> => {
+  const runOk = async (...args: readonly string[]): Promise<string> => {
     const { code, stdout, stderr } = await quorate(...args);
     // 2: something is left for a person, as after the first part of a rotation.
     t.is(code, args[1] === 'rotate-ca' && !args.includes('--finish') ? 2 : 0, `${args.join(' ')}: ${stderr}${stdout}`);
     return stderr;
   };
-  return { dir, quorate, done };
+  return { dir, quorate, runOk };
 }

@@ -23,16 +23,19 @@ onServers.serial(`a blocked peer port is found first, and SSH is enough to reach
   await h2.run(blockPort('del', 2380));
 
   await onAll(booted.servers, blockPort('add', 2379, '10.78.0.1'));
-  t.regex(await admin.done(...deploy), /verified: a key was written, read and deleted/);
-  await admin.done('user', 'add', 'ann', '--role', 'writer', '--yes');
-  t.regex(await admin.done('kv', 'put', '/app/a', '1', '--as', 'ann', '--debug'), /m\d: ssh /);
-  await admin.done('status');
+  t.regex(await admin.runOk(...deploy), /verified: a key was written, read and deleted/);
+  await admin.runOk('user', 'add', 'ann', '--role', 'writer', '--yes');
+  t.regex(await admin.runOk('kv', 'put', '/app/a', '1', '--as', 'ann', '--debug'), /m\d: ssh /);
+  await admin.runOk('status');
 
   await h1.stop();
-  await admin.done('kv', 'put', '/app/a', '2', '--as', 'ann');
+  await admin.runOk('kv', 'put', '/app/a', '2', '--as', 'ann');
   t.regex(await refused(t, admin, 'user', 'remove', 'ann', '--yes'), /changes stay pending for m1/);
   await h1.boot();
-  t.regex(await admin.done('deploy', '--certificates', '--yes', '--verbose'), /m1: upload \d+ files? \(certificates\)/);
+  t.regex(
+    await admin.runOk('deploy', '--certificates', '--yes', '--verbose'),
+    /m1: upload \d+ files? \(certificates\)/,
+  );
   t.notRegex((await admin.quorate('doctor', '--json')).stdout, /host-outdated/);
 });
 
@@ -55,15 +58,15 @@ onServersWith('busybox').serial(
     t.regex(await refused(t, admin, ...deploy), /QUORATE_SUDO_PASSWORD/);
     process.env.QUORATE_SUDO_PASSWORD = 'open sesame';
     t.teardown(() => delete process.env.QUORATE_SUDO_PASSWORD);
-    const output = await admin.done(...deploy, '--debug');
+    const output = await admin.runOk(...deploy, '--debug');
     t.regex(output, /m1: ssh 10\.78\.0\.11 sudo -S .* upload_files/);
     t.notRegex(output, /sesame/);
-    await admin.done('cert', 'renew', '--all', '--yes');
-    t.regex(await admin.done(...deploy, '--verbose'), /m1 \(10\.78\.0\.11\): up to date\n/);
+    await admin.runOk('cert', 'renew', '--all', '--yes');
+    t.regex(await admin.runOk(...deploy, '--verbose'), /m1 \(10\.78\.0\.11\): up to date\n/);
     const snapshot = `${admin.dir}/backup.db`;
-    await admin.done('snapshot', 'save', snapshot);
-    await admin.done('snapshot', 'restore', snapshot, '--yes');
-    await admin.done('deploy', '--remove', '--data', '--yes');
+    await admin.runOk('snapshot', 'save', snapshot);
+    await admin.runOk('snapshot', 'restore', snapshot, '--yes');
+    await admin.runOk('deploy', '--remove', '--data', '--yes');
     t.is(await h1.run('ls -A /opt'), '');
   },
 );

@@ -28,36 +28,36 @@ const unit = engine === 'etcd' ? 'etcd' : 'quorate';
 onServers.serial(`hosts at new addresses keep their data, in one command: ${engine}`, async (t) => {
   const booted = await bootServers(t, 3);
   const { servers, sshConfig } = booted;
-  const { dir, quorate, done } = await adminOf(t, booted, engine);
-  await done('deploy', '--yes', ...programOf(engine));
-  await done('kv', 'put', '/app/a', 'kept');
+  const { dir, quorate, runOk } = await adminOf(t, booted, engine);
+  await runOk('deploy', '--yes', ...programOf(engine));
+  await runOk('kv', 'put', '/app/a', 'kept');
   await Promise.all(servers.map((server) => readdress(server, 1, sshConfig)));
   t.regex((await quorate('recover', '--yes')).stderr, /new addresses.*--replace m1=ADDRESS m2=ADDRESS m3=ADDRESS/);
 
   const addresses = Object.fromEntries(servers.map((server, at) => [`10.0.1.${at + 1}`, inSubnet(server, 1)]));
   const words = [...(await fromRunbook('recover --replace m1=10.0.1.1', addresses)), '--yes'];
   const began = performance.now();
-  t.regex(await done(...words), /have their data, but new addresses/);
+  t.regex(await runOk(...words), /have their data, but new addresses/);
   t.log(`recovered in ${Math.round((performance.now() - began) / 1000)} s`);
-  t.regex(await done(...words), /needs no recovery/);
+  t.regex(await runOk(...words), /needs no recovery/);
 
   // This time the plan is edited.
   await Promise.all(servers.map((server) => readdress(server, 2, sshConfig)));
   const plan = join(dir, 'quorate.yaml');
   await writeFile(plan, (await readFile(plan, 'utf8')).replaceAll('10.78.1.', '10.78.2.'));
-  await done('recover', '--yes');
-  t.notRegex(await done('status'), /its host lacks/);
+  await runOk('recover', '--yes');
+  t.notRegex(await runOk('status'), /its host lacks/);
   t.is((await quorate('kv', 'get', '/app/a', '--as', 'app')).stdout, '/app/a\nkept\n');
 });
 
 onServers.serial(`a full disk is named, and its data is kept: ${engine}`, async (t) => {
   const booted = await bootServers(t, 3);
   const [, h2] = booted.servers;
-  const { quorate, done } = await adminOf(t, booted, engine);
+  const { quorate, runOk } = await adminOf(t, booted, engine);
   const data = `/var/lib/${unit}`;
   await h2.run(`mkdir ${data} && mount -t tmpfs -o size=2g,mode=700 data ${data}`);
-  await done('deploy', '--yes', ...programOf(engine));
-  await done('kv', 'put', '/app/a', 'kept');
+  await runOk('deploy', '--yes', ...programOf(engine));
+  await runOk('kv', 'put', '/app/a', 'kept');
   await h2.run(
     `systemctl stop ${unit}; mount -o remount,size=$(df -k --output=used ${data} | tail -n 1 | tr -d ' ')k ${data}`,
   );
@@ -72,24 +72,24 @@ onServers.serial(`a full disk is named, and its data is kept: ${engine}`, async 
   t.regex(await h2.run('quorate recover 2>&1 || true'), engine === 'etcd' ? /not found/ : /this is a member's host/);
 
   await h2.run(`mount -o remount,size=2g ${data}`);
-  t.regex(await done('recover', '--yes'), /what may be lost: nothing\n/);
+  t.regex(await runOk('recover', '--yes'), /what may be lost: nothing\n/);
   t.notRegex(await h2.run(`ls ${data}`), /retired/);
 });
 
 onServers.serial('hosts that return after a restore are reported, and recover stops them', async (t) => {
   const booted = await bootServers(t, 3);
   const [, h2, h3] = booted.servers;
-  const { dir, quorate, done } = await adminOf(t, booted, 'etcd');
-  await done('deploy', '--yes', ...programOf('etcd'));
-  await done('snapshot', 'save', join(dir, 'saved.db'));
+  const { dir, quorate, runOk } = await adminOf(t, booted, 'etcd');
+  await runOk('deploy', '--yes', ...programOf('etcd'));
+  await runOk('snapshot', 'save', join(dir, 'saved.db'));
   await Promise.all([h2.stop(), h3.stop()]);
-  t.regex(await done('recover', '--yes', '--backup', join(dir, 'saved.db'), '--drop', 'm2', 'm3'), /wipe them first/);
+  t.regex(await runOk('recover', '--yes', '--backup', join(dir, 'saved.db'), '--drop', 'm2', 'm3'), /wipe them first/);
   await Promise.all([h2.boot(), h3.boot()]);
   await eventually(async () => {
     const said = (await quorate('status')).stderr;
     if (!/given up are back, and serve clients: \S+, \S+/.test(said)) throw new Error(said);
   }, 30);
-  await done('recover', '--yes');
+  await runOk('recover', '--yes');
   for (const host of [h2, h3])
     t.is(await host.run('systemctl is-active etcd || ls /var/lib/etcd'), 'inactive\nmember\n');
 });

@@ -48,9 +48,9 @@ onServers.test(
   async (t) => {
     const booted = await bootServers(t, 5);
     const [h1, h2, h3, h4, h5] = booted.servers;
-    const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
-    await done('deploy', '--yes', ...programOf(engine));
-    await done('kv', 'put', '/app/a', 'kept');
+    const { dir, quorate, runOk } = await adminOf(t, firstThree(booted), engine);
+    await runOk('deploy', '--yes', ...programOf(engine));
+    await runOk('kv', 'put', '/app/a', 'kept');
     t.regex((await quorate(...(await fromRunbook('logs')))).stdout, /\S/);
     await Promise.all([h2.stop(), h3.stop()]);
     t.regex((await quorate('status')).stderr, /quorate recover/);
@@ -59,11 +59,11 @@ onServers.test(
 
     const began = performance.now();
     const words = await fromRunbook('recover --replace m2=', { '10.0.0.4': h4.address, '10.0.0.5': h5.address });
-    await done(...words, '--yes', ...programOf(engine));
+    await runOk(...words, '--yes', ...programOf(engine));
     t.log(`recovered in ${Math.round((performance.now() - began) / 1000)} s`);
-    await done('status');
-    await done('kv', 'put', '/app/b', 'new', '--as', 'app');
-    for (const name of ['m2', 'm3']) await done('member', 'remove', name, '--yes');
+    await runOk('status');
+    await runOk('kv', 'put', '/app/b', 'new', '--as', 'app');
+    for (const name of ['m2', 'm3']) await runOk('member', 'remove', name, '--yes');
 
     await Promise.all([h2.boot(), h3.boot()]);
     const unit = engine === 'etcd' ? 'etcd' : 'quorate';
@@ -74,7 +74,7 @@ onServers.test(
     );
     const old = [h2, h3].map(({ address }) => `https://${address}:2379`).join();
     t.is((await quorate('kv', 'put', '/app/c', 'lost', '--endpoints', old, ...files)).code, 1);
-    await done('deploy', '--restart', '--yes');
+    await runOk('deploy', '--restart', '--yes');
     t.is((await quorate('kv', 'get', '/app/', '--prefix')).stdout, '/app/a\nkept\n/app/b\nnew\n');
     t.notRegex(await h1.run(`systemctl cat ${unit}`), /FORCE/);
   },
@@ -83,10 +83,10 @@ onServers.test(
 onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {
   const booted = await bootServers(t, 5);
   const [h1, h2, h3, h4] = booted.servers;
-  const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
+  const { dir, quorate, runOk } = await adminOf(t, firstThree(booted), engine);
   const unit = engine === 'etcd' ? 'etcd' : 'quorate';
   const recover = async (line: string): Promise<string> =>
-    done(...(await fromRunbook(line, { '10.0.0.4': h4.address })), '--yes', ...programOf(engine));
+    runOk(...(await fromRunbook(line, { '10.0.0.4': h4.address })), '--yes', ...programOf(engine));
   const file = join(dir, 'quorate.yaml');
   const text = (await readFile(file, 'utf8')).replace(
     'name: demo,',
@@ -96,9 +96,9 @@ onServers.test(`recover repairs expired certificates, a full store and single me
   const longAgo = new Date(Date.now() - 400 * dayMs);
   await applyArtifacts(testWorkspace(dir, parsePlanText(text, file).plan, { now: () => longAgo }));
   const expired = await readFile(join(dir, 'members/m1/etc/quorate/server.crt'));
-  await done('cert', 'renew', '--all', '--yes');
-  await done('deploy', '--yes', ...programOf(engine));
-  await done('kv', 'put', '/app/a', 'right');
+  await runOk('cert', 'renew', '--all', '--yes');
+  await runOk('deploy', '--yes', ...programOf(engine));
+  await runOk('kv', 'put', '/app/a', 'right');
 
   await writeFile(join(h1.disk, 'etc/quorate/server.crt'), expired);
   await h1.run(`systemctl restart --no-block ${unit}`);
@@ -111,10 +111,10 @@ onServers.test(`recover repairs expired certificates, a full store and single me
   for (let count = 0; count < 100; count += 1) if ((await quorate('kv', 'put', '/app/large', value)).code !== 0) break;
   t.regex((await quorate(...(await fromRunbook('status')))).stderr, /alarm NOSPACE/);
   t.regex(await recover('recover'), /reached its quota/);
-  await done('compact', '--yes');
-  await done('defrag');
+  await runOk('compact', '--yes');
+  await runOk('defrag');
 
-  await done('kv', 'put', '/app/b', 'original');
+  await runOk('kv', 'put', '/app/b', 'original');
   const store = join(h2.disk, 'var/lib', unit, engine === 'etcd' ? 'member/snap/db' : 'store/data.mdb');
   await h2.run(`systemctl stop ${unit}`);
   await alterValue(engine, store);
@@ -129,7 +129,7 @@ onServers.test(`recover repairs expired certificates, a full store and single me
   await h3.stop();
   await recover('recover --replace m3=');
   t.is((await quorate('kv', 'get', '/app/a')).stdout, '/app/a\nright\n');
-  await done('status');
+  await runOk('status');
 });
 
 /**
@@ -176,10 +176,10 @@ onServersWithS3.test(`hosts back up by themselves, and a key restores all that w
     join(ann.dir, 'quorate.yaml'),
     `admins: [{ name: ops, key: ${recipient} }]\nupkeep: ${JSON.stringify(upkeep)}\n`,
   );
-  const [fingerprint] = /^# demo SHA256:.*/m.exec(await ann.done('deploy', '--yes', ...programOf(engine))) ?? [];
+  const [fingerprint] = /^# demo SHA256:.*/m.exec(await ann.runOk('deploy', '--yes', ...programOf(engine))) ?? [];
   await appendFile(key, `${fingerprint}\n`);
-  await ann.done('user', 'add', 'leaver', '--role', 'writer', '--yes');
-  await ann.done('kv', 'put', '/app/a', 'kept');
+  await ann.runOk('user', 'add', 'leaver', '--role', 'writer', '--yes');
+  await ann.runOk('kv', 'put', '/app/a', 'kept');
   await shell(`cp -r ${ann.dir}/users/app ${ann.dir}/users/leaver ${home}`);
   t.regex(await h1.run('systemctl list-timers'), /quorate-upkeep\.timer/);
   await eventually(async () => t.truthy(await h2.run("quorate status | grep 'last good backup: 2'")), 60);
@@ -190,14 +190,14 @@ onServersWithS3.test(`hosts back up by themselves, and a key restores all that w
 
   // A second administrator, while the first one changes the cluster too.
   const bob = adminAt(t, booted, join(home, 'bob'));
-  await bob.done(...(await fromRunbook('pull --identity key.txt --host', { 'key.txt': key, '10.0.0.1': h1.address })));
+  await bob.runOk(...(await fromRunbook('pull --identity key.txt --host', { 'key.txt': key, '10.0.0.1': h1.address })));
   const both = await Promise.all(
     [ann, bob].map(({ quorate }, at) => quorate('role', 'add', `r${at}`, '--read', '/r/', '--yes')),
   );
   t.deepEqual(both.map(({ code }) => code).sort(), [0, 1]);
   t.regex(both.find(({ code }) => code === 1)?.stderr ?? '', /outdated copy[\s\S]*quorate pull/);
-  for (const { done } of [ann, bob]) await done('pull', '--identity', key);
-  await bob.done('upkeep');
+  for (const { runOk } of [ann, bob]) await runOk('pull', '--identity', key);
+  await bob.runOk('upkeep');
 
   // The leader's host fails, and a day passes.
   const leader = JSON.parse((await bob.quorate('status', '--json')).stdout).members.findIndex(
@@ -218,7 +218,7 @@ onServersWithS3.test(`hosts back up by themselves, and a key restores all that w
   await runTimers();
   t.is((await shell(`rclone lsf "${bucket}"`)).match(/\.db\.age$/gm)?.length, 2);
   await down?.boot();
-  await bob.done('user', 'remove', 'leaver', '--yes');
+  await bob.runOk('user', 'remove', 'leaver', '--yes');
   await runTimers();
   const unit = engine === 'etcd' ? 'etcd' : 'quorate';
   t.regex(
@@ -228,7 +228,7 @@ onServersWithS3.test(`hosts back up by themselves, and a key restores all that w
 
   await Promise.all([h1, h2, h3].map((host) => host.stop()));
   for (const { dir } of [ann, bob]) await rm(dir, { recursive: true });
-  const { quorate, done } = adminAt(t, booted, join(home, 'new'));
+  const { quorate, runOk } = adminAt(t, booted, join(home, 'new'));
   const values = {
     'key.txt': key,
     backups,
@@ -237,9 +237,9 @@ onServersWithS3.test(`hosts back up by themselves, and a key restores all that w
     ' m3=10.0.0.6': ' --drop m3',
   };
   await shell(`rclone copy "${bucket}" ${backups}`);
-  await done(...(await fromRunbook('pull --identity key.txt --from', values)));
-  await done(...(await fromRunbook('recover --backup', values)), '--yes', ...programOf(engine));
-  await done('status');
+  await runOk(...(await fromRunbook('pull --identity key.txt --from', values)));
+  await runOk(...(await fromRunbook('recover --backup', values)), '--yes', ...programOf(engine));
+  await runOk('status');
   const get = (user: string) =>
     quorate(
       'kv',
@@ -265,6 +265,6 @@ onServersWithS3.test(`hosts back up by themselves, and a key restores all that w
 
   const plan = join(home, 'new/quorate.yaml');
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('"onHosts":true', '"onHosts":false'));
-  await done('deploy', '--yes');
+  await runOk('deploy', '--yes');
   t.is(await h4.run("ls /etc/quorate /etc/systemd/system | grep 'upkeep\\|admin' || true"), '');
 });

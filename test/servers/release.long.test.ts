@@ -20,7 +20,7 @@ onServers.test(`a release that fails on a host is not switched to, or is rolled 
   const network = await (engine === 'etcd' ? bootServers(t, 3) : bootServers(t, 1));
   const [h1] = network.servers;
   const admin = await folderWithPlan(t, network, { engine });
-  await adminAt(t, network, admin.dir, await releasedMain('0.1.0')).done('deploy', '--yes', ...programOf(engine));
+  await adminAt(t, network, admin.dir, await releasedMain('0.1.0')).runOk('deploy', '--yes', ...programOf(engine));
   const app = await clientOf(t, network, admin, 'app');
 
   const otherEtcd = join(temporaryFolder(t), 'etcd');
@@ -60,7 +60,7 @@ onServers.test(`a release that fails on a host is not switched to, or is rolled 
   t.is(await app('--dial-timeout=30s', '--command-timeout=30s', 'put', '/app/x', '1'), 'OK');
 
   await onAll(`rm -r ${home}`);
-  await admin.done('deploy', '--yes', ...next);
+  await admin.runOk('deploy', '--yes', ...next);
   for (const link of await links()) t.is(link, `${home}/bin/${unit}\n`);
-  t.regex(await admin.done('deploy', '--dry-run', ...next), /m1 .*: up to date/);
+  t.regex(await admin.runOk('deploy', '--dry-run', ...next), /m1 .*: up to date/);
 });

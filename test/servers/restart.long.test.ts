@@ -15,14 +15,14 @@ for (const engine of bothEngines)
     const unit = engine === 'etcd' ? 'etcd' : 'quorate';
     const show = (property: string): Promise<string[]> =>
       Promise.all(servers.map((host) => host.run(`systemctl show --value -p ${property} ${unit}`)));
-    await admin.done('deploy', '--yes', ...programOf(engine));
+    await admin.runOk('deploy', '--yes', ...programOf(engine));
     const planFile = join(admin.dir, 'quorate.yaml');
     const plan = await readFile(planFile, 'utf8');
     await writeFile(planFile, plan.replace(`engine: ${engine}`, '$&, settings: { max-request-bytes: 1000 }'));
-    await admin.done('apply', '--yes');
+    await admin.runOk('apply', '--yes');
 
     const before = await show('InvocationID');
-    await admin.done('restart');
+    await admin.runOk('restart');
     t.false((await show('InvocationID')).some((id) => before.includes(id)));
     // The hosts share one clock. Each member has to be back before the next one stops.
     const [stops, starts] = [await show('ActiveExitTimestampMonotonic'), await show('ActiveEnterTimestampMonotonic')];
@@ -33,7 +33,7 @@ for (const engine of bothEngines)
     const [first] = await show('InvocationID');
     t.like(await admin.quorate('restart', 'm1'), { code: 1 });
     t.is((await show('InvocationID'))[0], first);
-    await admin.done('restart', 'm1', 'm3');
+    await admin.runOk('restart', 'm1', 'm3');
     for (const host of [h1, h3]) {
       const app = await clientOf(t, { ...network, servers: [host] }, admin, 'app');
       t.is(await app('put', '/app/a', 'x'.repeat(2000)), 'OK');
@@ -44,12 +44,12 @@ onServers.serial('without SSH, restart prints commands that work, with the leade
   const network = withCommandHost(t, await bootServers(t, 3));
   const admin = await folderWithPlan(t, network, { engine: 'etcd', run: 'systemd, filesOnly: true' });
   const hosts = new Map(network.servers.map((host, at) => [`m${at + 1}`, host]));
-  await admin.done('deploy', '--script', join(admin.dir, 'scripts'), ...programOf('etcd'));
+  await admin.runOk('deploy', '--script', join(admin.dir, 'scripts'), ...programOf('etcd'));
   for (const [name, host] of hosts) {
     await copyFile(join(admin.dir, `scripts/install-${name}.sh`), join(host.disk, 'root/install.sh'));
     await host.run('sh install.sh');
   }
-  await admin.done('bootstrap', '--yes');
+  await admin.runOk('bootstrap', '--yes');
   const { members } = JSON.parse((await admin.quorate('status', '--json')).stdout);
   const leader = members.find(({ state }: { state: string }) => state === 'leader').name;
 

@@ -14,7 +14,7 @@ onServers.test(
   `copies of kits work throughout a rotation with new keys, also with a host down: ${engine}`,
   async (t) => {
     const { servers, ...machines } = await bootServers(t, 3);
-    const { dir, quorate, done } = await adminOf(t, { servers, ...machines }, engine);
+    const { dir, quorate, runOk } = await adminOf(t, { servers, ...machines }, engine);
     const copyKit = async (user: string): Promise<KitCopy> => {
       const folder = temporaryFolder(t);
       await cp(join(dir, 'users', user), folder, { recursive: true });
@@ -27,15 +27,15 @@ onServers.test(
       );
       return (await Promise.all(puts)).filter(Boolean).length;
     };
-    await done('deploy', '--yes', ...programOf(engine));
+    await runOk('deploy', '--yes', ...programOf(engine));
     const [oldApp, oldRoot] = [await copyKit('app'), await copyKit('root')];
 
     // Added to a rotation under way, --new-keys gives the included store three revocation lists.
-    if (engine === 'included') await done('cert', 'rotate-ca');
-    await done('cert', 'rotate-ca', '--new-keys');
+    if (engine === 'included') await runOk('cert', 'rotate-ca');
+    await runOk('cert', 'rotate-ca', '--new-keys');
     const [newRoot, newApp] = [await copyKit('root'), await copyKit('app')];
     t.deepEqual(await Promise.all([oldApp, newRoot, newApp].map(writable)), [3, 3, 3]);
-    await done('cert', 'revoke', certificateAt(newApp.cert).serialNumber, '--yes');
+    await runOk('cert', 'revoke', certificateAt(newApp.cert).serialNumber, '--yes');
     t.is(await writable(newApp), 0);
 
     await servers[2].stop();
@@ -43,7 +43,7 @@ onServers.test(
     await servers[2].boot();
     await until('all members accept the old kit', async () => (await writable(oldApp).catch(() => 0)) === 3);
 
-    await done('cert', 'rotate-ca', '--finish');
+    await runOk('cert', 'rotate-ca', '--finish');
     t.deepEqual(await Promise.all([newRoot, oldRoot, newApp].map(writable)), [3, 0, 0]);
   },
 );

@@ -38,7 +38,7 @@ const denyLinger = (machine: Server): Promise<string> => machine.run('systemctl 
 async function portalAndMachine(t: ExecutionContext) {
   const booted = withCommandHost(t, await bootServers(t, 2));
   const [host, machine] = booted.servers;
-  const { dir, quorate, done } = await adminIn(t, booted);
+  const { dir, quorate, runOk } = await adminIn(t, booted);
   await writeFile(
     join(dir, 'quorate.yaml'),
     `version: 1
@@ -48,7 +48,7 @@ portal: { host: ${host.address}, member: m1 }
 access: { roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }] }
 `,
   );
-  await Promise.all([done('deploy', '--yes'), installQuorate(booted, machine)]);
+  await Promise.all([runOk('deploy', '--yes'), installQuorate(booted, machine)]);
   const addKit = async (user: string) => {
     const logIn = await addAccount(booted, machine, user);
     const name = `${user}-app`;
@@ -62,12 +62,12 @@ access: { roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /ap
       makeDue: () => utimes(certificate, 0, 0),
     };
   };
-  return { booted, machine, addKit, quorate, done };
+  return { booted, machine, addKit, quorate, runOk };
 }
 
 withSchedulers.serial('one pasted line and the code read a key, and set up a kit that renews itself', async (t) => {
-  const { booted, machine, quorate, done } = await portalAndMachine(t);
-  await done('kv', 'put', '/app/first', 'value');
+  const { booted, machine, quorate, runOk } = await portalAndMachine(t);
+  await runOk('kv', 'put', '/app/first', 'value');
   const { terminal, code } = JSON.parse((await quorate('invite', 'ann', '--role', 'writer', '--json')).stdout);
   const logIn = await addAccount(booted, machine, 'ann');
   await copyFile(await which('etcdctl'), join(machine.disk, 'home/ann/etcdctl'));

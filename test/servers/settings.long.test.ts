@@ -24,11 +24,11 @@ onServers.serial(`two clusters share hosts, and a setting is rolled out under lo
     name: 'events',
     ports: ', clientPort: 3379, peerPort: 3380',
   });
-  await main.done(...deploy);
+  await main.runOk(...deploy);
   t.regex(await refused(t, events, ...deploy), /instance/);
   await editPlan(events, 'run: systemd', 'run: systemd, instance: events, dataDir: /srv/events');
-  await events.done(...deploy);
-  await events.done('kv', 'put', '/app/a', 'event');
+  await events.runOk(...deploy);
+  await events.runOk('kv', 'put', '/app/a', 'event');
   t.not(await h1.run('ls /srv/events'), '');
   t.is(await h1.run(`systemctl is-active ${service} ${service}-events`), 'active\nactive\n');
 
@@ -36,25 +36,25 @@ onServers.serial(`two clusters share hosts, and a setting is rolled out under lo
   const large = 'x'.repeat(50_000);
   t.is(await app('put', '/app/large', large), 'OK');
   await editPlan(main, 'run: systemd', 'run: systemd, settings: { max-request-bytes: 20000 }');
-  await main.done('apply', '--yes');
+  await main.runOk('apply', '--yes');
   t.regex(
-    await main.done('deploy', '--dry-run'),
+    await main.runOk('deploy', '--dry-run'),
     /1\. m\d: upload 1 file \(settings\), restart, wait until healthy\n2\. /,
   );
   // Renewing must not roll out the setting.
-  await main.done('cert', 'renew', '--all', '--yes');
+  await main.runOk('cert', 'renew', '--all', '--yes');
   t.is(await app('put', '/app/large', large), 'OK');
-  await underLoad(t, booted, main.dir, async () => void (await main.done(...deploy)));
+  await underLoad(t, booted, main.dir, async () => void (await main.runOk(...deploy)));
   t.regex(await app('put', '/app/large', large), /request is too large/);
 
-  await main.done('deploy', '--remove', '--data', '--yes');
+  await main.runOk('deploy', '--remove', '--data', '--yes');
   await h1.run(`systemctl restart ${service}-events`);
   const snapshot = join(events.dir, 'backup.db');
-  await events.done('snapshot', 'save', snapshot);
-  await events.done('kv', 'put', '/app/a', 'later');
-  await events.done('cert', 'rotate-ca');
-  await events.done('snapshot', 'restore', snapshot, '--yes');
-  await events.done('cert', 'rotate-ca', '--finish');
+  await events.runOk('snapshot', 'save', snapshot);
+  await events.runOk('kv', 'put', '/app/a', 'later');
+  await events.runOk('cert', 'rotate-ca');
+  await events.runOk('snapshot', 'restore', snapshot, '--yes');
+  await events.runOk('cert', 'rotate-ca', '--finish');
   t.regex(await h1.run('ls /srv/events'), /^retired-/m);
   t.regex((await events.quorate('kv', 'get', '/app/a')).stdout, /event\n$/);
 });

@@ -68,7 +68,7 @@ export async function copyInstaller(
   name: string,
   ...args: readonly string[]
 ): Promise<void> {
-  await admin.done('deploy', 'm1', '--script', join(admin.dir, 'scripts'), ...args);
+  await admin.runOk('deploy', 'm1', '--script', join(admin.dir, 'scripts'), ...args);
   await copyFile(join(admin.dir, 'scripts/install-m1.sh'), join(server.disk, 'root', name));
 }
 

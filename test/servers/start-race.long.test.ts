@@ -28,7 +28,7 @@ exec /usr/bin/systemctl "$@"
 const siteOf = shared(async (t) => {
   const network = withCommandHost(t, await bootServers(t, 1));
   const admin = await folderWithPlan(t, network, { engine });
-  await admin.done('deploy', '--yes', ...programOf(engine));
+  await admin.runOk('deploy', '--yes', ...programOf(engine));
   return { network, host: network.servers[0], dir: admin.dir };
 });
 
@@ -38,7 +38,7 @@ onServers.serial(`a member that starts during a deployment gets the new settings
   await host.run(`sed -i '$ a ETCD_MAX_TXN_OPS=7' /etc/quorate/member.env; systemctl stop ${unit}`);
   await writeFile(join(host.disk, 'usr/local/bin/tar'), tarThatStartsMember, { mode: 0o755 });
 
-  await admin.done('deploy', '--yes');
+  await admin.runOk('deploy', '--yes');
 
   t.is(await host.run('command -v tar'), '/usr/bin/tar\n');
   const environment = await host.run(`tr '\\0' '\\n' </proc/$(systemctl show -P MainPID ${unit})/environ`);
@@ -55,8 +55,8 @@ onServers.serial(
     const admin = adminAt(t, network, dir);
     await writeFile(join(host.disk, 'usr/local/sbin/systemctl'), systemctlThatStopsMember, { mode: 0o755 });
 
-    t.regex(await admin.done('deploy', '--yes', '--verbose'), /^\d\. m1: .*start/m);
+    t.regex(await admin.runOk('deploy', '--yes', '--verbose'), /^\d\. m1: .*start/m);
 
-    await admin.done('status');
+    await admin.runOk('status');
   },
 );

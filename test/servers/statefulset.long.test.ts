@@ -59,7 +59,7 @@ onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and fol
   const servers = await bootServers(t, 0);
   const node = await startNode(t, servers);
   const { shell } = node;
-  const { dir, quorate, done } = await adminIn(t, servers);
+  const { dir, quorate, runOk } = await adminIn(t, servers);
   await node.init();
   await addVolumes(node, 4);
   await shell(
@@ -67,7 +67,7 @@ onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and fol
   );
   await writeFile(join(dir, 'quorate.yaml'), planOf(engine));
   if (engine === 'included') {
-    await done('program', join(dir, 'q.image.tar'));
+    await runOk('program', join(dir, 'q.image.tar'));
     await shell(`ssh ${nodeAddress} ctr --namespace k8s.io images import - <${dir}/q.image.tar`);
   }
   /** Runs the kubectl commands that quorate has printed. */
@@ -92,15 +92,15 @@ onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and fol
       return result;
     });
 
-  await follow(await done('apply'));
+  await follow(await runOk('apply'));
   await ready();
-  if (engine === 'etcd') await done('bootstrap');
-  await done('kv', 'put', '/app/a', '1', '--as', 'app');
+  if (engine === 'etcd') await runOk('bootstrap');
+  await runOk('kv', 'put', '/app/a', '1', '--as', 'app');
   t.regex((await quorate('kv', 'put', '/other', '1', '--as', 'app')).stderr, /permission denied/);
   t.not((await quorate('doctor', join(dir, 'kubernetes/statefulset.yaml'))).code, 1);
-  await done('snapshot', 'save', join(dir, 'backup.db'));
+  await runOk('snapshot', 'save', join(dir, 'backup.db'));
 
-  await withSlowKubectl(temporaryFolder(t), () => done('status'));
+  await withSlowKubectl(temporaryFolder(t), () => runOk('status'));
 
   const other = await adminIn(t, servers);
   await writeFile(join(other.dir, 'quorate.yaml'), planOf(engine));
@@ -113,12 +113,12 @@ onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and fol
 
   const pods = () => shell(`kubectl -n store get pods -o jsonpath='{..metadata.uid} {..restartCount}'`);
   const before = await pods();
-  const renewed = await done('cert', 'renew', '--all');
+  const renewed = await runOk('cert', 'renew', '--all');
   t.regex((await quorate('upkeep')).stderr, /does not use its renewed certificate yet\nhint: kubectl apply -f /);
   await follow(renewed);
   await succeeds('cert', 'verify', '--live', '--strict');
   await shell(`cp -r ${dir}/users/leaver ${dir}/kit`);
-  await follow(await done('user', 'remove', 'leaver', '--yes'));
+  await follow(await runOk('user', 'remove', 'leaver', '--yes'));
   const address = await shell(`kubectl -n store get pod demo-0 -o jsonpath='{.status.podIP}'`);
   const kit = `--cacert ${dir}/kit/ca.crt --cert ${dir}/kit/leaver.crt --key ${dir}/kit/leaver.key`;
   const version = (files: string) =>
@@ -129,11 +129,11 @@ onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and fol
 
   const plan = join(dir, 'quorate.yaml');
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('8192Mi', '7Gi'));
-  const resized = await done('apply');
+  const resized = await runOk('apply');
   await shell(/kubectl -n store delete [^;]*/.exec(resized)?.[0] ?? 'false');
   await follow(resized);
   await ready();
-  t.notRegex(await done('apply'), /Kubernetes rejects/);
+  t.notRegex(await runOk('apply'), /Kubernetes rejects/);
   t.is(await pods(), before);
 
   for (const words of [
@@ -167,8 +167,8 @@ onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and fol
   await succeeds('member', 'add', 'demo-1', 'demo-1.demo.store.svc');
   await ready();
 
-  await done('kv', 'put', '/app/a', '2');
-  await done('snapshot', 'restore', join(dir, 'backup.db'));
+  await runOk('kv', 'put', '/app/a', '2');
+  await runOk('snapshot', 'restore', join(dir, 'backup.db'));
   await shell(await restoreScript(dir));
   await ready();
   await succeeds('bootstrap');

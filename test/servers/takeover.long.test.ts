@@ -48,7 +48,7 @@ async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<Takeov
   const admin = await adminIn(t, withCommandHost(t, booted));
   const adopted = await admin.quorate('adopt', '--endpoints', `https://${first.address}:2379`, ...ca.options('admin'));
   t.is(adopted.code, 2, adopted.stderr);
-  await admin.done('cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
+  await admin.runOk('cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
   return { admin, booted, first, readPlan: () => readFile(join(admin.dir, 'quorate.yaml'), 'utf8') };
 }
 
@@ -86,15 +86,15 @@ for (const each of takeoverCases)
     t.notRegex(stderr, /top-secret/);
     t.is(await readPlan(), plan);
 
-    await admin.done('apply');
-    await admin.done('cert', 'renew', '--check');
-    await admin.done('deploy', '--yes');
+    await admin.runOk('apply');
+    await admin.runOk('cert', 'renew', '--check');
+    await admin.runOk('deploy', '--yes');
     t.deepEqual(await workingClients(first), kept.toSorted());
     const environment = (await first.run('cat /proc/$(pidof etcd)/environ')).split('\0');
     for (const variable of ['ETCD_INITIAL_CLUSTER_TOKEN=etcd', ...variables])
       t.true(environment.includes(variable), variable);
     t.is((await admin.quorate('kv', 'get', '/kept')).stdout, '/kept\nyes\n');
-    t.regex(await admin.done('deploy'), /: up to date\n/);
+    t.regex(await admin.runOk('deploy'), /: up to date\n/);
   });
 
 serial('an unreadable unit or CRL, or a restriction that would be lost, stops the takeover', async (t) => {
@@ -129,8 +129,8 @@ serial('after a takeover, a rotation names the adopted clients, and their certif
     count: 1,
     files: () => ({ [unitPath]: quickStartUnit('') }),
   });
-  await admin.done('deploy', '--yes');
-  await admin.done('user', 'add', 'revoked', '--role', 'root', '--yes');
+  await admin.runOk('deploy', '--yes');
+  await admin.runOk('user', 'add', 'revoked', '--role', 'root', '--yes');
   const revoke = booted.admin(process.execPath, main, 'cert', 'revoke', 'revoked', '--dir', admin.dir);
   const pane = openPane(t, revoke.flat().map(quoteShell).join(' '));
   for (const question of [/Revoke these 2 certificates\?/, /Update the hosts/]) {
@@ -142,13 +142,13 @@ serial('after a takeover, a rotation names the adopted clients, and their certif
   pane.press('n', 'Enter');
   await pane.shows(/ended with 0/);
 
-  t.regex(await admin.done('cert', 'rotate-ca', '--yes'), /adopted certificates needs a kit: .*app/);
+  t.regex(await admin.runOk('cert', 'rotate-ca', '--yes'), /adopted certificates needs a kit: .*app/);
   const { lockedOut } = JSON.parse((await admin.quorate('cert', 'rotate-ca', '--status', '--json')).stdout);
   t.deepEqual(lockedOut.map(({ name }: { name: string }) => name).sort(), ['admin', 'app', 'server']);
   const cancelled = await admin.quorate('cert', 'rotate-ca', '--cancel', '--yes');
   t.is(cancelled.code, 0, cancelled.stderr);
   t.deepEqual(await workingClients(first), ['app', 'secondAddress']);
-  t.regex(await admin.done('deploy'), /: up to date\n/);
+  t.regex(await admin.runOk('deploy'), /: up to date\n/);
 });
 
 serial('an invitation works without a takeover, through a portal that runs with DIR', async (t) => {
@@ -156,7 +156,7 @@ serial('an invitation works without a takeover, through a portal that runs with 
   const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
   t.regex(invited.stderr, /links do not work yet.*quorate portal --detach/);
   const { terminal, code } = JSON.parse(invited.stdout);
-  await admin.done('portal', '--detach');
+  await admin.runOk('portal', '--detach');
   t.teardown(async () => void (await admin.quorate('down')));
   await first.run(`cd /root; export QUORATE_CODE=${code}; ${terminal}`);
   t.is(await first.run('cd /root/kim; . ./kim.env; /etc/etcd/etcdctl get /kept'), '/kept\nyes\n');
@@ -164,8 +164,8 @@ serial('an invitation works without a takeover, through a portal that runs with 
 
 serial('a takeover installs the portal for an invitation that was created before it', async (t) => {
   const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
-  await admin.done('user', 'add', 'app', '--readwrite', '/app/');
-  await admin.done('bootstrap', '--yes', '--lock-out', 'admin');
+  await admin.runOk('user', 'add', 'app', '--readwrite', '/app/');
+  await admin.runOk('bootstrap', '--yes', '--lock-out', 'admin');
   await appendFile(
     join(admin.dir, 'quorate.yaml'),
     `portal: { host: ${first.address}, member: ${readPlan(admin.dir).members[0]?.name} }\n`,
@@ -174,9 +174,9 @@ serial('a takeover installs the portal for an invitation that was created before
   t.is(invited.code, 0, invited.stderr);
   const { terminal, code } = JSON.parse(invited.stdout);
 
-  await admin.done('deploy', '--yes');
+  await admin.runOk('deploy', '--yes');
   t.is(await first.run('systemctl show --value --property=NRestarts quorate-portal'), '0\n');
   await first.run(`cd /root; export QUORATE_CODE=${code}; ${terminal}`);
   t.is(await first.run('cd /root/kim; . ./kim.env; /etc/etcd/etcdctl get /kept'), '/kept\nyes\n');
-  t.regex(await admin.done('deploy'), /: up to date\n/);
+  t.regex(await admin.runOk('deploy'), /: up to date\n/);
 });

@@ -55,7 +55,7 @@ onServers.serial(`a unit is ready when its member listens, and has the plan's di
     await host.boot();
     t.like(await propertiesOf(host, 'application'), { ActiveState: 'active' });
   };
-  await admin.done('deploy', '--yes', ...programOf(engine));
+  await admin.runOk('deploy', '--yes', ...programOf(engine));
   await writeFile(join(host.disk, 'etc/systemd/system/application.service'), application(unit));
   const dropIn = `/etc/systemd/system/${unit}.service.d/own.conf`;
   await host.run(`printf '[Service]\\nRestartSec=1\\n' | install -D -m 644 /dev/stdin ${dropIn}`);
@@ -71,7 +71,7 @@ onServers.serial(`a unit is ready when its member listens, and has the plan's di
   await setFields(tuning);
   t.regex((await admin.quorate('plan')).stdout, /\+ ?MemoryMax=4G/);
   t.regex((await admin.quorate('plan', '--live')).stdout, /MemoryMax=4G +was unset; restarts m1/);
-  await admin.done('apply', '--live', '--yes');
+  await admin.runOk('apply', '--live', '--yes');
   const properties = await propertiesOf(host, unit);
   t.like(properties, {
     Type: 'notify',
@@ -84,13 +84,13 @@ onServers.serial(`a unit is ready when its member listens, and has the plan's di
   t.regex(properties.After ?? '', /time-sync\.target/);
   t.regex(await host.run(`cat /proc/${properties.MainPID}/environ`), /GOGC=90/);
   await connectsAtBoot();
-  await admin.done('plan', '--live');
+  await admin.runOk('plan', '--live');
 });
 
 onServers.serial(`the first of three members starts alone, and a removed one stays down: ${engine}`, async (t) => {
   const { network, admin } = await createSite(t, engine, await bootServers(t, 3));
   const [h1, h2, h3] = network.servers;
-  await admin.done('deploy', '--yes', ...programOf(engine));
+  await admin.runOk('deploy', '--yes', ...programOf(engine));
   await Promise.all(network.servers.map((host) => host.run(`systemctl stop ${unit}`)));
   await h1.run(`systemctl start ${unit}`);
   t.like(await propertiesOf(h1, unit), { ActiveState: 'active', NRestarts: '0' });
@@ -117,7 +117,7 @@ onServers.serial(
     t.regex((await admin.quorate('deploy', '--yes', ...programOf('etcd'))).stderr, /etcdVersion is 3\.6\.1/);
     const { stdout } = await execute(etcdPath, ['--version']);
     await setFields(`etcdVersion: ${/\d+\.\d+\.\d+/.exec(stdout)}`);
-    await admin.done('deploy', '--yes', ...programOf('etcd'));
-    await admin.done('plan', '--live');
+    await admin.runOk('deploy', '--yes', ...programOf('etcd'));
+    await admin.runOk('plan', '--live');
   },
 );

@@ -14,7 +14,7 @@ onServersWith('iptables').serial(`only members that have no quorum are restarted
   const admin = await folderWithPlan(t, network, { engine });
   const onAllHosts = (line: string) => Promise.all(network.servers.map((host) => host.run(line)));
   const readInvocations = () => onAllHosts(`systemctl show -P InvocationID ${unit}`);
-  await admin.done('deploy', '--yes', ...programOf(engine));
+  await admin.runOk('deploy', '--yes', ...programOf(engine));
   const before = await readInvocations();
 
   // The members serve everyone but this machine, which can't open a tunnel either.
@@ -28,7 +28,7 @@ onServersWith('iptables').serial(`only members that have no quorum are restarted
   // Now they run, but can't reach each other until they get the plan's settings again.
   await onAllHosts(`sed -i '/^ETCD_LISTEN_PEER_URLS=/s/:2380/:2390/' /etc/quorate/member.env; systemctl stop ${unit}`);
   await onAllHosts(`systemctl start --no-block ${unit}`);
-  await admin.done('deploy', '--yes');
+  await admin.runOk('deploy', '--yes');
   const app = await clientOf(t, network, admin, 'app');
   t.is(await app('put', '/app/a', 'repaired'), 'OK');
 });

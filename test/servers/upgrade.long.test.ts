@@ -94,11 +94,11 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
 /** The etcd in PATH is 3.4. This is the next one. */
 onServersWith('etcd-3.5').test('etcd is upgraded by one minor version under load, and not back', async (t) => {
   const servers = await bootServers(t, 3);
-  const { dir, quorate, done } = await adminOf(t, servers, 'etcd');
+  const { dir, quorate, runOk } = await adminOf(t, servers, 'etcd');
   const [older, newer] = [(await findInPath('etcd')) ?? '', (await findInPath('etcd-3.5')) ?? ''];
-  await done('deploy', '--yes', '--etcd', older);
+  await runOk('deploy', '--yes', '--etcd', older);
   await underLoad(t, servers, dir, async () => {
-    await done('deploy', '--yes', '--etcd', newer);
+    await runOk('deploy', '--yes', '--etcd', newer);
   });
   for (const server of servers.servers)
     t.regex(await server.run('/proc/$(pidof etcd)/exe --version'), /^etcd Version: 3\.5\./);

@@ -169,12 +169,12 @@ atTerminal.serial("the hosts' own etcd is used over SSH, and kept when a setting
   t.regex(await confirm(site, 'Install it now', 'Install'), /ended with 0/);
   await assertSecuredWithBackups(t, site);
 
-  await admin.done('apply', '--set', 'max-txn-ops=200', '--yes');
+  await admin.runOk('apply', '--set', 'max-txn-ops=200', '--yes');
   await assertChanged(t, site);
   const moved = `${ownEtcd}-new`;
   t.regex(await refused(t, admin, 'apply', '--set', `etcdPath=${moved}`, '--yes'), /it has no etcd at \S+-new/);
   await installOwnEtcd(site, moved);
-  await admin.done('apply', '--set', `etcdPath=${moved}`, '--yes');
+  await admin.runOk('apply', '--set', `etcdPath=${moved}`, '--yes');
   await assertChanged(t, site, moved);
   await assertSecuredWithBackups(t, site);
 });

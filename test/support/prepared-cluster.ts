@@ -5,10 +5,10 @@ import { appliedCluster, type ClusterOptions } from './local-cluster.js';
 export async function prepared(t: ExecutionContext, options: ClusterOptions) {
   const cluster = await appliedCluster(t, options);
   const run = (line: string) => cluster.run(line.split(' '));
-  const done = async (line: string): Promise<string> => {
+  const runOk = async (line: string): Promise<string> => {
     const { code, stdout, stderr } = await run(line);
     t.is(code, 0, `${line}: ${stdout}${stderr}`);
     return stdout + stderr;
   };
-  return { cluster, run, done };
+  return { cluster, run, runOk };
 }

@@ -67,10 +67,10 @@ export class Hosts {
     const admin = await adminIn(t, network);
     const hosts = new Hosts(t, setup, network, admin);
     await hosts.writePlan();
-    if (setup.mode === 'ssh') await hosts.done('deploy', '--yes', ...programOf(setup.engine));
+    if (setup.mode === 'ssh') await hosts.runOk('deploy', '--yes', ...programOf(setup.engine));
     else {
       await hosts.install(hosts.all, ...programOf(setup.engine));
-      await hosts.done('bootstrap', '--yes');
+      await hosts.runOk('bootstrap', '--yes');
     }
     return hosts;
   }
@@ -115,7 +115,7 @@ access:
     return { code, output: stdout + stderr };
   }
 
-  async done(...words: readonly string[]): Promise<string> {
+  async runOk(...words: readonly string[]): Promise<string> {
     const { code, output } = await this.quorate(...words);
     if (code !== 0) throw new Violation('convergence', `quorate ${words.join(' ')} exits with ${code}: ${output}`);
     return output;
@@ -133,7 +133,7 @@ access:
   /** Writes the installers, and runs them on one host at a time. */
   async install(hosts: readonly Host[], ...options: readonly string[]): Promise<void> {
     const folder = join(this.admin.dir, 'members');
-    await this.done('deploy', ...hosts.map(({ member }) => member), '--script', folder, ...options);
+    await this.runOk('deploy', ...hosts.map(({ member }) => member), '--script', folder, ...options);
     for (const host of hosts) {
       await copyFile(join(folder, `install-${host.member}.sh`), join(host.server.disk, 'root/install.sh'));
       await this.run(host, 'sh install.sh && rm install.sh');

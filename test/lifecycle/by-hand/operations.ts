@@ -56,7 +56,7 @@ const table = {
     async run(hosts, _host, name) {
       hosts.settings[name] = (hosts.settings[name] ?? 0) + 1;
       await hosts.writePlan();
-      await hosts.done('apply', '--yes');
+      await hosts.runOk('apply', '--yes');
     },
   },
   /** The same for a line of the unit. */
@@ -65,7 +65,7 @@ const table = {
     async run(hosts) {
       hosts.maxOpenFiles += 1;
       await hosts.writePlan();
-      await hosts.done('apply', '--yes');
+      await hosts.runOk('apply', '--yes');
     },
   },
   /** Rolls out a unit that can't start, and then corrects the plan. */
@@ -75,12 +75,12 @@ const table = {
     undoes: experimentOn,
     async run(hosts, host) {
       await hosts.writePlan({ Requires: ['absent.service'] });
-      const rollout = hosts.setup.mode === 'ssh' ? hosts.done('deploy', host.member, '--yes') : hosts.install([host]);
+      const rollout = hosts.setup.mode === 'ssh' ? hosts.runOk('deploy', host.member, '--yes') : hosts.install([host]);
       const output = await rollout.then(() => 'it succeeds', String);
       if (!output.includes('rolled back')) throw new Violation('restart', `a bad unit is not rolled back: ${output}`);
       await untilHealthy(hosts);
       await hosts.writePlan();
-      await hosts.done('apply', '--yes');
+      await hosts.runOk('apply', '--yes');
     },
   },
   /** The member is started before its disk is mounted. */
@@ -104,7 +104,7 @@ const table = {
     async run(hosts) {
       hosts.hasPortal = !hosts.hasPortal;
       await hosts.writePlan();
-      await hosts.done('apply', '--yes');
+      await hosts.runOk('apply', '--yes');
     },
   },
   leave: {
@@ -112,9 +112,9 @@ const table = {
     needsHealth: true,
     async run(hosts) {
       const name = `user${hosts.leavers.length}`;
-      await hosts.done('user', 'add', name, '--role', 'writer', '--yes');
+      await hosts.runOk('user', 'add', name, '--role', 'writer', '--yes');
       hosts.leavers.push(await hosts.clientOf(name));
-      await hosts.done('user', 'remove', name, '--yes');
+      await hosts.runOk('user', 'remove', name, '--yes');
     },
   },
   /** Installs a security release of Node.js. */
@@ -125,7 +125,7 @@ const table = {
     isPossible: ({ engine }) => engine === 'included',
     async run(hosts) {
       const options = ['--node', writeNodeMirror(hosts.downloads, patchedNodeVersion)];
-      if (hosts.setup.mode === 'ssh') await hosts.done('deploy', '--yes', ...options);
+      if (hosts.setup.mode === 'ssh') await hosts.runOk('deploy', '--yes', ...options);
       else await hosts.install(hosts.all, ...options);
       hosts.isPatched = true;
     },

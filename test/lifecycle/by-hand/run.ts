@@ -56,10 +56,10 @@ async function repair(hosts: Hosts): Promise<void> {
   for (const host of hosts.all) await hosts.run(host, 'rm -f /etc/systemd/system/*.service.d/mistake-*.conf');
   await untilHealthy(hosts);
   if (hosts.setup.mode === 'files') await hosts.install(hosts.all);
-  const applied = await hosts.done('apply', '--live', '--yes');
+  const applied = await hosts.runOk('apply', '--live', '--yes');
   if (/matches its plan/.test(applied) !== (hosts.setup.mode === 'ssh'))
     throw new Violation('honesty', `apply ends with:\n${applied}`);
-  await hosts.done('plan', '--live');
+  await hosts.runOk('plan', '--live');
   await requireMatch(hosts);
   if (hosts.isPatched) await requirePatchedNode(hosts);
 }

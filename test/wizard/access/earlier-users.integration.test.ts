@@ -4,8 +4,8 @@ import { rootClient } from '../../support/local-cluster.js';
 import { prepared } from '../../support/prepared-cluster.js';
 
 test('users that were read before are reused only at the same auth revision', async (t) => {
-  const { cluster, done } = await prepared(t, { engine: 'included' });
-  await done('up -d');
+  const { cluster, runOk } = await prepared(t, { engine: 'included' });
+  await runOk('up -d');
   const client = rootClient(t, cluster);
   const users = new Map([['app', ['remembered']]]);
   const rolesAt = async (revision: number | undefined) =>

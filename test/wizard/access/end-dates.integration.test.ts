@@ -10,8 +10,8 @@ import { prepared } from '../../support/prepared-cluster.js';
 import { testWorkspace } from '../../support/workspace.js';
 
 test('a host revokes a role at its end date, unless that date was lifted', async (t) => {
-  const { cluster, done } = await prepared(t, {});
-  await done('up -d');
+  const { cluster, runOk } = await prepared(t, {});
+  await runOk('up -d');
   const client = rootClient(t, cluster);
   // Only the files of this DIR are used: they have the key of a host's upkeep.
   const files = await plannedCluster(t);

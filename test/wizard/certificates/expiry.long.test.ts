@@ -12,7 +12,7 @@ import { prepared } from '../../support/prepared-cluster.js';
 import { runHere, runHint } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { localCertificate } from '../portal/company-ca.js';
-import { joined, renews } from '../portal/kits.js';
+import { canRenew, inviteAndJoin } from '../portal/kits.js';
 import { recordsOf, runningPortal } from '../portal/portal.js';
 import {
   applyLongAgo,
@@ -102,20 +102,20 @@ requires('openssl').serial(
 );
 
 test.serial('a certificate that was replaced with a new key does not fail the check', async (t) => {
-  const { done } = await prepared(t, { now: daysAgo(360) });
-  await done('cert renew --new-key');
-  t.deepEqual((await done('cert renew --check')).match(/^.*?(?= +due )/gm)?.sort(), [
+  const { runOk } = await prepared(t, { now: daysAgo(360) });
+  await runOk('cert renew --new-key');
+  t.deepEqual((await runOk('cert renew --check')).match(/^.*?(?= +due )/gm)?.sort(), [
     'app (previous)',
     'root (previous)',
   ]);
 });
 
 test.serial('a server that does not respond is unknown, which changes no exit code', async (t) => {
-  const { cluster, done } = await prepared(t, {});
+  const { cluster, runOk } = await prepared(t, {});
   const port = await freePort();
   cluster.writePlan((text) => `${text}portal: { host: localhost, port: ${port} }\n`);
-  await done('apply');
-  const output = await done(`cert renew --check --metrics-file ${cluster.at('../metrics')}`);
+  await runOk('apply');
+  const output = await runOk(`cert renew --check --metrics-file ${cluster.at('../metrics')}`);
   t.regex(output, /^portal\/server \(served\) +unknown +no TLS response\nall devices +unknown/m);
   t.regex(readFileSync(cluster.at('../metrics'), 'utf8'), /^quorate_certificate_unknown\{.*portal\/server.*\} 1$/m);
 });
@@ -125,11 +125,11 @@ requires('openssl', 'curl').serial(
   async (t) => {
     const portal = await runningPortal(t);
     const { run } = siteAt(portal.cluster.dir);
-    const stopped = await joined(t, portal, 'ann');
+    const stopped = await inviteAndJoin(t, portal, 'ann');
     const records = await recordsOf(t, portal.cluster);
     const [record] = await records.certificates('ann');
     if (record === undefined) return t.fail('the certificate was not recorded');
-    await joined(t, portal, 'ann');
+    await inviteAndJoin(t, portal, 'ann');
     // As if it had been issued five days ago.
     const aged = { ...record, at: daysAgo(5).toISOString(), ends: daysAgo(-2).toISOString() };
     await records.record(aged);
@@ -147,7 +147,7 @@ requires('openssl', 'curl').serial(
       t.regex(stdout + stderr, /sh renew\.sh/);
       t.notRegex(stdout, /ledger/);
     }
-    t.true(await renews(stopped));
+    t.true(await canRenew(stopped));
     t.notRegex((await run('device list')).stdout + (await run('status')).stdout, /overdue|stopped renewing/);
   },
 );

@@ -11,7 +11,7 @@ const read = ({ at }: TestCluster, path: string): X509Certificate => new X509Cer
 const longLived = (plan: string): string =>
   `${plan.replace('name: app,', 'name: app, longLived: true,')}pki: { longLived: true }\n`;
 
-async function done(t: ExecutionContext, cluster: TestCluster, line: string): Promise<string> {
+async function runOk(t: ExecutionContext, cluster: TestCluster, line: string): Promise<string> {
   const { code, stdout, stderr } = await cluster.run(line.split(' '));
   t.is(code, 0, `${line}: ${stdout}${stderr}`);
   return stdout + stderr;
@@ -48,7 +48,7 @@ test.serial('longLived extends the certificates of machines at once, and those o
   cluster.writePlan(longLived);
   t.regex((await cluster.run(['plan', '--live', '--json'])).stdout, /client kit of app/);
   for (const line of ['apply', 'cert issue proxy-client gateway', 'cert issue metrics-client', 'cert issue client ci'])
-    t.notRegex(await done(t, cluster, line), /CA expires/);
+    t.notRegex(await runOk(t, cluster, line), /CA expires/);
   const expected = [
     'issued/metrics-client/metrics.crt',
     'issued/proxy-client/gateway.crt',
@@ -57,9 +57,9 @@ test.serial('longLived extends the certificates of machines at once, and those o
     'users/app/app.crt',
   ];
   t.deepEqual(endingWithCa(), expected);
-  await done(t, cluster, 'plan');
-  t.regex(await done(t, cluster, 'user list'), /^root .* 35\d days left/m);
-  await done(t, cluster, 'cert renew --all');
+  await runOk(t, cluster, 'plan');
+  t.regex(await runOk(t, cluster, 'user list'), /^root .* 35\d days left/m);
+  await runOk(t, cluster, 'cert renew --all');
   t.deepEqual(endingWithCa(), expected);
   t.deepEqual(await findings(cluster, 'renewal-avoidable'), []);
   t.deepEqual(await findings(cluster, 'certificate-unneeded'), []);
@@ -71,17 +71,17 @@ test.serial("after nine years, commands renew root's kit and announce the CA's e
   t.is((await cluster.run(['plan'])).code, 2);
   t.is(read(cluster, 'users/root/root.crt').serialNumber, serialNumber);
   t.regex((await cluster.run(['status'])).stderr, /renewed root's client kit/);
-  await done(t, cluster, 'up --detach');
-  t.regex(await done(t, cluster, 'status'), /warning: .*CA.* expires .*rotate-ca/s);
-  await done(t, cluster, 'cert renew --check');
+  await runOk(t, cluster, 'up --detach');
+  t.regex(await runOk(t, cluster, 'status'), /warning: .*CA.* expires .*rotate-ca/s);
+  await runOk(t, cluster, 'cert renew --check');
 });
 
 test.serial('doctor lists each kind of certificate that is no longer needed, until it is revoked', async (t) => {
   const cluster = await createdAt(t, daysAgo(1), (plan) => longLived(onHosts(plan)));
-  await done(t, cluster, `cert issue server web --out ${cluster.at('../web')}`);
-  await done(t, cluster, 'cert renew m1 app --new-key');
+  await runOk(t, cluster, `cert issue server web --out ${cluster.at('../web')}`);
+  await runOk(t, cluster, 'cert renew m1 app --new-key');
   cluster.writePlan((plan) => plan.replace(/^portal.*\n/m, ''));
-  await done(t, cluster, 'apply --yes');
+  await runOk(t, cluster, 'apply --yes');
   const found = await findings(cluster, 'certificate-unneeded');
   t.deepEqual(found.map(({ what }) => what.replace(/ is valid.*/, '')).sort(), [
     'a CA of the portal',
@@ -90,6 +90,6 @@ test.serial('doctor lists each kind of certificate that is no longer needed, unt
     'a server certificate of m1',
     'the certificate of root on the host of m1',
   ]);
-  for (const { next } of found) await done(t, cluster, `${next.replace(/.*: quorate /, '')} --yes`);
+  for (const { next } of found) await runOk(t, cluster, `${next.replace(/.*: quorate /, '')} --yes`);
   t.deepEqual(await findings(cluster, 'certificate-unneeded'), []);
 });

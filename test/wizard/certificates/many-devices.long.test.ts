@@ -6,13 +6,13 @@ import { withDirLedger } from '../../../wizard/dir/authority.js';
 import type { StatusReport } from '../../../wizard/operations/health/report.js';
 import { mapConcurrent } from '../../../wizard/util/concurrent.js';
 import { daysAgo } from '../../support/dates.js';
-import { joined } from '../portal/kits.js';
+import { inviteAndJoin } from '../portal/kits.js';
 import { recordsOf, runningPortal } from '../portal/portal.js';
 
 test('among thousands of devices, status names only those that have stopped renewing', async (t) => {
   const portal = await runningPortal(t);
   const { cluster } = portal;
-  await joined(t, portal, 'ann');
+  await inviteAndJoin(t, portal, 'ann');
   await portal.stop();
   const records = await recordsOf(t, cluster);
   const [model] = await records.certificates('ann');

@@ -8,7 +8,7 @@ import { runHere } from '../../support/quorate.js';
 import { requires, unavailable } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { beginMove } from '../portal/key-move.js';
-import { done, fails } from '../portal/kits.js';
+import { fails, runOk } from '../portal/kits.js';
 
 // `.ci/install --long` installs OpenSSL 3.5 or later as openssl-pq, and Go 1.27 as go-1.27.
 
@@ -35,10 +35,10 @@ async function checkCluster(t: ExecutionContext, cluster: TestCluster, keyType: 
   t.true((await root.auth.status()).enabled);
   t.deepEqual(keyTypesIn(cluster.dir, /^retired/), [keyType]);
 
-  await done(t, cluster, 'user', 'add', 'ann', '--role', 'writer');
+  await runOk(t, cluster, 'user', 'add', 'ann', '--role', 'writer');
   const [ann, app] = [copyOut(cluster, 'users/ann'), copyOut(cluster, 'users/app')];
   t.deepEqual(await writes(cluster, ann, 'ann'), [true, true, true]);
-  await done(t, cluster, 'cert', 'revoke', 'ann', '--yes');
+  await runOk(t, cluster, 'cert', 'revoke', 'ann', '--yes');
   t.deepEqual(await writes(cluster, ann, 'ann'), [false, false, false]);
 
   const verify = (file: string) =>
@@ -65,17 +65,17 @@ async function checkCluster(t: ExecutionContext, cluster: TestCluster, keyType: 
 // The next test checks the same with ml-dsa-65.
 tools.serial('three members with ml-dsa-87 serve OpenSSL and Go, and reject a revoked user', async (t) => {
   const cluster = await appliedCluster(t, { count: 3, keyType: 'ml-dsa-87' });
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'up', '--detach');
   await checkCluster(t, cluster, 'ml-dsa-87');
 });
 
 tools.serial('a running cluster rotates from P-384 to ML-DSA', async (t) => {
   const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p384' });
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'up', '--detach');
   const old = copyOut(cluster, 'users/app');
   await beginMove(t, cluster, 'ml-dsa-65');
   t.deepEqual(await writes(cluster, old, 'app'), [true, true, true]);
-  await done(t, cluster, 'cert', 'rotate-ca', '--finish');
+  await runOk(t, cluster, 'cert', 'rotate-ca', '--finish');
   t.deepEqual(await writes(cluster, old, 'app'), [false, false, false]);
   await checkCluster(t, cluster, 'ml-dsa-65');
 });
@@ -89,8 +89,8 @@ tools.serial('a request and a key that OpenSSL has created are accepted', async 
   await request('ML-DSA-44');
   t.regex(await fails(t, cluster, 'cert', 'issue', 'client', 'job', '--csr', cluster.at('../csr')), /not supported/);
   await request('ML-DSA-87');
-  await done(t, cluster, 'cert', 'issue', 'client', 'job', '--csr', cluster.at('../csr'));
-  await done(t, cluster, 'cert', 'verify', cluster.at('issued/client/job.crt'), '--key', cluster.at('../key'));
+  await runOk(t, cluster, 'cert', 'issue', 'client', 'job', '--csr', cluster.at('../csr'));
+  await runOk(t, cluster, 'cert', 'verify', cluster.at('issued/client/job.crt'), '--key', cluster.at('../key'));
   await runHere(['user', 'request', 'ann', '--key-type', 'ml-dsa-65', '--out', cluster.at('..')]);
   const { stdout, stderr } = await shell(`openssl-pq req -noout -verify -in ${cluster.at('../ann.csr')}`);
   t.regex(stdout + stderr, /verify OK/);

@@ -5,15 +5,15 @@ import { requires } from '../../support/required-tools.js';
 requires('etcd').test(
   'pki.peerDomain can be added while members run, and changed only while they are stopped',
   async (t) => {
-    const { cluster, run, done } = await prepared(t, { engine: 'etcd' });
+    const { cluster, run, runOk } = await prepared(t, { engine: 'etcd' });
     const plan = readFileSync(cluster.at('quorate.yaml'), 'utf8');
     const setPki = (fields: string) => cluster.writePlan(() => `${plan}pki: { ${fields} }\n`);
     const files = () =>
       ['peer.crt', 'member.env'].map((name) => readFileSync(cluster.at(`members/m1/etc/quorate/${name}`), 'utf8'));
-    await done('up -d');
+    await runOk('up -d');
     setPki('peerDomain: a.example');
     t.regex((await run('up -d')).stderr, /peerDomain has changed.*\nhint: quorate apply/);
-    await done('apply');
+    await runOk('apply');
     const before = files();
     for (const fields of ['', 'peerDomain: b.example']) {
       setPki(fields);
@@ -27,10 +27,10 @@ requires('etcd').test(
         t.regex((await run(line)).stderr, /peerDomain has changed.*\nhint: set it back to a\.example;/, line);
     }
     t.deepEqual(files(), before);
-    t.regex(await done('cert rotate-ca --status'), /not being replaced/);
-    await done('down');
+    t.regex(await runOk('cert rotate-ca --status'), /not being replaced/);
+    await runOk('down');
     t.regex((await run('up -d')).stderr, /peerDomain has changed.*\nhint: quorate apply/);
-    await done('apply');
+    await runOk('apply');
     t.regex(files().join(), /peer\.quorate\.internal\.b\.example/);
   },
 );

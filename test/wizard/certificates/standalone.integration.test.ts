@@ -17,12 +17,12 @@ const openssl = (...args: string[]): Buffer => execFileSync('openssl', args, { s
 function emptyDir(t: ExecutionContext) {
   const dir = join(temporaryFolder(t), 'quorate');
   const run = (...args: string[]) => runHere([...args, '--dir', dir]);
-  const done = async (...args: string[]) => {
+  const runOk = async (...args: string[]) => {
     const result = await run(...args);
     t.is(result.code, 0, result.stderr + result.stdout);
     return result;
   };
-  return { dir, run, done, json: async (...args: string[]) => JSON.parse((await done(...args, '--json')).stdout) };
+  return { dir, run, runOk, json: async (...args: string[]) => JSON.parse((await runOk(...args, '--json')).stdout) };
 }
 
 requires('etcd', 'etcdctl', 'curl').test(
@@ -80,22 +80,22 @@ test('names are accepted as people type them', async (t) => {
 });
 
 test('the name of a certificate works in every command, and a cluster can later use its CA', async (t) => {
-  const { dir, done, json } = emptyDir(t);
+  const { dir, runOk, json } = emptyDir(t);
   const first = await json('cert', 'issue', 'server', 'c');
   t.is((await json('cert', 'show', 'c')).certificates[0].serial, first.serial);
   t.is((await json('cert', 'show', 'ca')).files[0].kind, 'authority');
   t.not((await json('cert', 'renew', 'c')).renewed[0].serial, first.serial);
   t.deepEqual((await json('cert', 'renew')).renewed, []);
-  await done('cert', 'export', 'c', '--format', 'combined', '--out', join(dir, '../c.pem'));
-  await done('cert', 'verify', 'c', '--strict');
-  await done('cert', 'verify', '--strict');
-  await done('cert', 'revoke', first.serial, '--yes');
+  await runOk('cert', 'export', 'c', '--format', 'combined', '--out', join(dir, '../c.pem'));
+  await runOk('cert', 'verify', 'c', '--strict');
+  await runOk('cert', 'verify', '--strict');
+  await runOk('cert', 'revoke', first.serial, '--yes');
   const ca = readFileSync(first.ca, 'utf8');
   writeFileSync(
     join(dir, 'quorate.yaml'),
     'version: 1\ncluster: { name: a, run: systemd }\nmembers: [{ name: m1, host: 10.0.0.1 }]\n',
   );
-  await done('apply');
+  await runOk('apply');
   t.is(readFileSync(join(dir, 'users/root/ca.crt'), 'utf8'), ca);
 });
 
@@ -141,7 +141,7 @@ requires('openssl').test(
   'show, verify and lint pair files by content, whatever their names and folders are',
   async (t) => {
     const { make } = await workshop(t);
-    const { dir, done, run, json } = emptyDir(t);
+    const { dir, runOk, run, json } = emptyDir(t);
     const folder = join(dir, '../pki');
     const at = (name: string): string => join(folder, name);
     mkdirSync(at('etcd/private'), { recursive: true, mode: 0o700 });
@@ -163,7 +163,7 @@ requires('openssl').test(
       { path: at('client.pem'), key: at('client-key.pem'), ca: at('etcd/trusted') },
       { path: at('etcd/tls.crt'), key: at('etcd/private/1.pem'), ca: at('etcd/trusted') },
     ]);
-    t.regex((await done('cert', 'verify', folder)).stderr, /^4 checked: 0 errors/);
+    t.regex((await runOk('cert', 'verify', folder)).stderr, /^4 checked: 0 errors/);
     t.regex((await run('cert', 'lint', folder)).stderr, /^4 checked/);
 
     const secret = `kind: Secret\ndata:\n  tls.crt: ${readFileSync(server.certificate, 'base64')}\n  tls.key: ${readFileSync(server.key, 'base64')}\n`;
@@ -194,7 +194,7 @@ requires('openssl').test(
 );
 
 requires('openssl').test('a mail address in the request of a user is left out, with a note', async (t) => {
-  const { dir, done } = emptyDir(t);
+  const { dir, runOk } = emptyDir(t);
   const csr = join(dir, '../ann.csr');
   openssl(
     'req',
@@ -211,7 +211,7 @@ requires('openssl').test('a mail address in the request of a user is left out, w
     '-out',
     csr,
   );
-  const { stdout, stderr } = await done('cert', 'issue', 'client', 'ann', '--csr', csr);
+  const { stdout, stderr } = await runOk('cert', 'issue', 'client', 'ann', '--csr', csr);
   t.regex(stderr, /the request asks for the name "ann@example.org", which is ignored/);
   t.is(new X509Certificate(readFileSync(stdout.trim())).subjectAltName, undefined);
 });

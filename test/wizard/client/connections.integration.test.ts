@@ -24,9 +24,9 @@ async function countConnections(work: () => Promise<unknown>): Promise<Record<st
 
 /** Runs the commands for a user on a cluster of one member, and counts the connections of each. */
 async function countByCommand(t: ExecutionContext, engine: 'included' | 'etcd') {
-  const { done } = await prepared(t, { engine });
-  const count = (line: string) => countConnections(() => done(line));
-  await done('up -d');
+  const { runOk } = await prepared(t, { engine });
+  const count = (line: string) => countConnections(() => runOk(line));
+  await runOk('up -d');
   return {
     add: await count('user add ann --role writer'),
     grant: await count('user grant ann --read /x/'),
@@ -51,10 +51,10 @@ requires('etcd').test('on etcd, commands for users also connect for its metrics 
 });
 
 test('a command that has used a member, and has seen it down, reaches it at once after its restart', async (t) => {
-  const { cluster, done } = await prepared(t, {});
+  const { cluster, runOk } = await prepared(t, {});
   const plan = await previewPlanEdit(cluster.dir, (text) => text);
   const put = () => withRootClient(plan, cluster.dir, (client) => client.put('key', 'value'));
-  await done('up -d');
+  await runOk('up -d');
   await withTransport({ socketFor: async () => undefined }, async () => {
     await put();
     // Other processes restart the member, so this command is not told.

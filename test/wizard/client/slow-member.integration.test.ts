@@ -5,8 +5,8 @@ import { rootClient } from '../../support/local-cluster.js';
 import { prepared } from '../../support/prepared-cluster.js';
 
 test('a backup waits for a member that the survey counts as down', async (t) => {
-  const { cluster, done } = await prepared(t, {});
-  await done('up -d');
+  const { cluster, runOk } = await prepared(t, {});
+  await runOk('up -d');
   const client = rootClient(t, cluster);
   const { signal } = new AbortController();
   const pid = Number(cluster.pid('m1'));

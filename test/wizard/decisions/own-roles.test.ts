@@ -33,7 +33,7 @@ async function startWithTeam(t: ExecutionContext, sections: object = {}) {
   return {
     dir,
     root,
-    done: (line: string) => run(t, dir, line),
+    runOk: (line: string) => run(t, dir, line),
     stored: async (user: string) => Promise.all((await root.auth.userGet(user)).map(describe)),
     endDates: (user: string) => readPlan(dir).access.users.find(({ name }) => name === user)?.until,
     async hasOnlyRoles(...names: readonly string[]): Promise<void> {
@@ -56,29 +56,29 @@ async function startWithTeam(t: ExecutionContext, sections: object = {}) {
 }
 
 test.serial("a user's prefixes share a role only if they end together", async (t) => {
-  const { done, stored, endDates, hasOnlyRoles } = await startWithTeam(t);
-  await done('user grant bob --read /c/');
-  await done('user grant bob --read /d/ --until 2097-01-31');
+  const { runOk, stored, endDates, hasOnlyRoles } = await startWithTeam(t);
+  await runOk('user grant bob --read /c/');
+  await runOk('user grant bob --read /d/ --until 2097-01-31');
   t.deepEqual(await stored('bob'), ['bob-reader: read /c/', 'bob-reader2: read /d/', team]);
   t.deepEqual(endDates('bob'), { 'bob-reader2': '2097-01-31' });
-  await done('user grant bob --read /d/ --until never');
+  await runOk('user grant bob --read /d/ --until never');
   t.deepEqual(await stored('bob'), ['bob-reader: read /c/, read /d/', team]);
-  await done('user revoke bob --read /c/ /d/');
-  t.regex((await done('user revoke bob --read /c/')).stderr, /warning: bob did not have read prefix \/c\//);
+  await runOk('user revoke bob --read /c/ /d/');
+  t.regex((await runOk('user revoke bob --read /c/')).stderr, /warning: bob did not have read prefix \/c\//);
   await hasOnlyRoles('team');
 });
 
 test.serial('revoking a prefix of a shared role keeps its other users, permissions and end date', async (t) => {
-  const { dir, done, stored, endDates, refused, hasOnlyRoles } = await startWithTeam(t);
+  const { dir, runOk, stored, endDates, refused, hasOnlyRoles } = await startWithTeam(t);
   await refused('user revoke ann --read /b/ /a/part/', /would still have readwrite prefix \/a\//);
   await refused('user revoke ann --read /', /would still have/);
   await refused('user grant anm --read /c/', /did you mean ann/);
   await refused('user grant ann', /name a role or a prefix/);
-  await done('user revoke ann --write /a/');
+  await runOk('user revoke ann --write /a/');
   t.deepEqual(await stored('ann'), ['ann-writer: read /a/, readwrite /b/']);
   t.deepEqual(endDates('ann'), { 'ann-writer': '2098-01-31' });
   t.deepEqual(await stored('bob'), [team]);
-  await done('user grant ann root');
+  await runOk('user grant ann root');
   await refused('user revoke ann --read /a/', /through the role root/);
   // This store reads no revocation list, so the exit code is not checked.
   await runHere(['user', 'remove', 'ann', '--yes', '--dir', dir]);
@@ -100,17 +100,17 @@ test.serial('an own role that another user was given in the store is neither edi
 
 test.serial('an invitation replaces the access of an earlier one until the user has joined', async (t) => {
   const portal = { host: 'localhost', port: await freePort() };
-  const { dir, done, stored, endDates, refused, hasOnlyRoles } = await startWithTeam(t, { portal });
-  await done('invite kim --read /shpo/ --until 2097-01-31');
-  t.regex((await done('invite kim --read /shop/')).stderr, /earlier link no longer works/);
+  const { dir, runOk, stored, endDates, refused, hasOnlyRoles } = await startWithTeam(t, { portal });
+  await runOk('invite kim --read /shpo/ --until 2097-01-31');
+  t.regex((await runOk('invite kim --read /shop/')).stderr, /earlier link no longer works/);
   t.deepEqual(await stored('kim'), ['kim-reader: read /shop/']);
-  await done('user grant kim --read /brief/ --until 2096-01-31');
-  await done('invite kim --withdraw');
-  await done('invite kim --role team');
+  await runOk('user grant kim --read /brief/ --until 2096-01-31');
+  await runOk('invite kim --withdraw');
+  await runOk('invite kim --role team');
   t.deepEqual(await stored('kim'), [team]);
   t.deepEqual(endDates('kim'), { team: '2097-01-31' });
   await hasOnlyRoles('team');
-  await done('invite kim --until never');
+  await runOk('invite kim --until never');
   t.is(endDates('kim'), undefined);
   await openHistoryFile(dir).record([{ kind: 'device-added', user: 'kim', by: 'kim' }], new Date());
   await refused('invite kim --read /other/', /already has the user kim/);

@@ -165,15 +165,15 @@ test('a secret key in the plan is refused without being shown', async (t) => {
 async function twoAdmins(t: ExecutionContext) {
   const { folder: ann, keyFile, run } = await shared(t);
   const bob = temporaryFolder(t);
-  const done = async (line: string, dir: string): Promise<string> => {
+  const runOk = async (line: string, dir: string): Promise<string> => {
     const { code, stderr } = await run(line, dir);
     t.is(code, 0, `${line}: ${stderr}`);
     return stderr;
   };
-  const pull = (dir: string, from: string) => done(`pull --identity ${keyFile} --from ${from}/backups`, dir);
-  for (const name of ['one', 'two']) await done(`cert issue client ${name}`, ann);
+  const pull = (dir: string, from: string) => runOk(`pull --identity ${keyFile} --from ${from}/backups`, dir);
+  for (const name of ['one', 'two']) await runOk(`cert issue client ${name}`, ann);
   await pull(bob, ann);
-  return { ann, bob, keyFile, done, pull };
+  return { ann, bob, keyFile, runOk, pull };
 }
 
 /** According to the list that the member gets. */
@@ -186,22 +186,22 @@ function revokedIn(dir: string): readonly string[] {
 }
 
 requires('openssl').test('copies with the same number are told apart, and both keep their revocations', async (t) => {
-  const { ann, bob, done, pull } = await twoAdmins(t);
-  await done('cert revoke one --yes', ann);
-  await done('cert revoke two --yes', bob);
+  const { ann, bob, runOk, pull } = await twoAdmins(t);
+  await runOk('cert revoke one --yes', ann);
+  await runOk('cert revoke two --yes', bob);
   t.regex(await pull(bob, ann), /has diverged[\s\S]*now has copy 4[\s\S]*kept 1 revocation/);
   t.deepEqual(revokedIn(bob), ['one', 'two']);
   await pull(bob, ann);
-  await done('apply', bob);
+  await runOk('apply', bob);
   t.notRegex(await pull(ann, bob), /warning/);
   t.deepEqual(revokedIn(ann), ['one', 'two']);
   t.regex(await pull(ann, bob), /already has copy 5/);
 });
 
 requires('openssl').test('the copy with more changes continues, with the revocations of the other', async (t) => {
-  const { ann, bob, done, pull } = await twoAdmins(t);
-  await done('cert revoke one --yes', ann);
-  for (const name of ['three', 'four']) await done(`cert issue client ${name}`, bob);
+  const { ann, bob, runOk, pull } = await twoAdmins(t);
+  await runOk('cert revoke one --yes', ann);
+  for (const name of ['three', 'four']) await runOk(`cert issue client ${name}`, bob);
   const [offSite, fresh, damaged] = [temporaryFolder(t), temporaryFolder(t), temporaryFolder(t)];
   cpSync(join(ann, 'backups'), join(offSite, 'backups/ann'), { recursive: true });
   cpSync(join(bob, 'backups'), join(offSite, 'backups/bob'), { recursive: true });
@@ -220,9 +220,9 @@ requires('openssl').test('the copy with more changes continues, with the revocat
 });
 
 requires('openssl').test('a diverged copy with the header of 0.2.0 is recognised by its contents', async (t) => {
-  const { ann, bob, done, pull } = await twoAdmins(t);
-  await done('cert revoke one --yes', ann);
-  await done('cert issue client three', bob);
+  const { ann, bob, runOk, pull } = await twoAdmins(t);
+  await runOk('cert revoke one --yes', ann);
+  await runOk('cert issue client three', bob);
   const path = join(ann, 'backups/demo.copy');
   const header = await readDirCopyHeader(path);
   const ciphertext = header && ciphertextOf(readFileSync(path), header);
@@ -234,20 +234,20 @@ requires('openssl').test('a diverged copy with the header of 0.2.0 is recognised
 });
 
 test('a pull names a removed user whom the diverged plan still has', async (t) => {
-  const { ann, bob, done, pull } = await twoAdmins(t);
+  const { ann, bob, runOk, pull } = await twoAdmins(t);
   const plan = readFileSync(join(ann, 'quorate.yaml'), 'utf8');
   writeFileSync(join(ann, 'quorate.yaml'), `${plan}access: { users: [{ name: eve, roles: [root] }] }\n`);
-  await done('apply', ann);
+  await runOk('apply', ann);
   await pull(bob, ann);
   writeFileSync(join(ann, 'quorate.yaml'), plan);
-  await done('apply --yes', ann);
-  await done('cert issue client three', bob);
+  await runOk('apply --yes', ann);
+  await runOk('cert issue client three', bob);
   t.regex(await pull(ann, bob), /quorate user remove eve[\s\S]*kept 1 revocation/);
 });
 
 requires('openssl').test('a pull that lacks the passphrase to keep a revocation changes nothing', async (t) => {
-  const { ann, bob, keyFile, done } = await twoAdmins(t);
-  await done('cert revoke one --yes', ann);
+  const { ann, bob, keyFile, runOk } = await twoAdmins(t);
+  await runOk('cert revoke one --yes', ann);
   await quorate(['cert', 'passphrase', '--new-passphrase-fd', '0', '--dir', bob], 'correct horse\n');
   const pull = ['pull', '--identity', keyFile, '--from', join(bob, 'backups'), '--dir', ann];
   const refused = await runHere(pull);

@@ -14,7 +14,7 @@ import { requires } from '../../support/required-tools.js';
 import { shared } from '../../support/shared-fixture.js';
 import { shell } from '../../support/shell.js';
 import { answer, openPane } from '../../support/tmux.js';
-import { done, fileOf, pageKitFolder, runPageLines, saveDownload, writes } from './kits.js';
+import { fileOf, pageKitFolder, runOk, runPageLines, saveDownload, writes } from './kits.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
 const engine = testEngine();
@@ -56,7 +56,7 @@ requires('chromium', 'unzip', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : []))
     const lines = await download(page, portal);
     t.notRegex(lines, /sh -c|[;$]/);
     const folder = pageKitFolder(portal, lines);
-    await done(t, portal.cluster, 'kv', 'put', '/app/first', 'value');
+    await runOk(t, portal.cluster, 'kv', 'put', '/app/first', 'value');
     const { stdout, stderr } = await runPageLines(portal, lines);
     t.regex(stdout, /renews this kit.*^\/app\/first\n+connected to demo as ann$/ms, stderr);
     t.true(await writes({ name: 'ann', folder }));
@@ -64,7 +64,7 @@ requires('chromium', 'unzip', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : []))
     t.regex(fileOf({ name: 'ann', folder }, 'ann.env'), /^#.*\n(export ETCDCTL_.*\n){4}/);
     const elsewhere = await shell(`bash -c '. ${folder}/ann.env && test -f "$ETCDCTL_CERT"'`);
     t.false(elsewhere.failed, elsewhere.stderr);
-    await done(t, portal.cluster, 'user', 'kit', folder);
+    await runOk(t, portal.cluster, 'user', 'kit', folder);
     // Nothing is wider than a phone.
     t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'));
   },
@@ -75,7 +75,7 @@ const sharedPortal = shared(runningPortal);
 /** Two clusters with the same name, each with a key of its own. */
 const twoPortals = shared(async (t) => {
   const portals = { first: await sharedPortal(t), second: await runningPortal(t) };
-  for (const [key, { cluster }] of Object.entries(portals)) await done(t, cluster, 'kv', 'put', `/app/${key}`, '1');
+  for (const [key, { cluster }] of Object.entries(portals)) await runOk(t, cluster, 'kv', 'put', `/app/${key}`, '1');
   return portals;
 });
 

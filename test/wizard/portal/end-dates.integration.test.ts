@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { portalHere } from './here.js';
-import { done, fails, joinWith, jsonOf, renews, snapshotOf, writes } from './kits.js';
+import { canRenew, fails, joinWith, jsonOf, runOk, snapshotOf, writes } from './kits.js';
 
 requires('etcdctl', 'curl', 'openssl').test(
   'an end date from a spreadsheet outlasts further invitations',
@@ -36,11 +36,11 @@ requires('etcdctl', 'curl', 'openssl').test(
     t.regex((await cluster.run(['user', 'list'])).stdout, /^con +writer \(until 2099-01-31\) .* left; invited again$/m);
 
     cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));
-    await done(t, cluster, 'apply');
+    await runOk(t, cluster, 'apply');
     for (const options of [[], ['--role', 'writer'], ['--role', 'writer', '--until', '30d']])
       t.regex(await fails(t, cluster, 'invite', 'con', ...options), /con is a user whose roles have all ended/);
     t.false(await writes(kit));
-    t.false(await renews(kit));
+    t.false(await canRenew(kit));
     process.env.CODE = second.code;
     for (const words of [
       ['join', second.link, '--code-env', 'CODE', '--out', join(home, 'second')],

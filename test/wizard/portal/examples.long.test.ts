@@ -3,7 +3,7 @@ import { runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { inKit } from '../../support/shell.js';
 import { portalHere } from './here.js';
-import { done, fileOf, jsonOf, type Kit } from './kits.js';
+import { fileOf, jsonOf, type Kit, runOk } from './kits.js';
 
 const key = '/config/version';
 const roles = {
@@ -25,7 +25,7 @@ requires('etcdctl').test('the commands that up, join and kits suggest succeed, a
     users: names.map((name) => ({ name, roles: [name] })),
   };
   cluster.writePlan((text) => text.replace(/^access:\n(?: .*\n)*/m, `access: ${JSON.stringify(access)}\n`));
-  await done(t, cluster, 'apply');
+  await runOk(t, cluster, 'apply');
   const client = rootClient(t, cluster);
   await client.put(key, '4.2.1');
   const revision = async (): Promise<number> => (await client.range({ key: Buffer.from(key) })).header.revision;

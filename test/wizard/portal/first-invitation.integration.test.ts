@@ -9,7 +9,7 @@ import { main } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { answer, choose, openPane } from '../../support/tmux.js';
 import { eventually } from '../../support/wait.js';
-import { done } from './kits.js';
+import { runOk } from './kits.js';
 
 requires('tmux', 'etcdctl', 'curl', 'prometheus').test(
   'an invitation starts the portal, which is monitored, and stops with the members',
@@ -18,13 +18,13 @@ requires('tmux', 'etcdctl', 'curl', 'prometheus').test(
     t.teardown(() => cluster.run(['down']));
     const [port, prometheusPort] = await freePorts(2);
     cluster.writePlan((text) => `${text}portal: { host: 127.0.0.1, port: ${port} }\n`);
-    await done(t, cluster, 'apply');
-    await done(t, cluster, 'up', '--detach');
+    await runOk(t, cluster, 'apply');
+    await runOk(t, cluster, 'up', '--detach');
 
     const script = await cluster.run(['invite', 'bob', '--role', 'writer']);
     t.regex(script.stderr, /^warning: links do not work yet.*quorate portal --detach/m);
     t.regex(script.stdout, /^https:\S+\n$/);
-    t.regex(await done(t, cluster, 'status'), /warning: the portal: it does not respond/);
+    t.regex(await runOk(t, cluster, 'status'), /warning: the portal: it does not respond/);
     const doctor = await cluster.run(['doctor', '--json']);
     const warnings: { code: string; advisory?: true }[] = JSON.parse(doctor.stdout).found.filter(
       ({ severity }: { severity: string }) => severity === 'warning',
@@ -32,7 +32,7 @@ requires('tmux', 'etcdctl', 'curl', 'prometheus').test(
     t.true(warnings.some(({ code, advisory }) => code === 'portal-down' && advisory));
     // A busy machine may add warnings of its own.
     t.is(doctor.code, warnings.length === 1 ? 0 : 2, doctor.stdout);
-    t.notRegex(await done(t, cluster, 'user', 'remove', 'app', '--yes'), /portal/);
+    t.notRegex(await runOk(t, cluster, 'user', 'remove', 'app', '--yes'), /portal/);
 
     const other = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
     await once(other, 'listening');
@@ -75,7 +75,7 @@ requires('tmux', 'etcdctl', 'curl', 'prometheus').test(
     t.is(readdirSync(cluster.at('portal-state/issued')).length, 1, 'the journal is in DIR');
 
     const folder = cluster.at('../prometheus');
-    await done(t, cluster, 'monitoring', folder);
+    await runOk(t, cluster, 'monitoring', folder);
     const configuration = parse(readFileSync(`${folder}/prometheus.yml`, 'utf8').replaceAll('15s', '1s'));
     writeFileSync(
       `${folder}/prometheus.yml`,
@@ -97,9 +97,9 @@ requires('tmux', 'etcdctl', 'curl', 'prometheus').test(
         return targets.includes(`"health":"${health}"`) || undefined;
       });
     await scraped('up');
-    t.regex(await done(t, cluster, 'down'), /stopped the portal/);
+    t.regex(await runOk(t, cluster, 'down'), /stopped the portal/);
     await scraped('down');
-    await done(t, cluster, 'up', '--detach');
+    await runOk(t, cluster, 'up', '--detach');
     t.like(JSON.parse((await cluster.run(['status', '--json'])).stdout), { portal: { running: true } });
     // bob never joined.
     t.regex((await cluster.run(['cert', 'rotate-ca'])).stderr, /invited users have to renew .*: ann$/m);

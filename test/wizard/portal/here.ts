@@ -5,7 +5,7 @@ import { Portal } from '../../../wizard/portal/server/portal.js';
 import { servePortal } from '../../../wizard/portal/server/server.js';
 import { appliedCluster, type ClusterOptions } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
-import { done } from './kits.js';
+import { runOk } from './kits.js';
 import type { TestPortal } from './portal.js';
 
 export interface PortalHere extends Pick<TestPortal, 'cluster' | 'home' | 'url' | 'events'> {
@@ -30,10 +30,10 @@ export async function portalHere(
   const configure = (next: object): Promise<string> => {
     const line = `portal: ${JSON.stringify({ host: 'localhost', port, ...next })}\n`;
     cluster.writePlan((text) => text.replace(/^portal: .*\n/m, '') + line);
-    return done(t, cluster, 'apply');
+    return runOk(t, cluster, 'apply');
   };
   await configure(settings);
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'up', '--detach');
   const [clock, events] = [{ aheadMs: 0 }, [] as TestPortal['events'][number][]];
   const portal = await Portal.open({
     folder: cluster.at('portal'),

@@ -10,7 +10,7 @@ import { quorate, runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
-import { done, fails, fileOf, isRejected, writes } from './kits.js';
+import { fails, fileOf, isRejected, runOk, writes } from './kits.js';
 import { tokenIssuer } from './token-issuer.js';
 
 const engine = testEngine();
@@ -31,7 +31,7 @@ requires('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : [])).t
     };
     cluster.writePlan((text) => text.replace('users: [', 'users: [{ name: ci, roles: [writer], key: portal }, '));
     await here.configure({ jobs: [job], graceDays: 30 });
-    await done(t, cluster, 'access', 'apply');
+    await runOk(t, cluster, 'access', 'apply');
     const { contact } = portal.files;
     const kit = { name: 'ci', folder: join(home, 'ci') };
     const exchange = (token: string) => {
@@ -77,7 +77,7 @@ requires('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : [])).t
     );
     t.true(await writes(piped), byDescriptor.stderr);
 
-    await done(t, cluster, 'user', 'remove', 'ci', '--yes');
+    await runOk(t, cluster, 'user', 'remove', 'ci', '--yes');
     t.true(await isRejected(kit));
     t.is((await exchange(await sign())).code, 1);
     cluster.writePlan((text) => text.replace(/"claims":\{.*?\}/, '"claims":{"aud":"demo","sub":"*"}'));

@@ -5,25 +5,28 @@ import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts, withOldScript } from './key-move.js';
-import { done, isRejected, joined, jsonOf, renews, writes } from './kits.js';
+import { canRenew, inviteAndJoin, isRejected, jsonOf, runOk, writes } from './kits.js';
 
 requires('etcdctl', 'curl', 'openssl', 'git').test(
   'kits move to P-384 when they renew, and users with an old script are named before the old CA ends',
   async (t) => {
     const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });
     const { cluster, home } = here;
-    const [ann, bob] = [await joined(t, here, 'ann'), await joined(t, here, 'bob')];
-    const [cy, dan] = [withOldScript(await joined(t, here, 'cy')), withOldScript(await joined(t, here, 'dan'))];
-    t.true(await renews(bob));
+    const [ann, bob] = [await inviteAndJoin(t, here, 'ann'), await inviteAndJoin(t, here, 'bob')];
+    const [cy, dan] = [
+      withOldScript(await inviteAndJoin(t, here, 'cy')),
+      withOldScript(await inviteAndJoin(t, here, 'dan')),
+    ];
+    t.true(await canRenew(bob));
     t.deepEqual(keyTypesIn(home), ['prime256v1']);
 
     await beginMove(t, cluster);
     t.deepEqual(Object.keys(await lockouts(t, cluster)), ['ann', 'bob', 'cy', 'dan']);
     t.is((await runHere(['user', 'renew', ann.folder])).code, 0);
-    for (const kit of [bob, cy, dan, dan]) t.true(await renews(kit), kit.name);
+    for (const kit of [bob, cy, dan, dan]) t.true(await canRenew(kit), kit.name);
     for (const kit of [ann, bob, dan]) t.true(await writes(kit), kit.name);
     rmSync(`${bob.folder}/portal.pub`);
-    t.true(await renews(bob), 'a kit that has moved fetches its portal.pub again');
+    t.true(await canRenew(bob), 'a kit that has moved fetches its portal.pub again');
     const named = await lockouts(t, cluster);
     t.deepEqual(Object.keys(named), ['cy', 'dan']);
     const upgrade = await shell(`cd ${cy.folder} && ${/\(or: (.*)\)$/.exec(named.cy ?? '')?.[1]}`);
@@ -34,13 +37,13 @@ requires('etcdctl', 'curl', 'openssl', 'git').test(
     await shell(`cd ${home} && curl -sk ${link?.split('#')[0]}/script | sh`, { QUORATE_CODE: code });
     const eve = { name: 'eve', folder: `${home}/eve` };
 
-    t.regex(await done(t, cluster, 'cert', 'rotate-ca', '--finish'), /locks out:\n +dan: .*\n +any client/);
+    t.regex(await runOk(t, cluster, 'cert', 'rotate-ca', '--finish'), /locks out:\n +dan: .*\n +any client/);
     for (const kit of [ann, bob, cy, eve]) {
-      t.true(await renews(kit), kit.name);
+      t.true(await canRenew(kit), kit.name);
       t.true(await writes(kit), kit.name);
       t.deepEqual(keyTypesIn(kit.folder), ['secp384r1'], kit.name);
     }
-    t.false(await renews(dan));
+    t.false(await canRenew(dan));
     t.true(await isRejected(dan));
     t.deepEqual(keyTypesIn(cluster.dir, /^(retired|portal-state)/), ['secp384r1']);
     t.like((await jsonOf(t, cluster, 'device', 'list')).devices, [

@@ -12,7 +12,18 @@ import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts } from './key-move.js';
-import { done, fails, fileOf, isRejected, joined, jsonOf, type Kit, renews, signedIn, writes } from './kits.js';
+import {
+  canRenew,
+  fails,
+  fileOf,
+  inviteAndJoin,
+  isRejected,
+  jsonOf,
+  type Kit,
+  runOk,
+  signedIn,
+  writes,
+} from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
 
@@ -33,7 +44,7 @@ for (const [from, to, curve] of [
   tools.serial(`every client moves its kit to ${to}, and completes a move that was interrupted`, async (t) => {
     const here = await portalHere(t, {}, { keyType: from });
     const kits = [];
-    for (const [name, renew] of Object.entries(clients)) kits.push({ kit: await joined(t, here, name), renew });
+    for (const [name, renew] of Object.entries(clients)) kits.push({ kit: await inviteAndJoin(t, here, name), renew });
     await beginMove(t, here.cluster, to);
     for (const { kit, renew } of kits) {
       const { name, folder } = kit;
@@ -53,7 +64,7 @@ for (const [from, to, curve] of [
       t.deepEqual(readdirSync(interrupted.folder).sort(), readdirSync(folder).sort());
     }
     t.deepEqual(await lockouts(t, here.cluster), {});
-    await done(t, here.cluster, 'cert', 'rotate-ca', '--finish');
+    await runOk(t, here.cluster, 'cert', 'rotate-ca', '--finish');
     for (const { kit, renew } of kits) {
       const { stderr } = await renew(kit);
       t.deepEqual(keyTypesIn(kit.folder), [curve], stderr);
@@ -66,34 +77,34 @@ tools.serial(`${engine}: users of single sign-on and revoked devices outlast a m
   const portal = await runningPortal(t, { engine, signIn, keyType: 'ecdsa-p256' });
   const { cluster } = portal;
   directory.set('ann', { groups: ['ops'] });
-  const [ann, bob] = [await signedIn(t, portal, 'ann'), await joined(t, portal, 'bob')];
+  const [ann, bob] = [await signedIn(t, portal, 'ann'), await inviteAndJoin(t, portal, 'bob')];
   const stolen = { name: 'bob', folder: `${bob.folder}-stolen` };
   cpSync(bob.folder, stolen.folder, { recursive: true });
   const { devices = [] } = await jsonOf(t, cluster, 'device', 'list');
   await beginMove(t, cluster);
-  for (const kit of [ann, stolen]) t.true(await renews(kit));
-  await done(t, cluster, 'device', 'revoke', String(devices.find(({ user }) => user === 'bob')?.id), '--yes');
-  for (const kit of [bob, stolen]) t.deepEqual([await renews(kit), await isRejected(kit)], [false, true]);
-  await done(t, cluster, 'cert', 'rotate-ca', '--finish');
-  t.true(await renews(ann));
+  for (const kit of [ann, stolen]) t.true(await canRenew(kit));
+  await runOk(t, cluster, 'device', 'revoke', String(devices.find(({ user }) => user === 'bob')?.id), '--yes');
+  for (const kit of [bob, stolen]) t.deepEqual([await canRenew(kit), await isRejected(kit)], [false, true]);
+  await runOk(t, cluster, 'cert', 'rotate-ca', '--finish');
+  t.true(await canRenew(ann));
   await portal.restart();
-  t.deepEqual([await renews(ann), await writes(ann)], [true, true]);
+  t.deepEqual([await canRenew(ann), await writes(ann)], [true, true]);
   t.deepEqual(keyTypesIn(ann.folder), ['secp384r1']);
-  t.deepEqual([await renews(stolen), await isRejected(stolen)], [false, true]);
+  t.deepEqual([await canRenew(stolen), await isRejected(stolen)], [false, true]);
 });
 
 tools.serial('after a cancelled move, kits renew as before', async (t) => {
   const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });
-  const ann = await joined(t, here, 'ann');
+  const ann = await inviteAndJoin(t, here, 'ann');
   await beginMove(t, here.cluster);
-  await done(t, here.cluster, 'cert', 'rotate-ca', '--cancel', '--yes');
-  t.deepEqual([await renews(ann), await writes(ann)], [true, true]);
+  await runOk(t, here.cluster, 'cert', 'rotate-ca', '--cancel', '--yes');
+  t.deepEqual([await canRenew(ann), await writes(ann)], [true, true]);
   t.deepEqual(keyTypesIn(ann.folder), ['prime256v1']);
 });
 
 tools.serial('a new key is refused unless the kit has signed it, has to move, and it has the right type', async (t) => {
   const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });
-  const ann = await joined(t, here, 'ann');
+  const ann = await inviteAndJoin(t, here, 'ann');
   const post = (path: string, body = {}) =>
     sendPortalRequest({ url: here.url, pin: undefined }, { path, body, isSigned: true });
   const keyOn = (namedCurve: string): string =>
@@ -119,7 +130,7 @@ tools.serial('kits and portals of 0.4.0 work with this release, and such a porta
   const program = await releasedMain('0.4.0');
   const portal = await runningPortal(t, { program });
   const { cluster, home } = portal;
-  const ann = await joined(t, portal, 'ann');
+  const ann = await inviteAndJoin(t, portal, 'ann');
   cluster.writePlan((text) => `${text}pki: { keyType: ecdsa-p384 }\n`);
   t.regex(await fails(t, cluster, 'cert', 'rotate-ca'), /the portal runs an earlier release/);
   await portal.restart();
@@ -127,7 +138,7 @@ tools.serial('kits and portals of 0.4.0 work with this release, and such a porta
   t.deepEqual(keyTypesIn(ann.folder), ['prime256v1']);
   await exits(t, cluster, 2, 'cert', 'rotate-ca');
   await clients.quorate(ann);
-  await done(t, cluster, 'cert', 'rotate-ca', '--finish');
+  await runOk(t, cluster, 'cert', 'rotate-ca', '--finish');
   for (const renew of Object.values(clients)) t.regex(Object.values(await renew(ann)).join(), /renewed|is valid until/);
   t.deepEqual(keyTypesIn(ann.folder), ['secp384r1']);
 
@@ -136,8 +147,8 @@ tools.serial('kits and portals of 0.4.0 work with this release, and such a porta
   const bob = { name: 'bob', folder: join(home, 'bob') };
   await quorate(['join', link, '--code-env', 'CODE', '--out', bob.folder], '', { CODE: code }, program);
   t.deepEqual(keyTypesOfText(fileOf(bob, 'bob.key')), ['prime256v1']);
-  t.deepEqual([await writes(bob), await renews(bob), await writes(bob)], [true, true, true]);
+  t.deepEqual([await writes(bob), await canRenew(bob), await writes(bob)], [true, true, true]);
   t.deepEqual(keyTypesIn(bob.folder), ['secp384r1']);
   t.is((await quorate(['user', 'renew', bob.folder], '', {}, program)).code, 0);
-  t.true(await renews(bob));
+  t.true(await canRenew(bob));
 });

@@ -8,7 +8,7 @@ import { asRoot, requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { until } from '../../support/wait.js';
 import { portalHere } from './here.js';
-import { fileOf, joined, writes } from './kits.js';
+import { fileOf, inviteAndJoin, writes } from './kits.js';
 
 const tools = ['etcdctl', 'curl', 'openssl'];
 const nobody = 65_534;
@@ -22,7 +22,7 @@ for (const [client, renew] of Object.entries(clients))
   asRoot(...tools).serial(`the owner of a kit can renew it after root has run ${client}`, async (t) => {
     const kit = { name: 'ann', folder: temporaryFolder(t) };
     const at = (file: string): string => join(kit.folder, file);
-    const { folder: source } = await joined(t, await portalHere(t), 'ann');
+    const { folder: source } = await inviteAndJoin(t, await portalHere(t), 'ann');
     await shell(`cp -a ${source}/. ${kit.folder} && chown -R ${nobody}:${nobody} ${kit.folder}`);
     // The renewal has to create one file, and to replace one that a group may read.
     rmSync(at('portal.pub'));
@@ -46,7 +46,7 @@ for (const [client, renew] of Object.entries(clients))
   });
 
 requires(...tools).serial('user renew --watch retries a failed reload command, and keeps running', async (t) => {
-  const kit = await joined(t, await portalHere(t), 'ann');
+  const kit = await inviteAndJoin(t, await portalHere(t), 'ann');
   const has = (file: string): boolean => existsSync(join(kit.folder, file));
   const watch = (reload: string) => {
     const running = start(['user', 'renew', kit.folder, '--watch', '--reload', reload]);

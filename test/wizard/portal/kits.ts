@@ -24,7 +24,7 @@ export interface Kit {
  * Runs a command that has to succeed.
  * @returns its messages
  */
-export async function done(t: ExecutionContext, cluster: TestCluster, ...args: readonly string[]): Promise<string> {
+export async function runOk(t: ExecutionContext, cluster: TestCluster, ...args: readonly string[]): Promise<string> {
   const { code, stderr } = await cluster.run(args);
   t.is(code, 0, `${args.join(' ')}: ${stderr}`);
   return stderr;
@@ -43,7 +43,12 @@ export async function joinWith(t: ExecutionContext, { home }: TestPortal, link: 
 }
 
 /** Invites a user, who joins. */
-export async function joined(t: ExecutionContext, portal: TestPortal, name: string, role = 'writer'): Promise<Kit> {
+export async function inviteAndJoin(
+  t: ExecutionContext,
+  portal: TestPortal,
+  name: string,
+  role = 'writer',
+): Promise<Kit> {
   const invited = await portal.cluster.run(['invite', name, '--role', role, '--json']);
   t.is(invited.code, 0, invited.stderr);
   const { link, code } = JSON.parse(invited.stdout);
@@ -67,7 +72,7 @@ const refusal = /the certificate \(40[13]\)|\(400\): .*is not renewed|returned e
  * Whether the portal renews a kit, or refuses to.
  * @throws for any other failure, such as a portal that is down
  */
-export async function renews(kit: Kit): Promise<boolean> {
+export async function canRenew(kit: Kit): Promise<boolean> {
   const { failed, stderr } = await runRenewal(kit);
   assert(!failed || refusal.test(stderr), `the renewal of ${kit.name} failed without a refusal: ${stderr}`);
   return !failed;
@@ -89,12 +94,12 @@ export async function statusOf({ folder, name }: Kit, url: string, method = 'GET
  */
 export async function snapshotOf(t: ExecutionContext, cluster: TestCluster): Promise<() => Promise<string>> {
   const file = cluster.at('../snapshot.db');
-  await done(t, cluster, 'snapshot', 'save', file);
+  await runOk(t, cluster, 'snapshot', 'save', file);
   return async () => {
-    await done(t, cluster, 'down');
+    await runOk(t, cluster, 'down');
     rmSync(cluster.at('data'), { recursive: true });
-    await done(t, cluster, 'snapshot', 'restore', file);
-    return done(t, cluster, 'up', '--detach');
+    await runOk(t, cluster, 'snapshot', 'restore', file);
+    return runOk(t, cluster, 'up', '--detach');
   };
 }
 

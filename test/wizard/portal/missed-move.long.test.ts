@@ -4,7 +4,7 @@ import { exits } from '../../support/kit-copies.js';
 import { requires } from '../../support/required-tools.js';
 import { portalHere } from './here.js';
 import { beginMove } from './key-move.js';
-import { joined, renews } from './kits.js';
+import { canRenew, inviteAndJoin } from './kits.js';
 
 requires('etcdctl', 'curl', 'openssl').serial(
   'what has missed a move to P-384 is named until it is replaced',
@@ -17,7 +17,7 @@ requires('etcdctl', 'curl', 'openssl').serial(
     const monitoring = temporaryFolder(t);
     await run('monitoring', monitoring);
     await run('cert', 'issue', 'client', 'job');
-    const late = await joined(t, here, 'late');
+    const late = await inviteAndJoin(t, here, 'late');
     await beginMove(t, here.cluster);
     await run('monitoring', monitoring);
     t.deepEqual(keyTypesIn(monitoring, /ca\.crt$/), ['secp384r1']);
@@ -25,14 +25,14 @@ requires('etcdctl', 'curl', 'openssl').serial(
     const finish = await run('cert', 'rotate-ca', '--finish', '--yes');
     t.regex(finish, /^ +late: .*; quorate invite late/m);
     t.regex(finish, /cert renew issued\/client\/job --new-key/);
-    t.false(await renews(late));
+    t.false(await canRenew(late));
     await run('cert', 'renew');
     t.regex(await run('user', 'list'), /^late .*needs a new invitation/m);
     const { stdout: doctor } = await here.cluster.run(['doctor']);
     t.regex(doctor, /quorate invite late/);
     t.regex(doctor, /job\.crt: it has a P-256 key/);
 
-    await joined(t, here, 'late');
+    await inviteAndJoin(t, here, 'late');
     t.notRegex(await run('status'), /new invitation/);
   },
 );

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { requires } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
-import { done, fails, joined, joinWith, jsonOf, renews, signedIn, writes } from './kits.js';
+import { canRenew, fails, inviteAndJoin, joinWith, jsonOf, runOk, signedIn, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
 
@@ -16,7 +16,7 @@ requires('etcdctl', 'curl', 'openssl').test(
     await shell(`cd ${home} && openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out key
     for name in olga bob; do openssl req -new -key key -subj /CN=$name -out $name.csr; done
     openssl pkey -in key -pubout | curl -sk --data-urlencode key@- -d name=bob -d role=writer -d reason=work ${url}/request`);
-    await done(t, cluster, 'user', 'approve', 'bob', '--until', '30d', '--yes');
+    await runOk(t, cluster, 'user', 'approve', 'bob', '--until', '30d', '--yes');
     const plan = readFileSync(cluster.at('quorate.yaml'), 'utf8');
 
     const owners = [
@@ -37,7 +37,7 @@ requires('etcdctl', 'curl', 'openssl').test(
     cluster.writePlan((text) => text.replace('users: [', 'users: [{ name: olga, roles: [writer] }, '));
     t.regex(await fails(t, cluster, 'apply'), /names belong to users of the portal: olga;/);
     cluster.writePlan(() => plan);
-    t.true(await renews(olga));
+    t.true(await canRenew(olga));
     const { link, code, until } = await jsonOf<{ link: string; code: string; until: string }>(
       t,
       cluster,
@@ -48,15 +48,15 @@ requires('etcdctl', 'curl', 'openssl').test(
     t.true(await writes({ name: 'bob', folder: await joinWith(t, portal, link, code) }));
 
     await portal.stop();
-    await done(t, cluster, 'down');
+    await runOk(t, cluster, 'down');
     for (const [name, refusal] of owners)
       t.regex(await fails(t, cluster, 'user', 'add', name, '--role', 'writer'), refusal);
     t.is(readFileSync(cluster.at('quorate.yaml'), 'utf8'), plan);
 
-    await done(t, cluster, 'up', '--detach');
+    await runOk(t, cluster, 'up', '--detach');
     await portal.restart();
-    await done(t, cluster, 'user', 'remove', 'olga', '--yes');
-    const namesake = await joined(t, portal, 'olga');
+    await runOk(t, cluster, 'user', 'remove', 'olga', '--yes');
+    const namesake = await inviteAndJoin(t, portal, 'olga');
     t.regex((await inKit(namesake.folder, 'olga', 'etcdctl get /other')).stderr, /permission denied/);
   },
 );

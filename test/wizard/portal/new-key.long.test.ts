@@ -4,7 +4,7 @@ import { curlOptions } from '../../../wizard/operations/portal/script.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { type PortalHere, portalHere } from './here.js';
-import { done, fails } from './kits.js';
+import { fails, runOk } from './kits.js';
 
 const { test } = requires('curl', 'openssl');
 
@@ -63,7 +63,7 @@ for (const [first, second] of [
   test(`apply repairs a key pair of which only ${first} was replaced`, async (t) => {
     const here = await portalHere(t);
     (await newKeyPair(t, here))(first);
-    await done(t, here.cluster, 'apply');
+    await runOk(t, here.cluster, 'apply');
     t.is(await statusWith(here, await shownPin(here)), '200');
   });
 }
@@ -90,7 +90,7 @@ test("apply refuses the plan's certificate without its key, and the portal keeps
   t.is(await status(), '200');
 
   provide('server.key');
-  await done(t, cluster, 'apply');
+  await runOk(t, cluster, 'apply');
   t.is(await status(), '200');
   t.is(here.portal.files.server.cert, readFileSync(`${home}/server.crt`, 'utf8'));
 });

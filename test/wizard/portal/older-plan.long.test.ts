@@ -3,7 +3,7 @@ import { withoutUser } from '../../../wizard/plan/edit-text.js';
 import { main } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { choose, openPane } from '../../support/tmux.js';
-import { done, fails, isRejected, joined, joinWith, renews, writes } from './kits.js';
+import { canRenew, fails, inviteAndJoin, isRejected, joinWith, runOk, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
 requires('etcdctl', 'curl', 'openssl', 'tmux').test(
@@ -13,11 +13,11 @@ requires('etcdctl', 'curl', 'openssl', 'tmux').test(
     const { cluster, home } = portal;
     const readPlan = (): string => readFileSync(cluster.at('quorate.yaml'), 'utf8');
     const older = readPlan();
-    await done(t, cluster, 'user', 'add', 'shop', '--role', 'writer');
+    await runOk(t, cluster, 'user', 'add', 'shop', '--role', 'writer');
     const shop = { name: 'shop', folder: `${home}/shop` };
     cpSync(cluster.at('users/shop'), shop.folder, { recursive: true });
-    await done(t, cluster, 'user', 'kit', shop.folder);
-    const ann = await joined(t, portal, 'ann');
+    await runOk(t, cluster, 'user', 'kit', shop.folder);
+    const ann = await inviteAndJoin(t, portal, 'ann');
     const unused = await portal.invite('cy');
     const newer = readPlan();
 
@@ -33,11 +33,11 @@ requires('etcdctl', 'curl', 'openssl', 'tmux').test(
         'status',
       ])
         t.regex(
-          await done(t, cluster, ...line.split(' '), '--yes'),
+          await runOk(t, cluster, ...line.split(' '), '--yes'),
           /missing from the plan, but still have access: shop, ann, cy[;\n]/,
           line,
         );
-      await done(t, cluster, 'upkeep');
+      await runOk(t, cluster, 'upkeep');
       await cluster.run(['doctor', '--fix']);
       t.regex(await fails(t, cluster, 'cert', 'rotate-ca'), /error: users are missing from the plan/);
     }
@@ -53,9 +53,9 @@ requires('etcdctl', 'curl', 'openssl', 'tmux').test(
     }
     await applyAtTerminal('No', 130);
     cluster.writePlan(() => newer);
-    await done(t, cluster, 'apply');
+    await runOk(t, cluster, 'apply');
     t.deepEqual(readFileSync(cluster.at('users/shop/shop.crt')), readFileSync(`${shop.folder}/shop.crt`));
-    t.true(await renews(ann));
+    t.true(await canRenew(ann));
     const kits = [shop, ann, { name: 'cy', folder: await joinWith(t, portal, unused.link, unused.code) }];
     for (const kit of kits) t.true(await writes(kit), kit.name);
 
@@ -75,7 +75,7 @@ requires('etcdctl').test(
       invitations.map(async ({ name, link, code }) => ({ name, folder: await joinWith(t, portal, link, code) })),
     );
     cluster.writePlan((text) => withoutUser(withoutUser(text, 'ann'), 'bob').replace(/^portal: .*\n/m, ''));
-    t.regex(await done(t, cluster, 'apply'), /not in the plan any more: ann, bob; revoked 2 certificates/);
+    t.regex(await runOk(t, cluster, 'apply'), /not in the plan any more: ann, bob; revoked 2 certificates/);
     t.deepEqual(await Promise.all(kits.map(isRejected)), [true, true]);
   },
 );

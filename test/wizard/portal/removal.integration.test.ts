@@ -5,7 +5,7 @@ import { testEngine } from '../../support/engines.js';
 import { rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { requires } from '../../support/required-tools.js';
 import { writeState } from '../../support/state.js';
-import { done, isRejected, joined, renews, snapshotOf, statusOf, untilRenewed, writes } from './kits.js';
+import { canRenew, inviteAndJoin, isRejected, runOk, snapshotOf, statusOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
 const engine = testEngine();
@@ -22,15 +22,15 @@ const { serial } = requires('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] 
 serial(`${engine}: a restore brings no removed user back, and loses no user who joined later`, async (t) => {
   const portal = await runningPortal(t, { engine });
   const { cluster } = portal;
-  const dan = await joined(t, portal, 'dan', 'root');
-  await done(t, cluster, 'user', 'add', 'pat', '--role', 'root', '--password');
+  const dan = await inviteAndJoin(t, portal, 'dan', 'root');
+  await runOk(t, cluster, 'user', 'add', 'pat', '--role', 'root', '--password');
   const password = readFileSync(cluster.at('users/pat/pat.password'), 'utf8').trim();
   const restore = await snapshotOf(t, cluster);
-  for (const name of ['dan', 'pat']) await done(t, cluster, 'user', 'remove', name, '--yes');
-  await done(t, cluster, 'user', 'add', 'pat', '--role', 'writer');
-  const eve = await joined(t, portal, 'eve');
+  for (const name of ['dan', 'pat']) await runOk(t, cluster, 'user', 'remove', name, '--yes');
+  await runOk(t, cluster, 'user', 'add', 'pat', '--role', 'writer');
+  const eve = await inviteAndJoin(t, portal, 'eve');
   // No command sees this certificate before the restore.
-  const rob = await joined(t, portal, 'rob');
+  const rob = await inviteAndJoin(t, portal, 'rob');
 
   const said = await restore();
   t.regex(said, /were removed again: dan\n/);
@@ -42,9 +42,9 @@ serial(`${engine}: a restore brings no removed user back, and loses no user who 
 
   await untilRenewed(eve);
   t.true(await writes(eve));
-  t.regex(await done(t, cluster, 'user', 'remove', 'rob', '--yes'), /revoked 1 certificate/);
+  t.regex(await runOk(t, cluster, 'user', 'remove', 'rob', '--yes'), /revoked 1 certificate/);
   for (const old of [dan, rob]) {
-    t.true(await writes(await joined(t, portal, old.name, 'root')));
+    t.true(await writes(await inviteAndJoin(t, portal, old.name, 'root')));
     t.is(await statusOf(old, `${portal.url}/renew`, 'POST'), '403');
     t.true(await isRejected(old));
   }
@@ -54,24 +54,24 @@ serial(`${engine}: a user whose line is deleted is revoked, by apply and by prun
   const portal = await runningPortal(t, { engine });
   const { cluster } = portal;
   const [rob, sue, tom] = [
-    await joined(t, portal, 'rob'),
-    await joined(t, portal, 'sue'),
-    await joined(t, portal, 'tom', 'root'),
+    await inviteAndJoin(t, portal, 'rob'),
+    await inviteAndJoin(t, portal, 'sue'),
+    await inviteAndJoin(t, portal, 'tom', 'root'),
   ];
   deleteLine(cluster, 'rob');
-  t.regex(await done(t, cluster, 'apply'), /: rob; revoked 1 certificate\n/);
-  t.false(await renews(rob));
+  t.regex(await runOk(t, cluster, 'apply'), /: rob; revoked 1 certificate\n/);
+  t.false(await canRenew(rob));
   deleteLine(cluster, 'sue');
-  t.regex(await done(t, cluster, 'access', 'apply', '--prune'), /sue; revoked 1 certificate\n/);
+  t.regex(await runOk(t, cluster, 'access', 'apply', '--prune'), /sue; revoked 1 certificate\n/);
   // Until the edit is applied, the name is taken.
   deleteLine(cluster, 'tom');
   t.is((await cluster.run(['invite', 'tom', '--role', 'writer'])).code, 1);
   t.false(await isRejected(tom));
-  await done(t, cluster, 'user', 'remove', 'tom', '--yes');
-  for (const { name } of [tom, rob, sue]) t.true(await writes(await joined(t, portal, name)));
+  await runOk(t, cluster, 'user', 'remove', 'tom', '--yes');
+  for (const { name } of [tom, rob, sue]) t.true(await writes(await inviteAndJoin(t, portal, name)));
   t.deepEqual(await rootClient(t, cluster).auth.userGet('tom'), ['writer']);
   t.deepEqual(await Promise.all([rob, sue, tom].map(isRejected)), [true, true, true]);
-  t.deepEqual(await Promise.all([rob, sue, tom].map(renews)), [false, false, false]);
+  t.deepEqual(await Promise.all([rob, sue, tom].map(canRenew)), [false, false, false]);
 });
 
 requires('curl').serial(
@@ -79,14 +79,14 @@ requires('curl').serial(
   async (t) => {
     const portal = await runningPortal(t);
     const { cluster, home } = portal;
-    const dan = await joined(t, portal, 'dan', 'root');
+    const dan = await inviteAndJoin(t, portal, 'dan', 'root');
     t.is(await statusOf(dan, `${portal.url}/people`), '200');
     const client = rootClient(t, cluster);
     const records = keysWithPrefix('/quorate/portal/');
     const { kvs } = await client.range(records);
     const rolledBack = ['quorate.yaml', 'pki', 'members', 'state.json'];
     for (const path of rolledBack) cpSync(cluster.at(path), join(home, 'copy', path), { recursive: true });
-    await done(t, cluster, 'user', 'remove', 'dan', '--yes');
+    await runOk(t, cluster, 'user', 'remove', 'dan', '--yes');
 
     for (const path of rolledBack) cpSync(join(home, 'copy', path), cluster.at(path), { recursive: true });
     for (const { key } of (await client.range(records)).kvs) await client.delete(Buffer.from(key).toString());
@@ -103,6 +103,6 @@ requires('curl').serial(
     t.is(damaged.code, 1);
     t.regex(damaged.stderr, /state\.json is damaged in "users"\nhint: .*delete "users"/);
     writeState(cluster.dir, 'users', undefined);
-    await done(t, cluster, 'apply');
+    await runOk(t, cluster, 'apply');
   },
 );

@@ -13,13 +13,13 @@ import { shell } from '../../support/shell.js';
 import { writeState } from '../../support/state.js';
 import { eventually } from '../../support/wait.js';
 import {
-  done,
+  canRenew,
   fileOf,
+  inviteAndJoin,
   isRejected,
-  joined,
   jsonOf,
   type Kit,
-  renews,
+  runOk,
   snapshotOf,
   untilRenewed,
   writes,
@@ -48,10 +48,10 @@ serial(`${engine}: one renewal takes an invited user through a CA rotation`, asy
   const portal = await runningPortal(t, { engine });
   const { cluster } = portal;
   const [ann, bob, old, late] = [
-    await joined(t, portal, 'ann'),
-    await joined(t, portal, 'bob'),
-    await joined(t, portal, 'old'),
-    await joined(t, portal, 'late'),
+    await inviteAndJoin(t, portal, 'ann'),
+    await inviteAndJoin(t, portal, 'bob'),
+    await inviteAndJoin(t, portal, 'old'),
+    await inviteAndJoin(t, portal, 'late'),
   ];
   useOldScript(old, portal.url);
   const { code, stderr } = await cluster.run(['cert', 'rotate-ca']);
@@ -60,9 +60,9 @@ serial(`${engine}: one renewal takes an invited user through a CA rotation`, asy
   t.regex(stderr, / invited users have to renew .*: ann, bob, old, late$/m);
   t.true(await writes(ann));
   t.is((await lockoutsOf(cluster)).length, 4);
-  t.true(await renews(ann));
+  t.true(await canRenew(ann));
   t.is((await runHere(['user', 'renew', bob.folder])).code, 0);
-  t.true(await renews(old));
+  t.true(await canRenew(old));
   for (const kit of [ann, bob, old, late]) t.true(await writes(kit), kit.name);
 
   const behind = await lockoutsOf(cluster);
@@ -87,12 +87,12 @@ serial(`${engine}: one renewal takes an invited user through a CA rotation`, asy
 
 requires('etcdctl', 'curl').serial('the running portal and renewed kits follow the members', async (t) => {
   const portal = await runningPortal(t);
-  const [ann, bob] = [await joined(t, portal, 'ann'), await joined(t, portal, 'bob')];
+  const [ann, bob] = [await inviteAndJoin(t, portal, 'ann'), await inviteAndJoin(t, portal, 'bob')];
   useOldScript(bob, portal.url);
   const [client, peer] = [await freePort(), await freePort()];
-  await done(t, portal.cluster, 'member', 'add', 'm2', `127.0.0.1:${client},${peer}`);
-  await done(t, portal.cluster, 'member', 'remove', 'm1', '--yes');
-  t.true(await renews(ann));
+  await runOk(t, portal.cluster, 'member', 'add', 'm2', `127.0.0.1:${client},${peer}`);
+  await runOk(t, portal.cluster, 'member', 'remove', 'm1', '--yes');
+  t.true(await canRenew(ann));
   t.is((await runHere(['user', 'renew', bob.folder])).code, 0);
   for (const kit of [ann, bob]) {
     t.true(await writes(kit));
@@ -115,9 +115,9 @@ requires('curl', 'ss').serial('the portal listens where the plan says, and repor
   cluster.writePlan((text) => text.replace('"host":"localhost"', '"host":"localhost","listen":"localhost:99999"'));
   t.regex((await cluster.run(['apply'])).stderr, /portal\.listen/);
   cluster.writePlan((text) => text.replace('localhost:99999', `127.0.0.2:${port}`));
-  await done(t, cluster, 'apply');
+  await runOk(t, cluster, 'apply');
   await eventually('it listens elsewhere', () => listening() === `127.0.0.2:${port}` || undefined);
-  await done(t, cluster, 'down');
+  await runOk(t, cluster, 'down');
   t.is(await status(`https://127.0.0.2:${port}/healthz`), '503');
 });
 
@@ -128,7 +128,7 @@ requires('etcdctl', 'curl').serial(
     const portal = await runningPortal(t);
     const { cluster } = portal;
     await portal.restart(released);
-    const [ann, dan] = [await joined(t, portal, 'ann'), await joined(t, portal, 'dan')];
+    const [ann, dan] = [await inviteAndJoin(t, portal, 'ann'), await inviteAndJoin(t, portal, 'dan')];
     t.is((await runHere(['user', 'renew', dan.folder])).code, 0);
     const restore = await snapshotOf(t, cluster);
     t.is((await quorate(['user', 'remove', 'dan', '--yes', '--dir', cluster.dir], '', {}, released)).code, 0);
@@ -138,9 +138,9 @@ requires('etcdctl', 'curl').serial(
     await restore();
     await portal.restart();
     t.false((await rootClient(t, cluster).auth.userList()).includes('dan'));
-    t.false(await renews(dan));
+    t.false(await canRenew(dan));
     t.notRegex(fileOf(ann, 'renew.sh'), /renew\/kit/);
-    t.true(await renews(ann));
+    t.true(await canRenew(ann));
     t.is((await quorate(['user', 'renew', ann.folder], '', {}, released)).code, 0);
     t.true(await writes(ann));
   },

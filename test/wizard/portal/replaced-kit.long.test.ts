@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { done, isRejected, renews, writes } from './kits.js';
+import { canRenew, isRejected, runOk, writes } from './kits.js';
 import { type Invitation, runningPortal } from './portal.js';
 
 /** Each returns its messages. */
@@ -29,10 +29,10 @@ for (const [way, accept] of Object.entries(ways))
 
       const messages = await accept(home, await invite('kim'));
       t.regex(messages, /copies of the earlier kit keep working and renewing/);
-      t.true(await renews(copy));
+      t.true(await canRenew(copy));
       const [, line = ''] = /to run: quorate (device revoke \w+)/.exec(messages) ?? [];
-      await done(t, cluster, ...line.split(' '), '--yes');
-      t.false(await renews(copy));
+      await runOk(t, cluster, ...line.split(' '), '--yes');
+      t.false(await canRenew(copy));
       t.true(await isRejected(copy));
       t.true(await writes(kit));
     },

@@ -2,7 +2,7 @@ import { etcdctlAs } from '../../support/etcdctl.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
-import { done } from './kits.js';
+import { runOk } from './kits.js';
 
 requires('etcd', 'etcdctl', 'curl').test('views of the request page share one read of the roles', async (t) => {
   const { cluster, url, clock } = await portalHere(t, { requests: { roles: ['writer'] } }, { engine: 'etcd' });
@@ -14,7 +14,7 @@ requires('etcd', 'etcdctl', 'curl').test('views of the request page share one re
   const entries = (await raftIndex()) - before;
   t.true(entries < 25, `${entries} Raft entries`);
 
-  await done(t, cluster, 'role', 'grant', 'writer', '--read', '/news/');
+  await runOk(t, cluster, 'role', 'grant', 'writer', '--read', '/news/');
   clock.aheadMs = 5_000;
   t.regex((await shell(`curl -sk ${url}/request`)).stdout, /\/news\//);
 });

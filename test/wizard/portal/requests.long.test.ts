@@ -11,12 +11,12 @@ import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import {
-  done,
+  canRenew,
   fails,
   isRejected,
   jsonOf,
   pageKitFolder,
-  renews,
+  runOk,
   runPageLines,
   saveDownload,
   snapshotOf,
@@ -89,7 +89,7 @@ requires('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine 
     await page.getByRole('heading', { name: 'You have access' }).waitFor();
     await checkLayout(t, page);
     t.is(await page.evaluate('localStorage.length'), 0);
-    await done(t, cluster, 'kv', 'put', '/app/first', 'value');
+    await runOk(t, cluster, 'kv', 'put', '/app/first', 'value');
     const lines = (await page.textContent('[data-lines=sh]')) ?? '';
     const ann = { name: 'ann', folder: pageKitFolder(here, lines) };
     const { stdout, stderr } = await runPageLines(here, lines);
@@ -106,7 +106,7 @@ requires('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine 
     await admin.getByRole('alert').getByText('this link was used').waitFor();
     t.is((await admin.goto(`${url}people`))?.status(), 403);
 
-    await done(t, cluster, 'access', 'apply', '--prune');
+    await runOk(t, cluster, 'access', 'apply', '--prune');
     await restore();
     t.true(await writes(ann));
     t.like((await jsonOf(t, cluster, 'user', 'list')).users?.at(-1), {
@@ -114,19 +114,19 @@ requires('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine 
       key: 'request',
       until: { writer: '2099-02-01T00:00:00.000Z' },
     });
-    await done(t, cluster, 'user', 'revoke', 'ann', 'writer');
+    await runOk(t, cluster, 'user', 'revoke', 'ann', 'writer');
     await here.portal.maintain();
     t.false(await writes(ann));
-    await done(t, cluster, 'user', 'grant', 'ann', 'writer');
+    await runOk(t, cluster, 'user', 'grant', 'ann', 'writer');
     t.true(await writes(ann));
-    await done(t, cluster, 'user', 'remove', 'ann', '--yes');
+    await runOk(t, cluster, 'user', 'remove', 'ann', '--yes');
     await here.portal.maintain();
     t.false((await rootClient(t, cluster).auth.userList()).includes('ann'));
     t.true(await isRejected(ann));
-    t.false(await renews(ann));
+    t.false(await canRenew(ann));
 
     await sendRequest(await window.newPage(), url, 'bob', 'curiosity');
-    await done(t, cluster, 'user', 'reject', 'bob', '--reason', 'ask <your> lead');
+    await runOk(t, cluster, 'user', 'reject', 'bob', '--reason', 'ask <your> lead');
     await window.pages().at(-1)?.getByRole('alert').getByText('rejected your request (ask <your> lead)').waitFor();
   },
 );
@@ -177,7 +177,7 @@ test.serial('requests are opt-in, limited, and give only what was offered and ap
   await fails(t, cluster, 'user', 'approve', 'ann', '--fingerprint', '0000 0000 0000 0000 0000');
   const { auth } = rootClient(t, cluster);
   t.false((await auth.userList()).includes('ann'));
-  await done(t, cluster, 'user', 'approve', 'ann', '--fingerprint', waiting, '--until', '1h');
+  await runOk(t, cluster, 'user', 'approve', 'ann', '--fingerprint', waiting, '--until', '1h');
   t.is((await fetchKit({ key: newKey() })).status, 403);
   t.truthy((await fetchKit()).files['ann.crt']);
   clock.aheadMs = 3_601_000;

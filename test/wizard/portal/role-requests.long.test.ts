@@ -7,7 +7,7 @@ import { requires } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
 import { portalHere } from './here.js';
-import { done, fails, joined, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf } from './kits.js';
+import { canRenew, fails, inviteAndJoin, joinWith, jsonOf, type Kit, runOk, signedIn, snapshotOf } from './kits.js';
 import { runningProvider } from './provider.js';
 import { signInAtPortal } from './sign-in/pages.js';
 
@@ -69,7 +69,7 @@ requires('chromium', 'etcd', 'etcdctl', 'curl', 'openssl').serial(
 requires('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a role with their kit', async (t) => {
   const here = await portalHere(t, { requests });
   const { cluster } = here;
-  const ann = await joined(t, here, 'ann');
+  const ann = await inviteAndJoin(t, here, 'ann');
   const request = ({ folder }: Kit, role: string, ...more: string[]) =>
     runHere(['user', 'request', folder, '--role', role, '--reason', 'on call', ...more]);
   const restore = await snapshotOf(t, cluster);
@@ -86,34 +86,34 @@ requires('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a rol
   t.like((await jsonOf(t, cluster, 'access', 'requests')).requests, [{ name: 'ann', roles: ['root'], proof: 'kit' }]);
   t.false(await isRoot(ann));
 
-  t.regex(await done(t, cluster, 'user', 'approve', 'ann'), /approved: ann has the role root until /);
-  await done(t, cluster, 'access', 'apply', '--prune');
+  t.regex(await runOk(t, cluster, 'user', 'approve', 'ann'), /approved: ann has the role root until /);
+  await runOk(t, cluster, 'access', 'apply', '--prune');
   await restore();
   t.true(await isRoot(ann));
   t.regex(
     (await cluster.run(['user', 'list'])).stdout,
     /^ann +writer, root \(approved, until [\d :-]+( UTC)?\) +portal/m,
   );
-  t.notRegex(await done(t, cluster, 'status'), /warning: (role|user) /);
-  await done(t, cluster, 'user', 'revoke', 'ann', 'root');
+  t.notRegex(await runOk(t, cluster, 'status'), /warning: (role|user) /);
+  await runOk(t, cluster, 'user', 'revoke', 'ann', 'root');
   await restore();
   t.false(await isRoot(ann));
 
-  await done(t, cluster, 'user', 'revoke', 'ann', 'writer');
+  await runOk(t, cluster, 'user', 'revoke', 'ann', 'writer');
   t.regex((await runHere(['user', 'renew', ann.folder])).stderr, /you have no role any more/);
-  await done(t, cluster, 'user', 'grant', 'ann', 'writer');
-  t.true(await renews(ann));
+  await runOk(t, cluster, 'user', 'grant', 'ann', 'writer');
+  t.true(await canRenew(ann));
   t.regex(
-    await done(t, cluster, 'invite', 'ann', '--role', 'writer'),
+    await runOk(t, cluster, 'invite', 'ann', '--role', 'writer'),
     /ann is a user already, and these devices have the same roles.*\nhint: .*choose another name/,
   );
 
-  const bob = await joined(t, here, 'bob', 'root');
+  const bob = await inviteAndJoin(t, here, 'bob', 'root');
   t.is((await request(bob, 'writer')).code, 0);
   const asBob = `curl -sk --cert ${bob.folder}/${bob.name}.crt --key ${bob.folder}/${bob.name}.key ${here.url}/people`;
   const [, id] = /<article[\s\S]*?name="id" value="([^"]+)"/.exec((await shell(asBob)).stdout) ?? [];
   t.regex((await shell(`${asBob} -d id=${id}`)).stdout, /can't approve their own request/);
-  await done(t, cluster, 'user', 'remove', bob.name, '--yes');
+  await runOk(t, cluster, 'user', 'remove', bob.name, '--yes');
   t.regex(await fails(t, cluster, 'user', 'approve', bob.name), /no request or key/);
   t.regex((await request(bob, 'writer')).stderr, /was revoked/);
 });
@@ -142,11 +142,11 @@ requires('chromium', 'etcdctl', 'curl', 'openssl').serial(
     await request('root');
     t.regex(await renewal(), /your request for the role root is waiting/);
     t.regex(
-      await done(t, cluster, 'status'),
+      await runOk(t, cluster, 'status'),
       /1 request waiting for approval; that of con .*\nhint: quorate access requests/,
     );
     t.regex(await metrics(), /^quorate_portal_waiting_requests 1$/m);
-    t.regex(await done(t, cluster, 'access', 'requests'), /access of con was granted until 2099-03-31/);
+    t.regex(await runOk(t, cluster, 'access', 'requests'), /access of con was granted until 2099-03-31/);
     const admin = await (await browserWindow(t)).newPage();
     await admin.goto((await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin')).link);
     await admin.getByRole('article').getByText(held).waitFor();
@@ -154,7 +154,7 @@ requires('chromium', 'etcdctl', 'curl', 'openssl').serial(
     await admin.keyboard.press('Enter');
     await admin.getByRole('status').waitFor();
     t.regex(await renewal(), /role root was rejected by .*: writer is enough/);
-    t.notRegex(await done(t, cluster, 'status'), /waiting for approval/);
+    t.notRegex(await runOk(t, cluster, 'status'), /waiting for approval/);
     t.regex(await metrics(), /^quorate_portal_waiting_requests 0$/m);
 
     for (const end of ['until 2099-03-31', 'no end date']) {
@@ -165,15 +165,15 @@ requires('chromium', 'etcdctl', 'curl', 'openssl').serial(
       await admin.getByRole('button', { name: 'Approve the request of con' }).click();
       await admin.getByRole('status').getByText(`writer: readwrite prefix /app/; ${end}`).waitFor();
       t.regex(await renewal(), /role writer was approved/);
-      await done(t, cluster, 'user', 'revoke', 'con', 'writer');
+      await runOk(t, cluster, 'user', 'revoke', 'con', 'writer');
     }
     for (const [options, warning] of [
       [[], /2099-03-31, but this role has no end date/],
       [['--until', '2099-12-31'], /extends the access of con beyond 2099-03-31/],
     ] as const) {
       await request('writer', ...options);
-      t.regex(await done(t, cluster, 'user', 'approve', 'con'), warning);
-      await done(t, cluster, 'user', 'revoke', 'con', 'writer');
+      t.regex(await runOk(t, cluster, 'user', 'approve', 'con'), warning);
+      await runOk(t, cluster, 'user', 'revoke', 'con', 'writer');
     }
 
     await request('root');
@@ -182,7 +182,7 @@ requires('chromium', 'etcdctl', 'curl', 'openssl').serial(
     clock.aheadMs += 8 * 86_400_000;
     t.regex((await describeLastRequest(portal, 'con')) ?? '', /root has expired without a decision/);
     clock.aheadMs -= 8 * 86_400_000;
-    await done(t, cluster, 'down');
+    await runOk(t, cluster, 'down');
     t.regex(await metrics(), /^# TYPE.*\nprocess_start_time_seconds \d+\n$/);
   },
 );

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
-import { joined } from './kits.js';
+import { inviteAndJoin } from './kits.js';
 
 const macCommands = {
   uname: '#!/bin/sh\necho Darwin\n',
@@ -28,7 +28,7 @@ function imitateMac(home: string): Record<string, string> {
 requires('python3', 'curl', 'openssl').serial('a launchd agent is reported only after it has renewed', async (t) => {
   const here = await portalHere(t);
   const { home } = here;
-  const { folder } = await joined(t, here, 'ann');
+  const { folder } = await inviteAndJoin(t, here, 'ann');
   const environment = imitateMac(home);
   const renew = (place: string, options: string) => {
     cpSync(folder, join(home, place), { recursive: true });
@@ -44,7 +44,7 @@ requires('python3', 'curl', 'openssl').serial('a launchd agent is reported only 
 requires('python3', 'curl', 'openssl').serial('a moved kit replaces its job, and a copy leaves it alone', async (t) => {
   const here = await portalHere(t);
   const { home } = here;
-  const { folder } = await joined(t, here, 'ann');
+  const { folder } = await inviteAndJoin(t, here, 'ann');
   const environment = imitateMac(home);
   const run = async (line: string): Promise<string> => (await shell(`cd '${home}' && ${line}`, environment)).stderr;
   const agents = (): string[] => readdirSync(join(home, 'Library/LaunchAgents'));
@@ -81,7 +81,7 @@ function Start-Sleep {}
 `;
 
 requires('pwsh', 'curl').serial('a scheduled task is reported only after it has renewed', async (t) => {
-  const { folder } = await joined(t, await portalHere(t), 'ann');
+  const { folder } = await inviteAndJoin(t, await portalHere(t), 'ann');
   writeFileSync(join(folder, 'imitation.ps1'), taskCommands);
   const install = (DENIED: string) => shell(`cd ${folder} && pwsh -NoProfile -File imitation.ps1`, { DENIED });
   t.regex((await install('nothing')).stdout, /also after a logoff/);

@@ -20,14 +20,14 @@ import { eventually } from '../../support/wait.js';
 import { localCertificate } from './company-ca.js';
 import { portalHere } from './here.js';
 import {
-  done,
+  canRenew,
   fails,
   fileOf,
+  inviteAndJoin,
   isRejected,
-  joined,
   jsonOf,
   type Kit,
-  renews,
+  runOk,
   runRenewal,
   snapshotOf,
   untilRenewed,
@@ -47,7 +47,7 @@ function copyOf(kit: Kit, name: string): Kit {
 requires(...tools).test('a renewal works once, only with the key, and for a while after expiry', async (t) => {
   const here = await portalHere(t);
   const { cluster, clock, events, url } = here;
-  const [ann, bob] = [await joined(t, here, 'ann'), await joined(t, here, 'bob')];
+  const [ann, bob] = [await inviteAndJoin(t, here, 'ann'), await inviteAndJoin(t, here, 'bob')];
   const post = (path: string, body = {}) => sendPortalRequest({ url, pin: undefined }, { path, body, isSigned: true });
   const signedBy = async (key = createPrivateKey(fileOf(ann, 'ann.key'))) => {
     const [{ body: nonce }, challenge] = [await post(noncePath), 'a-challenge-of-the-kit'];
@@ -77,12 +77,12 @@ requires(...tools).test('a renewal works once, only with the key, and for a whil
   const connection = await here.portal.connection();
   here.portal.connection = async () => connection;
   clock.aheadMs = 21 * dayMs;
-  t.false(await renews(ann), 'a plan without graceDays');
+  t.false(await canRenew(ann), 'a plan without graceDays');
   await here.configure({ graceDays: 30 });
   await here.portal.reload();
   await here.portal.maintain();
   // The response to her last renewal was lost, so the kit has an earlier certificate than the portal remembers.
-  t.true(await renews(ann));
+  t.true(await canRenew(ann));
   clock.aheadMs = 38 * dayMs;
   t.regex((await runHere(['user', 'renew', bob.folder])).stderr, /has expired.*\nhint: .*quorate invite bob/);
   clock.aheadMs = 0;
@@ -107,7 +107,7 @@ requires(...tools, 'pwsh').test(
   'every client renews, and none accepts a response that its portal has not signed',
   async (t) => {
     const here = await portalHere(t, {}, { keyType: defaultKeyType });
-    const ann = await joined(t, here, 'ann');
+    const ann = await inviteAndJoin(t, here, 'ann');
     const clients = [
       () => shell(`sh ${ann.folder}/renew.sh`),
       () => shell(`pwsh -NoProfile -File ${ann.folder}/renew-kit.ps1`),
@@ -134,7 +134,7 @@ requires(...tools, 'pwsh').test(
       earlier = await renewSigned(request);
       return earlier;
     };
-    t.true(await renews(ann));
+    t.true(await canRenew(ann));
     const forgeries: Readonly<Record<string, typeof renewSigned>> = {
       'another CA bundle': async (request) =>
         (await renewSigned(request)).replace(/^ca .*/m, `ca ${btoa(fileOf(ann, 'ann.crt'))}`),
@@ -172,12 +172,12 @@ requires(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
     const here = await portalHere(t, { graceDays: 30 }, { engine });
     const { cluster, home } = here;
     const [laptop, desktop, tablet] = [
-      await joined(t, here, 'ann'),
-      await joined(t, here, 'ann'),
-      await joined(t, here, 'ann'),
+      await inviteAndJoin(t, here, 'ann'),
+      await inviteAndJoin(t, here, 'ann'),
+      await inviteAndJoin(t, here, 'ann'),
     ];
     const [stolen, earlier] = [copyOf(laptop, 'stolen'), copyOf(tablet, 'earlier')];
-    for (const kit of [laptop, tablet]) t.true(await renews(kit));
+    for (const kit of [laptop, tablet]) t.true(await canRenew(kit));
     writeFileSync(join(home, 'people.csv'), 'Name;Role;Until\r\nbob;writer;2099-01-31\r\ncy;;\r\n');
     t.regex(
       await fails(t, cluster, 'invite', '--from', join(home, 'people.csv')),
@@ -199,16 +199,16 @@ requires(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
     t.regex(await fails(t, cluster, 'device', 'revoke', String(devices[0]?.name), '--yes'), /name one by its id/);
     t.regex(await fails(t, cluster, 'device', 'revoke', 'ann', '--yes'), /"ann" matches .* of ann, /);
     t.regex(
-      await done(t, cluster, 'device', 'revoke', String(devices[0]?.id).slice(0, 8), '--yes'),
+      await runOk(t, cluster, 'device', 'revoke', String(devices[0]?.id).slice(0, 8), '--yes'),
       /with 2 valid certificates/,
     );
     const serial = (await shell(`openssl x509 -noout -serial -in ${tablet.folder}/ann.crt`)).stdout.slice(7).trim();
-    await done(t, cluster, 'cert', 'revoke', serial, '--yes');
-    await done(t, cluster, 'invite', 'bob', '--withdraw');
-    t.regex(await done(t, cluster, 'invite', 'cy'), /the earlier link no longer works for: cy/);
+    await runOk(t, cluster, 'cert', 'revoke', serial, '--yes');
+    await runOk(t, cluster, 'invite', 'bob', '--withdraw');
+    t.regex(await runOk(t, cluster, 'invite', 'cy'), /the earlier link no longer works for: cy/);
     await restore();
 
-    for (const kit of [laptop, stolen, tablet, earlier]) t.false(await renews(kit));
+    for (const kit of [laptop, stolen, tablet, earlier]) t.false(await canRenew(kit));
     t.deepEqual(await Promise.all([laptop, stolen, tablet, earlier].map(isRejected)), [true, true, true, true]);
     await untilRenewed(desktop);
     t.true(await writes(desktop));
@@ -220,7 +220,7 @@ requires(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
     const { events = [] } = await jsonOf(t, cluster, 'access', 'history', '--events', '--user', 'ann');
     t.is(events.filter(({ kind }) => kind === 'device-revoked').length, 2);
 
-    await done(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '8s');
+    await runOk(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '8s');
     const { auth } = rootClient(t, cluster);
     await eventually(
       'the portal has revoked the role',
@@ -229,7 +229,7 @@ requires(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
     t.deepEqual(await auth.userGet('bob'), ['writer']);
     // As people do on a test cluster.
     await shell(`. ${cluster.at('users/root/root.env')} && etcdctl del --prefix /`);
-    t.true(await renews(desktop));
+    t.true(await canRenew(desktop));
   },
 );
 
@@ -239,27 +239,27 @@ requires(...tools).test(
     const portal = await runningPortal(t);
     const { cluster } = portal;
     await portal.restart(await releasedMain('0.1.0'));
-    const old = await joined(t, portal, 'old');
+    const old = await inviteAndJoin(t, portal, 'old');
     await portal.restart();
-    const ann = await joined(t, portal, 'ann');
-    t.true(await renews(old));
+    const ann = await inviteAndJoin(t, portal, 'ann');
+    t.true(await canRenew(old));
     const { certificate, key } = localCertificate(cluster.dir, 'web');
     cluster.writePlan((text) => text.replace('"host"', `"certificate":"${certificate}","key":"${key}","host"`));
     const [, names, line] =
       /old renew\.sh.*: (.*)\nhint: they must run this in the kit's folder: (.*)/.exec(
-        await done(t, cluster, 'apply'),
+        await runOk(t, cluster, 'apply'),
       ) ?? [];
     t.is(names, 'old');
     await eventually(
       'the portal has its new certificate',
       async () => /pinned public key/.test((await runRenewal(old)).stderr) || undefined,
     );
-    t.true(await renews(ann));
+    t.true(await canRenew(ann));
     t.is(readFileSync(join(ann.folder, 'portal.url'), 'utf8'), `${portal.url}/\n`);
     const upgrade = await shell(`cd ${old.folder} && ${line}`, { CURL_CA_BUNDLE: certificate });
     t.false(upgrade.failed, upgrade.stderr);
-    t.true(await renews(old));
+    t.true(await canRenew(old));
     t.true(await writes(old));
-    t.notRegex(await done(t, cluster, 'device', 'list'), /old renew\.sh/);
+    t.notRegex(await runOk(t, cluster, 'device', 'list'), /old renew\.sh/);
   },
 );

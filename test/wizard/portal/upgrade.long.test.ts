@@ -11,7 +11,7 @@ import { releasedMain } from '../../support/released.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
-import { done, joinWith, jsonOf, type Kit, renews, signedIn, snapshotOf, untilRenewed, writes } from './kits.js';
+import { canRenew, joinWith, jsonOf, type Kit, runOk, signedIn, snapshotOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
 
@@ -46,7 +46,7 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries()) {
       const sharesNames = release === '0.2.0';
       if (sharesNames) await invited('olga --role writer');
       directory.delete('gone');
-      t.false(await renews(gone));
+      t.false(await canRenew(gone));
       await shell(`openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 | openssl pkey -pubout |
       curl -sk --data-urlencode key@- -d name=bob -d role=writer -d reason=work ${url}/request`);
       for (const line of [
@@ -73,14 +73,14 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries()) {
       const expectSame = async (when: string): Promise<void> => {
         t.deepEqual(await access(), accessBefore, when);
         t.deepEqual((await jsonOf(t, cluster, 'access', 'history')).grants, grants, when);
-        for (const kit of kits) t.true((await renews(kit)) && (await writes(kit)), `${kit.name} ${when}`);
+        for (const kit of kits) t.true((await canRenew(kit)) && (await writes(kit)), `${kit.name} ${when}`);
       };
 
-      await done(t, cluster, 'apply');
+      await runOk(t, cluster, 'apply');
       await expectSame('with the previous portal');
       if (sharesNames)
         t.regex(
-          await done(t, cluster, 'status'),
+          await runOk(t, cluster, 'status'),
           /user olga: both the plan and single sign-on have given out this name/,
         );
       const restore = await snapshotOf(t, cluster);
@@ -101,7 +101,7 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries()) {
       await portal.stop();
       rmSync(accounts, { recursive: true });
       await migrate();
-      await done(t, cluster, 'apply');
+      await runOk(t, cluster, 'apply');
       await expectSame('with the new portal');
       t.deepEqual(JSON.parse(await old('access history --json')).grants, grants, 'the release still reads the history');
       await old('user list');
@@ -110,7 +110,7 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries()) {
       await expectSame('after commands of the release');
 
       directory.delete('leo');
-      t.false(await renews(leo));
+      t.false(await canRenew(leo));
       await restore();
       t.false(await writes(leo), 'an old snapshot does not bring a leaver back');
       await untilRenewed(tia);
@@ -141,7 +141,7 @@ requires('etcdctl', 'curl', 'openssl', 'script').serial(
     for (const kit of kits) {
       for (const bin of [released, main])
         for (const verb of ['renew', 'kit']) await run(bin, ['user', verb, kit.folder]);
-      t.true((await renews(kit)) && (await writes(kit)), kit.name);
+      t.true((await canRenew(kit)) && (await writes(kit)), kit.name);
     }
     await run(released, ['user', 'request', 'user0', '--role', 'root', '--reason', 'work']);
     await run(released, ['user', 'reject', 'user0', '--reason', 'too much', '--dir', cluster.dir]);

@@ -64,7 +64,7 @@ async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames
   await etcdctl('healthcheck-client', 'endpoint', 'health', '--command-timeout=30s');
   const dir = join(folder, 'dir');
   const run = (line: string, daysAhead = 0) => runHere([...line.split(' '), '--dir', dir], daysAhead);
-  const done = async (line: string): Promise<string> => {
+  const runOk = async (line: string): Promise<string> => {
     const { code, stdout, stderr } = await run(line);
     t.is(code, 0, `${line}: ${stdout}${stderr}`);
     return stdout + stderr;
@@ -90,26 +90,26 @@ async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames
     stop,
     joinSecondMember,
     run,
-    done,
+    runOk,
     etcdctl,
     adopt: `adopt ${as('healthcheck-client').join(' ')}`,
   };
 }
 
 withTools.serial('status, backups and access work without the CA key, and no CA is created', async (t) => {
-  const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, true);
+  const { pki, dir, run, runOk, etcdctl, adopt } = await startMember(t, true);
   const adopted = await run(`${adopt} --external`);
   t.regex(adopted.stderr, /another tool keeps running the members/);
   t.regex(adopted.stdout, /next: add a user for each client \(found: health, .*api\).*then quorate bootstrap/);
   t.notRegex(adopted.stdout, /auth enable/);
   const peerCa = join(pki, '../../peer-ca/ca');
   t.regex((await run(`cert ca-import ${peerCa}.crt ${peerCa}.key`)).stderr, /is not the CA of the adopted cluster/);
-  t.regex(await done('status'), /node1 server +364 days left/);
-  t.regex(await done('recover'), /needs no recovery/);
+  t.regex(await runOk('status'), /node1 server +364 days left/);
+  t.regex(await runOk('recover'), /needs no recovery/);
   t.is((await run('recover --replace node1 --yes')).code, 2);
-  await done('upkeep');
+  await runOk('upkeep');
   t.is(readdirSync(join(dir, 'backups')).filter((name) => name.endsWith('.db')).length, 1);
-  await done('role add reader --read /app/');
+  await runOk('role add reader --read /app/');
   t.regex(await etcdctl('healthcheck-client', 'role', 'get', 'reader'), /prefix \/app\//);
   t.deepEqual((await run('doctor')).stdout.match(/^error .*/gm), ['error the cluster: auth is disabled']);
 
@@ -129,10 +129,10 @@ withTools.serial('status, backups and access work without the CA key, and no CA 
 });
 
 withTools.serial("kubeadm's certificates are renewed in its folder, with their keys and names", async (t) => {
-  const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, false);
+  const { pki, dir, run, runOk, etcdctl, adopt } = await startMember(t, false);
   t.regex((await run(adopt)).stderr, /kubeadm keeps running the members/);
-  await done(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
-  await done('apply');
+  await runOk(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
+  await runOk('apply');
   t.false(existsSync(join(dir, 'members/node1/etc/quorate/server.key')));
   const read = () =>
     ['server', 'peer', 'healthcheck-client', '../apiserver-etcd-client'].map(
@@ -144,24 +144,24 @@ withTools.serial("kubeadm's certificates are renewed in its folder, with their k
 
   t.is((await run('cert renew node1')).code, 2);
   t.deepEqual(serials(), first);
-  await done('cert renew node1 --days 100 --yes');
+  await runOk('cert renew node1 --days 100 --yes');
   t.deepEqual(read().map(identity), identities);
   t.false(serials().some((serial) => first.includes(serial)));
-  t.regex(await done('status'), /node1 server +99 days left/);
+  t.regex(await runOk('status'), /node1 server +99 days left/);
   t.is(await etcdctl('../apiserver-etcd-client', 'put', '/registry/a', '1'), 'OK\n');
 
   const { stderr } = await run('bootstrap');
   for (const client of ['api', 'health']) t.regex(stderr, new RegExp(`would be locked out: ${client} `));
 
   // kubeadm's etcd reads no revocation list.
-  await done('user add ann --role root');
+  await runOk('user add ann --role root');
   const revocation = await run('cert revoke ann --yes');
   t.is(revocation.code, 1);
   t.regex(revocation.stderr, /of ann still works at node1\nhint: .* as its --client-crl-file .*; or enable auth/);
-  t.regex(await done('status'), /the revoked certificate of ann still works at node1/);
+  t.regex(await runOk('status'), /the revoked certificate of ann still works at node1/);
 
   const second = serials();
-  await done('upkeep');
+  await runOk('upkeep');
   t.deepEqual(serials(), second);
   const due = await run('upkeep', 90);
   t.regex(due.stdout + due.stderr, /renewed the certificates on the host of node1/);
@@ -169,7 +169,7 @@ withTools.serial("kubeadm's certificates are renewed in its folder, with their k
 });
 
 withTools.serial("each of kubeadm's certificates is reported and renewed when it alone is due", async (t) => {
-  const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, false);
+  const { pki, dir, run, runOk, etcdctl, adopt } = await startMember(t, false);
   await run(adopt);
   const age = async (file: string) => ageWithOpenssl(join(pki, `${file}.crt`), join(pki, 'ca'));
   await age('../apiserver-etcd-client');
@@ -177,26 +177,26 @@ withTools.serial("each of kubeadm's certificates is reported and renewed when it
     (await run('upkeep')).stderr,
     /node1\/apiserver-etcd-client .* expires .*\nhint: on node1: kubeadm certs renew/,
   );
-  await done(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
-  await done('apply');
-  t.regex(await done('cert list --expires-within 30'), /warning: the certificate of node1\/apiserver-etcd-client/);
-  t.regex(await done('upkeep'), /renewed the certificates on the host of node1/);
+  await runOk(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
+  await runOk('apply');
+  t.regex(await runOk('cert list --expires-within 30'), /warning: the certificate of node1\/apiserver-etcd-client/);
+  t.regex(await runOk('upkeep'), /renewed the certificates on the host of node1/);
   for (const file of ['server', 'peer', 'healthcheck-client', '../apiserver-etcd-client'])
     await checkExpiryCase(t, siteAt(dir), { name: `node1/${basename(file)}`, age: () => age(file) });
   t.is(await etcdctl('../apiserver-etcd-client', 'put', '/registry/a', '1'), 'OK\n');
 
   await writeFile(join(pki, 'healthcheck-client.crt'), 'damaged');
-  t.regex(await done('cert renew --check'), /^node1\/healthcheck-client +unknown/m);
+  t.regex(await runOk('cert renew --check'), /^node1\/healthcheck-client +unknown/m);
 });
 
 withTools.serial('a restore is refused while the cluster has members that joined after the adoption', async (t) => {
-  const [{ dir, run, done, adopt, joinSecondMember }, other] = await Promise.all([
+  const [{ dir, run, runOk, adopt, joinSecondMember }, other] = await Promise.all([
     startMember(t, false),
     startMember(t, false),
   ]);
   await run(adopt);
-  await done(`snapshot save ${dir}/saved.db`);
-  await done(`snapshot restore ${dir}/saved.db`);
+  await runOk(`snapshot save ${dir}/saved.db`);
+  await runOk(`snapshot restore ${dir}/saved.db`);
   await joinSecondMember();
   for (const line of [`snapshot restore ${dir}/saved.db --yes`, 'deploy --restore --yes']) {
     const { code, stderr } = await run(line);
@@ -204,35 +204,35 @@ withTools.serial('a restore is refused while the cluster has members that joined
     t.regex(stderr, /members that the plan lacks: node2\..*\nhint: update the plan with quorate adopt/, line);
   }
   t.regex(
-    await done('status'),
+    await runOk('status'),
     /warning: node2: in the cluster, but not in the plan\n(warning: .*\n)*hint: .*quorate adopt/,
   );
 
   t.regex((await run(other.adopt)).stderr, /has none of the members of the plan/);
-  t.regex(await done('adopt'), /added to the plan: node2\n/);
-  t.notRegex(await done(adopt), /added|removed/);
-  t.regex(await done('status'), /^node2 +(follower|leader)/m);
-  await done(`snapshot restore ${dir}/saved.db`);
+  t.regex(await runOk('adopt'), /added to the plan: node2\n/);
+  t.notRegex(await runOk(adopt), /added|removed/);
+  t.regex(await runOk('status'), /^node2 +(follower|leader)/m);
+  await runOk(`snapshot restore ${dir}/saved.db`);
   t.deepEqual(readdirSync(join(dir, 'restored')), ['node1', 'node2']);
 
   await other.run(other.adopt);
   await other.stop();
   t.regex(
-    await other.done(`snapshot restore ${dir}/saved.db`),
+    await other.runOk(`snapshot restore ${dir}/saved.db`),
     /warning: the member list can't be read.*Only node1 will be restored/,
   );
 });
 
 withTools.serial('DIR is compared with the CA and the cluster ID of the members', async (t) => {
-  const { pki, dir, run, done, adopt, startEtcd } = await startMember(t, false);
-  await done('cert issue client job');
+  const { pki, dir, run, runOk, adopt, startEtcd } = await startMember(t, false);
+  await runOk('cert issue client job');
   t.regex((await run(adopt)).stderr, /--cacert is a different CA than /);
   t.false(existsSync(join(dir, 'quorate.yaml')));
   await rename(dir, `${dir}.other`);
-  await done(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
+  await runOk(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
   t.regex((await run(adopt)).stderr, /^next: quorate apply/m);
-  await done('apply');
-  await done(`snapshot save ${dir}/saved.db`);
+  await runOk('apply');
+  await runOk(`snapshot save ${dir}/saved.db`);
 
   const path = join(dir, 'quorate.yaml');
   const plan = readFileSync(path, 'utf8');

@@ -14,8 +14,8 @@ import { choose, openPane } from '../../../support/tmux.js';
 const quorate = `'${process.execPath}' '${main}'`;
 
 requires('etcdctl', 'tmux').serial('apply --set changes the plan only together with the cluster', async (t) => {
-  const { cluster, run, done } = await prepared(t, {});
-  await done('up -d');
+  const { cluster, run, runOk } = await prepared(t, {});
+  await runOk('up -d');
   const readPlan = (): string => readFileSync(cluster.at('quorate.yaml'), 'utf8');
   const before = readPlan();
   for (const [options, code, message] of [
@@ -38,22 +38,22 @@ requires('etcdctl', 'tmux').serial('apply --set changes the plan only together w
 
   const kit = copyOut(cluster, 'users/app');
   const set = 'apply --yes --set max-request-bytes=20000 --set access.roles[writer].permissions[0].prefix=/new/';
-  t.regex(await done(set), /updated .*quorate\.yaml/);
+  t.regex(await runOk(set), /updated .*quorate\.yaml/);
   t.is((await inKit(kit, 'app', 'etcdctl put /new/a 1')).stdout, 'OK\n');
   t.regex((await inKit(kit, 'app', `etcdctl put /new/a ${'x'.repeat(30_000)}`)).stderr, /request is too large/);
-  t.notRegex(await done(set), /updated|restart/);
-  await done('apply --yes --set pki.certDays=400');
+  t.notRegex(await runOk(set), /updated|restart/);
+  await runOk('apply --yes --set pki.certDays=400');
   t.regex(readPlan(), /certDays: 400/);
-  await done('apply --yes --set access.users[0]=null');
+  await runOk('apply --yes --set access.users[0]=null');
   t.true((await inKit(kit, 'app', 'etcdctl put /new/a 2')).failed);
 });
 
 const { serial } = requires('etcd', 'etcdctl', 'curl', 'openssl');
 
 serial('kits and unused invitations keep working after apply --listen', async (t) => {
-  const { cluster, run, done } = await prepared(t, { engine: 'etcd' });
+  const { cluster, run, runOk } = await prepared(t, { engine: 'etcd' });
   t.teardown(async () => void (await stopBackgroundPortal(cluster.dir)));
-  await done(`apply --yes --set portal.host=localhost --set portal.port=${await freePort()}`);
+  await runOk(`apply --yes --set portal.host=localhost --set portal.port=${await freePort()}`);
   t.regex((await run('invite ann --role writer')).stderr, /^other machines can't reach .*\n.*apply --listen /);
   const [home, kit] = [temporaryFolder(t), copyOut(cluster, 'users/app')];
   const invite = async (name: string): Promise<string> => {
@@ -64,7 +64,7 @@ serial('kits and unused invitations keep working after apply --listen', async (t
   const unused = await invite('bob');
 
   const address = detectHostAddress();
-  t.notRegex(await done(`apply --yes --listen ${address}`), /locked out|new address/);
+  t.notRegex(await runOk(`apply --yes --listen ${address}`), /locked out|new address/);
   t.is((await inKit(kit, 'app', 'etcdctl put /app/a 1')).stdout, 'OK\n');
   for (const [name, line] of [
     ['ann', `sh ${home}/ann/renew.sh`],
@@ -77,7 +77,7 @@ serial('kits and unused invitations keep working after apply --listen', async (t
       new RegExp(`^https://${address}:`),
     );
   }
-  t.regex(await done('apply --yes --listen 127.0.0.1'), /locked out/);
+  t.regex(await runOk('apply --yes --listen 127.0.0.1'), /locked out/);
   t.true((await inKit(join(home, 'ann'), 'ann', 'etcdctl get /app/a')).failed);
   t.regex((await shell(`sh ${home}/ann/renew.sh`)).stderr, /does not respond/);
 });

@@ -12,34 +12,34 @@ import { requires } from '../../../support/required-tools.js';
 const { serial: test } = requires('etcd', 'etcdctl');
 
 test('a deleted end date is listed, and takes effect only once it is confirmed', async (t) => {
-  const { cluster, run, done } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
-  await done('up -d');
+  const { cluster, run, runOk } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
+  await runOk('up -d');
   const endDate = (): string | undefined => {
     const events = readFileSync(cluster.at('history.jsonl'), 'utf8').trim().split('\n');
     return events.map((line) => JSON.parse(line)).findLast(({ user }) => user === 'ann').until;
   };
   for (const confirmed of ['apply --live --yes', 'access apply', 'apply --yes']) {
-    await done('user add ann --role writer --until 2098-01-31');
+    await runOk('user add ann --role writer --until 2098-01-31');
     cluster.writePlan((text) => text.replace(/,?\s+until:\s+(\{[^}]*\}|writer: .*)/, ''));
     const preview = await run('plan --live');
     t.is(preview.code, 2, preview.stderr);
     t.regex(preview.stdout, /user ann +keeps role writer without an end date, instead of until 2098-01-31\n/);
     t.like(await run('access plan'), { code: 2 });
     t.like(await run('apply --live'), { code: 2 });
-    t.regex(await done('apply'), /not in effect yet: user ann/);
+    t.regex(await runOk('apply'), /not in effect yet: user ann/);
     t.is(endDate(), '2098-02-01T00:00:00.000Z');
     t.regex((await run('user list')).stdout, /writer \(until 2098-01-31\)/);
-    t.regex(await done(confirmed), /ann keeps .* without an end date/, confirmed);
+    t.regex(await runOk(confirmed), /ann keeps .* without an end date/, confirmed);
     t.is(endDate(), undefined, confirmed);
-    await done('plan --live');
+    await runOk('plan --live');
   }
 });
 
 test('a restore lists the edits of access that it applies, before it asks', async (t) => {
-  const { cluster, run, done } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
+  const { cluster, run, runOk } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
   const snapshot = join(temporaryFolder(t), 'saved.db');
-  await done('up -d');
-  await done(`snapshot save ${snapshot}`);
+  await runOk('up -d');
+  await runOk(`snapshot save ${snapshot}`);
   t.notRegex((await run(`recover --backup ${snapshot} --dry-run`)).stderr, /also applies/);
   cluster.writePlan((text) => text.replace('/app/', '/'));
   for (const line of [`recover --backup ${snapshot} --dry-run`, `snapshot restore ${snapshot} --yes`])
@@ -47,8 +47,8 @@ test('a restore lists the edits of access that it applies, before it asks', asyn
 });
 
 test('apply leaves auth disabled if it would lock out a Kubernetes API server', async (t) => {
-  const { cluster, run, done } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
-  await done('up -d');
+  const { cluster, run, runOk } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
+  await runOk('up -d');
   const root = rootClient(t, cluster);
   await root.put('/registry/pods/a', '');
   await root.auth.disable();
@@ -61,14 +61,14 @@ test('apply leaves auth disabled if it would lock out a Kubernetes API server', 
     t.like(await run(line), { code }, line);
     t.like(await root.auth.status(), { enabled: false }, line);
   }
-  await done('bootstrap --yes');
+  await runOk('bootstrap --yes');
   t.like(await root.auth.status(), { enabled: true });
 });
 
 for (const engine of bothEngines)
   test(`${engine}: the kits keep a member's address until it moves`, async (t) => {
-    const { cluster, done } = await prepared(t, { engine, keyType: 'ecdsa-p256' });
-    await done('up -d');
+    const { cluster, runOk } = await prepared(t, { engine, keyType: 'ecdsa-p256' });
+    await runOk('up -d');
     const putWithKit = async (): Promise<string> => {
       const { ETCDCTL_ENDPOINTS: endpoint = '' } = parseEnv(readFileSync(cluster.at('users/app/app.env'), 'utf8'));
       await etcdctlFor({ ...asUser(cluster, 'app'), endpoints: [endpoint] })('put', '/app/a', 'b');
@@ -80,12 +80,12 @@ for (const engine of bothEngines)
     ] as const) {
       const [before, port] = [await putWithKit(), await freePort()];
       cluster.writePlan((text) => text.replace(/host: .*clientPort: \d+/, `host: ${host}, clientPort: ${port}`));
-      t.regex(await done('apply --yes'), /the kits keep .* moves m1/);
+      t.regex(await runOk('apply --yes'), /the kits keep .* moves m1/);
       t.is(await putWithKit(), before);
-      await done('user grant app --read /other/');
-      await done(move);
+      await runOk('user grant app --read /other/');
+      await runOk(move);
       t.is(await putWithKit(), `https://${host}:${port}`);
-      await done('status');
+      await runOk('status');
     }
-    await done('plan --live');
+    await runOk('plan --live');
   });

@@ -6,7 +6,7 @@ import type { ExecutionContext } from 'ava';
 import { portalLink } from '../../../../wizard/operations/portal/contact.js';
 import { runHere } from '../../../support/quorate.js';
 import type { PortalHere } from '../../portal/here.js';
-import { done, fileOf, joined, jsonOf, type Kit, signedIn, signInLink } from '../../portal/kits.js';
+import { fileOf, inviteAndJoin, jsonOf, type Kit, runOk, signedIn, signInLink } from '../../portal/kits.js';
 import type { Probe, TestClients } from './clients.js';
 
 export interface Setting extends PortalHere {
@@ -54,11 +54,11 @@ export const jobUser = 'ci';
 export const holders = {
   async kit(setting, name) {
     const { t, cluster, home, clients } = setting;
-    await done(t, cluster, 'user', 'add', name, '--role', 'writer', '--password');
+    await runOk(t, cluster, 'user', 'add', name, '--role', 'writer', '--password');
     const kit = { name, folder: join(home, name) };
     cpSync(cluster.at(`users/${name}`), kit.folder, { recursive: true });
     const second = { name, folder: join(home, `${name}-second`) };
-    await done(t, cluster, 'cert', 'issue', 'client', name, '--out', second.folder);
+    await runOk(t, cluster, 'cert', 'issue', 'client', name, '--out', second.folder);
     const login = { username: name, password: fileOf(kit, `${name}.password`).trim() };
     return {
       kit,
@@ -73,7 +73,7 @@ export const holders = {
 
   async invited(setting, name) {
     const { t, cluster } = setting;
-    const [kit, second] = [await joined(t, setting, name), await joined(t, setting, name)];
+    const [kit, second] = [await inviteAndJoin(t, setting, name), await inviteAndJoin(t, setting, name)];
     const { link, code } = await jsonOf<{ link: string; code: string }>(t, cluster, 'invite', name);
     t.is((await runHere(['user', 'request', kit.folder, '--role', 'root', '--reason', 'work'])).code, 0);
     return {

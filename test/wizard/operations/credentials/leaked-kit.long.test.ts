@@ -7,7 +7,7 @@ import { main } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 import { portalHere } from '../../portal/here.js';
-import { done } from '../../portal/kits.js';
+import { runOk } from '../../portal/kits.js';
 import { TestClients } from './clients.js';
 import { checkCell, startTimeErrorMs } from './table.js';
 
@@ -47,13 +47,13 @@ requires('etcdctl').test('a leaked password is replaced once, also if the cluste
       username: 'pat',
       password: readFileSync(cluster.at('users/pat/pat.password'), 'utf8').trim(),
     });
-  const revoke = () => done(t, cluster, 'cert', 'revoke', 'pat', '--reason', 'key-compromise', '--yes');
-  await done(t, cluster, 'up', '-d');
-  await done(t, cluster, 'user', 'add', 'pat', '--role', 'writer', '--password');
+  const revoke = () => runOk(t, cluster, 'cert', 'revoke', 'pat', '--reason', 'key-compromise', '--yes');
+  await runOk(t, cluster, 'up', '-d');
+  await runOk(t, cluster, 'user', 'add', 'pat', '--role', 'writer', '--password');
   const leaked = presentPassword();
-  await done(t, cluster, 'down');
+  await runOk(t, cluster, 'down');
   t.regex(await revoke(), /still works for pat:\n +password.*the store still has the old password of pat/s);
-  await done(t, cluster, 'up', '-d');
+  await runOk(t, cluster, 'up', '-d');
   t.false(await leaked());
   t.regex(await revoke(), /replaced the password of pat/);
   const replacement = presentPassword();
@@ -64,18 +64,18 @@ requires('etcdctl').test('a leaked password is replaced once, also if the cluste
 requires('etcdctl').test('a leaked password is replaced although it is not in DIR any more', async (t) => {
   const cluster = await appliedCluster(t);
   const clients = new TestClients(t, cluster);
-  await done(t, cluster, 'up', '-d');
+  await runOk(t, cluster, 'up', '-d');
   const losses = {
     moved: () => renameSync(cluster.at('users/moved'), cluster.at('sent')),
     deleted: () => rmSync(cluster.at('users/deleted/deleted.password')),
   };
   for (const [username, lose] of Object.entries(losses)) {
-    await done(t, cluster, 'user', 'add', username, '--role', 'writer', '--password');
+    await runOk(t, cluster, 'user', 'add', username, '--role', 'writer', '--password');
     const password = readFileSync(cluster.at(`users/${username}/${username}.password`), 'utf8').trim();
     const leaked = clients.newConnections(clients.bystander, { username, password });
     t.true(await leaked());
     lose();
-    await done(t, cluster, 'cert', 'revoke', username, '--reason', 'key-compromise', '--yes');
+    await runOk(t, cluster, 'cert', 'revoke', username, '--reason', 'key-compromise', '--yes');
     t.false(await leaked());
   }
 });

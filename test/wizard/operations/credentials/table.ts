@@ -6,7 +6,7 @@ import { deviceIdOf } from '../../../../wizard/access/records/devices.js';
 import type { Credential } from '../../../../wizard/operations/credentials/list.js';
 import { withoutUser } from '../../../../wizard/plan/edit-text.js';
 import { eventually } from '../../../support/wait.js';
-import { done, fileOf, type Kit } from '../../portal/kits.js';
+import { fileOf, type Kit, runOk } from '../../portal/kits.js';
 import { type Holder, holders, type Setting } from './holders.js';
 
 export type HolderKind = keyof typeof holders;
@@ -74,7 +74,7 @@ export const rows = {
   },
   'an end date': {
     async command({ name }, { t, cluster }) {
-      await done(t, cluster, 'user', 'grant', name, 'writer', '--until', '2099-01-31');
+      await runOk(t, cluster, 'user', 'grant', name, 'writer', '--until', '2099-01-31');
       cluster.writePlan((text) => text.replace('2099-01-31', '2020-01-31'));
       return 'upkeep';
     },
@@ -143,7 +143,7 @@ export async function checkCell(
 
   if (open !== 'nothing') {
     t.regex(said, /to close them, restart m1: quorate restart/);
-    await done(t, cluster, 'restart');
+    await runOk(t, cluster, 'restart');
     t.is(await tryOpen(holder, expected), 'nothing', `${cell}: after the restart`);
     t.is(openAccordingTo((await cluster.run(['status'])).stderr, name), 'nothing', `${cell}: status after the restart`);
   }

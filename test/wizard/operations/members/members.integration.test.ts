@@ -134,11 +134,11 @@ test('member commands reject invalid arguments before they change the plan or th
 });
 
 test('a member on a new host keeps only the addresses that other members have too', async (t) => {
-  const { cluster, done } = await prepared(t, { count: 3 });
+  const { cluster, runOk } = await prepared(t, { count: 3 });
   cluster.writePlan((text) => text.replace(/name: (m\d), /g, '$&addresses: [$1.example.org, etcd.example.org], '));
-  await done('apply');
-  await done('up --detach');
-  await done(`member replace m3 localhost:${await freePort()},${await freePort()} --yes`);
+  await runOk('apply');
+  await runOk('up --detach');
+  await runOk(`member replace m3 localhost:${await freePort()},${await freePort()} --yes`);
   const certificate = new X509Certificate(readFileSync(cluster.at(`${memberFolder('m3')}/server.crt`)));
   t.truthy(certificate.checkHost('etcd.example.org'));
   t.falsy(certificate.checkHost('m3.example.org'));

@@ -79,13 +79,13 @@ requires('etcd', 'etcdctl', 'openssl', 'ss').test(
   async (t) => {
     const cluster = await plannedCluster(t, { engine: 'etcd', count: 3 });
     const { at, members } = cluster;
-    const done = async (...words: readonly string[]): Promise<void> => {
+    const runOk = async (...words: readonly string[]): Promise<void> => {
       const { code, stdout, stderr } = await cluster.run(words);
       t.is(code, 0, stdout + stderr);
     };
     const listMembers = () => shell(`. ${at('users/root/root.env')}; etcdctl member list`);
     cluster.writePlan((text) => text.replace(/name: m(\d),/g, '$& peerHost: 127.0.1.$1,'));
-    await done('apply', '--live', '--yes');
+    await runOk('apply', '--live', '--yes');
     const { clientPort, peerPort } = members[0] ?? t.fail();
     t.regex(await listMembers(), new RegExp(`m1, https://127.0.1.1:${peerPort}, https://127.0.0.1:${clientPort}`));
     t.regex(await shell(`ss -Hltn sport = :${peerPort}`), /^LISTEN.* 127\.0\.1\.1:\d+ .*\n$/);
@@ -113,8 +113,8 @@ requires('etcd', 'etcdctl', 'openssl', 'ss').test(
     }
     t.is(await namesIn('peer.crt'), certificate);
     cluster.writePlan(() => planned.replace(/peerHost: ([\d.]+)/g, 'addresses: [$1]'));
-    await done('apply', '--live', '--yes');
+    await runOk('apply', '--live', '--yes');
     t.notRegex(await listMembers(), /127\.0\.1\./);
-    await done('kv', 'put', '/app/a', '1');
+    await runOk('kv', 'put', '/app/a', '1');
   },
 );

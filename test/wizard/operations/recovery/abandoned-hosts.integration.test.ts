@@ -15,7 +15,7 @@ import { requires } from '../../../support/required-tools.js';
 
 /** Replaces the keys of m2 as a recovery does. `before` has the member on its old host, and `after` on another. */
 async function abandonHost(t: ExecutionContext) {
-  const { cluster, done } = await prepared(t, { count: 2 });
+  const { cluster, runOk } = await prepared(t, { count: 2 });
   const { dir } = cluster;
   const now = (): Date => new Date();
   const session = { dir, now, signal: new AbortController().signal, passphrases: noPassphrases };
@@ -33,13 +33,13 @@ async function abandonHost(t: ExecutionContext) {
     [serialNumber.toLowerCase()],
   );
   await recordAbandonedHosts(dir, before.plan.members.slice(1), spared, now());
-  await done('apply --yes');
-  return { cluster, done, before, after, spared, serialNumber };
+  await runOk('apply --yes');
+  return { cluster, runOk, before, after, spared, serialNumber };
 }
 
 test('removing the successor of an abandoned host spares the old peer certificate', async (t) => {
-  const { cluster, done, serialNumber } = await abandonHost(t);
-  await done('up --detach');
+  const { cluster, runOk, serialNumber } = await abandonHost(t);
+  await runOk('up --detach');
   const { stdout, stderr } = await cluster.run(['member', 'remove', 'm2', '--yes', '--json']);
   const { revoked } = JSON.parse(stdout);
   t.false(revoked.includes(serialNumber.toLowerCase()));

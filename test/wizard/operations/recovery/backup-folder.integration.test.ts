@@ -33,10 +33,10 @@ requires('etcd').test('recover chooses a backup by its contents, and says which 
     await backUpOnHost(site, client, await client.status(String(client.endpoints[0])), 0);
   };
   const [old, restored] = [await prepared(t, { engine: 'etcd' }), await prepared(t, {})];
-  await old.done('up -d');
-  await old.done(`snapshot save ${join(unstamped, nameOn(3))}`);
-  await old.done('kv put /app/a first');
-  await old.done(`snapshot save ${join(unstamped, nameOn(1))}`);
+  await old.runOk('up -d');
+  await old.runOk(`snapshot save ${join(unstamped, nameOn(3))}`);
+  await old.runOk('kv put /app/a first');
+  await old.runOk(`snapshot save ${join(unstamped, nameOn(1))}`);
   const ambiguous = await old.run(`recover --yes --backup ${unstamped}`);
   t.is(ambiguous.code, 1);
   t.regex(
@@ -49,23 +49,23 @@ requires('etcd').test('recover chooses a backup by its contents, and says which 
   t.true((explained.stdout + explained.stderr).includes(nameOn(3)));
 
   await backUp(old.cluster, 1);
-  await restored.done(`snapshot restore ${join(folder, nameOn(1))}`);
-  await restored.done('up -d');
+  await restored.runOk(`snapshot restore ${join(folder, nameOn(1))}`);
+  await restored.runOk('up -d');
   await backUp(restored.cluster, 2);
-  await restored.done('kv put /app/a wanted');
+  await restored.runOk('kv put /app/a wanted');
   await backUp(restored.cluster, 3);
   // What a member saves that has been isolated since day 2.
   copyFileSync(join(folder, nameOn(2)), join(folder, nameOn(4)));
-  for (let count = 0; count < 5; count += 1) await old.done('kv put /app/a obsolete');
+  for (let count = 0; count < 5; count += 1) await old.runOk('kv put /app/a obsolete');
   await backUp(old.cluster, 5);
   writeFileSync(join(folder, nameOn(0)), 'damaged');
   t.is(readdirSync(folder).filter((name) => name.endsWith('.db')).length, 6);
 
-  const output = await restored.done(`recover --yes --backup ${folder}`);
+  const output = await restored.runOk(`recover --yes --backup ${folder}`);
   t.regex(output, new RegExp(`passed over ${nameOn(5)} .*a restore has replaced`));
   t.regex(output, new RegExp(`passed over ${nameOn(4)} .*cut off`));
   t.regex(output, new RegExp(`not compared: .*${nameOn(0)}`));
-  t.is(await restored.done('kv get /app/a'), '/app/a\nwanted\n');
+  t.is(await restored.runOk('kv get /app/a'), '/app/a\nwanted\n');
 
   writeFileSync(join(folder, nameOn(6)), 'damaged');
   const damaged = await restored.run(`recover --yes --backup ${folder}`);

@@ -12,8 +12,8 @@ for (const engine of ['included', 'etcd'] as const)
   requires('etcd').test(
     `a member without a leader saves its data once, and recover can use it: ${engine}`,
     async (t) => {
-      const { cluster, done } = await prepared(t, { engine, count: 3 });
-      await done('up -d');
+      const { cluster, runOk } = await prepared(t, { engine, count: 3 });
+      await runOk('up -d');
       const [folder, dir] = [temporaryFolder(t), temporaryFolder(t)];
       const client = rootClient(t, cluster, cluster.members.slice(0, 1));
       const authority = authorityKeyId(readFileSync(cluster.at('pki/ca.crt')));
@@ -32,7 +32,7 @@ for (const engine of ['included', 'etcd'] as const)
       for (const daysAgo of [4, 3, 2]) await backUp(daysAgo);
       t.is(readdirSync(folder).filter((name) => name.endsWith('.db')).length, 2);
       t.is(await goodBackup.read(dir), good);
-      t.notRegex(await done(`recover --yes --backup ${folder}`), /passed over/);
-      t.is(await done('kv get /app/a'), '/app/a\nlast\n');
+      t.notRegex(await runOk(`recover --yes --backup ${folder}`), /passed over/);
+      t.is(await runOk('kv get /app/a'), '/app/a\nlast\n');
     },
   );

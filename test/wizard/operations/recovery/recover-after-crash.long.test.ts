@@ -13,13 +13,13 @@ for (const engine of engineNames)
   requires('etcd', 'etcdctl').test(
     `all members get the last write before the survivor crashed: ${engine}`,
     async (t) => {
-      const { cluster, done } = await prepared(t, { engine, count: 2 });
-      await done('up -d');
+      const { cluster, runOk } = await prepared(t, { engine, count: 2 });
+      await runOk('up -d');
       await rootClient(t, cluster).put('/app/last', 'acknowledged');
       await delay(storeCommitMs);
       for (const { name } of cluster.members) process.kill(cluster.pid(name) ?? Number.NaN, 'SIGKILL');
       rmSync(cluster.at('data/m2'), { recursive: true, maxRetries: 3 });
-      await done('recover --yes');
+      await runOk('recover --yes');
       for (const { name, clientPort } of cluster.members) {
         const get = `ETCDCTL_ENDPOINTS=https://127.0.0.1:${clientPort} etcdctl get --print-value-only /app/last`;
         t.is((await inKit(cluster.at('users/root'), 'root', get)).stdout, 'acknowledged\n', name);

@@ -41,77 +41,77 @@ const recordOf = ({ members }: TestCluster, stage: 'start' | 'add') => ({
 const { test } = requires('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
 test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {
-  const { cluster, run, done } = await prepared(t, { engine, count: 3 });
-  await done('up -d');
-  await done(`snapshot save ${cluster.at('start.db')}`);
-  await done('down');
+  const { cluster, run, runOk } = await prepared(t, { engine, count: 3 });
+  await runOk('up -d');
+  await runOk(`snapshot save ${cluster.at('start.db')}`);
+  await runOk('down');
   loseData(cluster, 'm2', 'm3');
   await killRecovery(cluster, 'created a new cluster');
   t.regex(
     (await run('status')).stderr,
     /m2: .* not in the cluster\n.*m3: .* not in the cluster\n(warning: .*\n)*hint: quorate recover/,
   );
-  await done(`snapshot restore ${cluster.at('start.db')} --yes`);
+  await runOk(`snapshot restore ${cluster.at('start.db')} --yes`);
 
   for (const others of ['running', 'stopped']) {
     // A restore with 0.2.0 left the record behind.
     await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'start'));
     await stopMember(cluster.dir, 'm1');
-    await done(`kv put /app/a ${others}`);
-    if (others === 'stopped') await done('down');
-    t.notRegex(await done('recover --yes'), /unfinished|new cluster/);
+    await runOk(`kv put /app/a ${others}`);
+    if (others === 'stopped') await runOk('down');
+    t.notRegex(await runOk('recover --yes'), /unfinished|new cluster/);
     t.is(await storedValue(cluster, '/app/a'), others);
     t.is(await rebuildStateSection.read(cluster.dir), undefined);
   }
 });
 
 requires('etcdctl').test('members that a recovery of 0.2.0 took out of the plan return after a restore', async (t) => {
-  const { cluster, run, done } = await prepared(t, { count: 2 });
-  await done('up -d');
-  await done(`snapshot save ${cluster.at('start.db')}`);
-  await done('member remove m2 --yes');
+  const { cluster, run, runOk } = await prepared(t, { count: 2 });
+  await runOk('up -d');
+  await runOk(`snapshot save ${cluster.at('start.db')}`);
+  await runOk('member remove m2 --yes');
   await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'add'));
-  await done('down');
+  await runOk('down');
   rmSync(cluster.at('data'), { recursive: true });
-  await done(`snapshot restore ${cluster.at('start.db')}`);
+  await runOk(`snapshot restore ${cluster.at('start.db')}`);
   t.regex((await run('status')).stderr, /has taken m2 out of the plan\nhint: quorate recover/);
   // A later interruption leaves a member in the plan without its files.
   rmSync(cluster.at('members/m1'), { recursive: true });
-  await done('recover --yes');
+  await runOk('recover --yes');
   t.regex((await inKit(cluster.at('users/root'), 'root', 'etcdctl member list')).stdout, /started, m2, .*false/);
-  t.notRegex(await done('status'), /interrupted/);
+  t.notRegex(await runOk('status'), /interrupted/);
 });
 
 requires('etcdctl').test('of two survivors, the one with the newer log is kept', async (t) => {
-  const { cluster, done } = await prepared(t, { count: 4 });
-  await done('up -d');
+  const { cluster, runOk } = await prepared(t, { count: 4 });
+  await runOk('up -d');
   await stopMember(cluster.dir, 'm1');
-  await done('kv put /app/a late');
-  await done('down');
+  await runOk('kv put /app/a late');
+  await runOk('down');
   loseData(cluster, 'm3', 'm4');
-  t.regex(await done('recover --yes --drop m3 m4'), /created a new cluster from the data of m2/);
+  t.regex(await runOk('recover --yes --drop m3 m4'), /created a new cluster from the data of m2/);
   t.is(await storedValue(cluster, '/app/a'), 'late');
 });
 
 requires('etcdctl').test(
   'a member that has more writes than the majority is not replaced without a decision',
   async (t) => {
-    const { cluster, run, done } = await prepared(t, { count: 3 });
+    const { cluster, run, runOk } = await prepared(t, { count: 3 });
     const client = rootClient(t, cluster, cluster.members.slice(2));
-    await done('up -d');
-    await done('down');
+    await runOk('up -d');
+    await runOk('down');
     cpSync(cluster.at('data'), cluster.at('earlier'), { recursive: true });
-    await done('up -d');
+    await runOk('up -d');
     for (const value of ['first', 'acknowledged']) await client.put('/app/a', value);
-    await done('down');
+    await runOk('down');
     cpSync(cluster.at('data/m3/store'), cluster.at('ahead'), { recursive: true });
     // The disks are rolled back. The new log grows longer than the lost one, but has fewer writes.
     rmSync(cluster.at('data'), { recursive: true });
     cpSync(cluster.at('earlier'), cluster.at('data'), { recursive: true });
-    await done('up -d');
-    await done('kv put /app/a other');
-    for (let entry = 0; entry < 10; entry += 1) await done('kv del /app/absent');
-    await done('down');
+    await runOk('up -d');
+    await runOk('kv put /app/a other');
+    for (let entry = 0; entry < 10; entry += 1) await runOk('kv del /app/absent');
+    await runOk('down');
     cpSync(cluster.at('ahead'), cluster.at('data/m3/store'), { recursive: true });
 
     const { code, stderr } = await run('recover --yes');
@@ -121,14 +121,14 @@ requires('etcdctl').test(
         stderr,
       ) ?? [];
     t.regex(hinted, /^recover --replace m1 m2 --dir /, stderr);
-    await done(`${hinted} --yes`);
+    await runOk(`${hinted} --yes`);
     t.is(await storedValue(cluster, '/app/a'), 'acknowledged');
   },
 );
 
 requires('etcdctl').test('a port in use stops nothing, and an unfinished recovery takes new options', async (t) => {
-  const { cluster, run, done } = await prepared(t, { count: 3 });
-  await done('up -d');
+  const { cluster, run, runOk } = await prepared(t, { count: 3 });
+  await runOk('up -d');
   await rootClient(t, cluster, cluster.members.slice(0, 1)).put('/app/a', 'kept');
   await stopMembers(cluster.dir, ['m2', 'm3']);
   loseData(cluster, 'm2', 'm3');
@@ -140,10 +140,10 @@ requires('etcdctl').test('a port in use stops nothing, and an unfinished recover
   t.deepEqual([cluster.pid('m1'), readFileSync(cluster.at('quorate.yaml'), 'utf8')], [pid, plan]);
 
   await killRecovery(cluster, 'created a new cluster');
-  await done('down');
+  await runOk('down');
   const line = `recover --yes --replace m2=127.0.0.1:${clientPort},${peerPort} --drop m3`;
-  await done(line);
-  t.regex(await done(line), /needs no recovery/);
+  await runOk(line);
+  t.regex(await runOk(line), /needs no recovery/);
   t.regex((await run(`recover --replace m1=127.0.0.1:${clientPort}`)).stderr, /is the address of m2/);
   const { stdout } = await inKit(cluster.at('users/root'), 'root', 'etcdctl member list');
   t.deepEqual(stdout.match(/(?<=started, )m\d/g)?.sort(), ['m1', 'm2']);

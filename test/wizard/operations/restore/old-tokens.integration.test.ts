@@ -4,10 +4,10 @@ import { prepared } from '../../../support/prepared-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 
 requires('etcd').serial('after each restore, etcd rejects earlier tokens, and has a higher term', async (t) => {
-  const { cluster, done } = await prepared(t, { engine: 'etcd' });
-  await done('up -d');
-  await done('user add pg --for patroni');
-  await done(`snapshot save ${cluster.at('../backup.db')}`);
+  const { cluster, runOk } = await prepared(t, { engine: 'etcd' });
+  await runOk('up -d');
+  await runOk('user add pg --for patroni');
+  await runOk(`snapshot save ${cluster.at('../backup.db')}`);
   const read = (file: string): string => readFileSync(cluster.at(`users/pg/${file}`), 'utf8').trim();
   const tls = { ca: read('ca.crt'), cert: read('pg-gateway.crt'), key: read('pg-gateway.key') };
   const post = async (path: string, request: object, headers = {}) => {
@@ -18,7 +18,7 @@ requires('etcd').serial('after each restore, etcd rejects earlier tokens, and ha
 
   for (const round of ['first', 'second']) {
     const before = await signIn();
-    const said = await done(`snapshot restore ${cluster.at('../backup.db')} --yes`);
+    const said = await runOk(`snapshot restore ${cluster.at('../backup.db')} --yes`);
     t.notRegex(said, /sign in with a password/);
     t.regex(said, /restart Patroni \(pg\) if it is older /);
     const response = await post('kv/range', { key: btoa('/service/a') }, { authorization: before.token });
@@ -26,7 +26,7 @@ requires('etcd').serial('after each restore, etcd rejects earlier tokens, and ha
     t.true(Number((await signIn()).header.raft_term) > Number(before.header.raft_term), round);
   }
 
-  await done('down');
+  await runOk('down');
   cluster.writePlan((text) => text.replace('engine: etcd', 'engine: etcd, run: external'));
-  t.regex(await done(`snapshot restore ${cluster.at('../backup.db')} --yes`), /restart the clients .*\(pg\)/);
+  t.regex(await runOk(`snapshot restore ${cluster.at('../backup.db')} --yes`), /restart the clients .*\(pg\)/);
 });

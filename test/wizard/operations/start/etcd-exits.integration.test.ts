@@ -12,9 +12,9 @@ const metaBytes = 2 * 4096;
 requires('etcd', 'setpriv').test(
   'a crash on bad pages counts as damage, and an unreadable database does not',
   async (t) => {
-    const { cluster, run, done } = await prepared(t, { engine: 'etcd' });
-    await done('up -d');
-    await done('down');
+    const { cluster, run, runOk } = await prepared(t, { engine: 'etcd' });
+    await runOk('up -d');
+    await runOk('down');
     const database = cluster.at('data/m1/member/snap/db');
     const intact = readFileSync(database);
 

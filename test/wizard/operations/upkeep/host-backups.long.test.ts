@@ -50,8 +50,8 @@ async function hostOf(t: ExecutionContext, { at }: TestCluster, name: string, fo
 }
 
 test('every host saves a backup, one uploads it, and status counts only those of hosts that are up', async (t) => {
-  const { cluster, done } = await prepared(t, { count: 3 });
-  await done('up -d');
+  const { cluster, runOk } = await prepared(t, { count: 3 });
+  await runOk('up -d');
   const uploads = join(temporaryFolder(t), 'uploads');
   const hosts = await Promise.all(
     cluster.members.map(({ name }) => hostOf(t, cluster, name, temporaryFolder(t), `echo {name} >>${uploads}`)),
@@ -90,8 +90,8 @@ test('every host saves a backup, one uploads it, and status counts only those of
 });
 
 test('a host reports an unreadable certificate, and still saves its backup', async (t) => {
-  const { cluster, done } = await prepared(t, {});
-  await done('up -d');
+  const { cluster, runOk } = await prepared(t, {});
+  await runOk('up -d');
   for (const file of ['peer.crt', 'server.crt']) {
     const host = await hostOf(t, cluster, 'm1', temporaryFolder(t));
     const path = join(host.installation.folder, file);
@@ -108,11 +108,11 @@ test("a backup of a removed cluster with the same name is marked and never chose
   const [removed, own] = [await prepared(t, {}), await prepared(t, {})];
   const folder = own.cluster.at('backups');
   mkdirSync(folder);
-  for (const each of [removed, own]) await each.done('up -d');
-  await removed.done('kv put /app/a foreign');
+  for (const each of [removed, own]) await each.runOk('up -d');
+  await removed.runOk('kv put /app/a foreign');
   await (await hostOf(t, removed.cluster, 'm1', folder)).runUpkeep(-1);
   const [foreign = ''] = backupsIn(folder);
-  t.true((await own.done('snapshot list')).includes(`${foreign} (other cluster)`));
+  t.true((await own.runOk('snapshot list')).includes(`${foreign} (other cluster)`));
   for (const line of [
     `recover --yes --backup ${folder}`,
     `recover --yes --backup ${foreign}`,
@@ -123,26 +123,26 @@ test("a backup of a removed cluster with the same name is marked and never chose
     t.regex(stderr, /is a backup of another cluster named demo/);
   }
 
-  await own.done('kv put /app/a own');
+  await own.runOk('kv put /app/a own');
   await (await hostOf(t, own.cluster, 'm1', folder)).runUpkeep(-2);
   await own.run('cert rotate-ca --yes');
-  await own.done('cert rotate-ca --finish --yes');
+  await own.runOk('cert rotate-ca --finish --yes');
   rmSync(own.cluster.at('retired'), { recursive: true });
-  await own.done('kv del /app/a');
-  const recovery = await own.done(`recover --yes --backup ${folder}`);
+  await own.runOk('kv del /app/a');
+  const recovery = await own.runOk(`recover --yes --backup ${folder}`);
   t.regex(recovery, new RegExp(`passed over ${foreign}: it is from another cluster`));
   t.regex(recovery, /restart the clients that watch or cache keys/);
-  t.is(await own.done('kv get /app/a'), '/app/a\nown\n');
+  t.is(await own.runOk('kv get /app/a'), '/app/a\nown\n');
 
   const oldStamp = JSON.stringify({ clusterId: '1', since: 1, at: 1 });
   await rootClient(t, own.cluster).put(backupStampKey('demo'), oldStamp);
   const old = join(temporaryFolder(t), snapshotName('demo', new Date()));
-  await own.done(`snapshot save ${old}`);
+  await own.runOk(`snapshot save ${old}`);
   const preview = await own.run(`recover --dry-run --backup ${old}`);
   t.is(preview.code, 2, preview.stderr);
   t.regex(preview.stderr, /not verified that .* is a backup of this cluster/);
 
-  t.regex(await own.done(`snapshot restore ${foreign} --yes`), /warning: .* another cluster named demo/);
-  t.is(await own.done('kv get /app/a'), '/app/a\nforeign\n');
-  t.notRegex(await own.done('snapshot list'), /other cluster/, 'it now continues that data');
+  t.regex(await own.runOk(`snapshot restore ${foreign} --yes`), /warning: .* another cluster named demo/);
+  t.is(await own.runOk('kv get /app/a'), '/app/a\nforeign\n');
+  t.notRegex(await own.runOk('snapshot list'), /other cluster/, 'it now continues that data');
 });

@@ -6,16 +6,16 @@ import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 
 requires('tmux').test('upkeep at a terminal does not count as scheduled renewal', async (t) => {
-  const { cluster, done } = await prepared(t, {});
+  const { cluster, runOk } = await prepared(t, {});
   const { dir } = cluster;
   const plan = await previewPlanEdit(dir, (text) => text);
   const gapAfterManualRun = async () => {
     await openPane(t, `'${process.execPath}' '${main}' --dir '${dir}' upkeep`).shows(/ended with 0/);
     return findRenewalGap(plan, { dir, signal: new AbortController().signal });
   };
-  await done('up -d');
+  await runOk('up -d');
   t.deepEqual(await gapAfterManualRun(), { what: 'renewal is not scheduled' });
   // As cron does.
-  await done('upkeep');
+  await runOk('upkeep');
   t.is(await gapAfterManualRun(), undefined);
 });

@@ -11,8 +11,8 @@ import { execute } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
 
 test('without a terminal, upkeep waits for a command that holds DIR, and then reads the plan', async (t) => {
-  const { cluster, done } = await prepared(t, {});
-  await done('up -d');
+  const { cluster, runOk } = await prepared(t, {});
+  await runOk('up -d');
   const lock = await takeLock(cluster.dir, { command: 'deploy' });
   const upkeep = execute(process.execPath, [main, 'upkeep', '--dir', cluster.dir], { timeout: 60_000 });
   assert(upkeep.child.stderr);

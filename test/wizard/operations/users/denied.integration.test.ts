@@ -1,11 +1,11 @@
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
-import { done } from '../../portal/kits.js';
+import { runOk } from '../../portal/kits.js';
 
 requires('etcdctl').test('access denied advises a prefix only for requests that a prefix would allow', async (t) => {
   const cluster = await appliedCluster(t);
-  const run = (line: string) => done(t, cluster, ...line.split(' '));
+  const run = (line: string) => runOk(t, cluster, ...line.split(' '));
   await run('up -d');
   const app = etcdctlAs(cluster, 'app');
   await app('put', '/app/a', '1');

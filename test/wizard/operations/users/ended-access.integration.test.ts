@@ -2,14 +2,14 @@ import { etcdctlAs } from '../../../support/etcdctl.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { runHere } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
-import { done } from '../../portal/kits.js';
+import { runOk } from '../../portal/kits.js';
 
 requires('etcdctl').test(
   'status says that access is still in effect after its end date, and what ends it',
   async (t) => {
     const cluster = await appliedCluster(t);
-    await done(t, cluster, 'up', '--detach');
-    await done(t, cluster, 'user', 'add', 'alice', '--role', 'writer', '--until', '2099-01-01');
+    await runOk(t, cluster, 'up', '--detach');
+    await runOk(t, cluster, 'user', 'add', 'alice', '--role', 'writer', '--until', '2099-01-01');
     const alice = etcdctlAs(cluster, 'alice');
     const status = async (): Promise<string> => {
       const { stdout, stderr } = await runHere(['status', '--dir', cluster.dir]);
@@ -21,7 +21,7 @@ requires('etcdctl').test(
     t.is(await alice('put', '/app/a', '1'), 'OK\n');
 
     const [, line = ''] = /still in effect.*?quorate (.*?) --dir/s.exec(report) ?? [];
-    await done(t, cluster, ...line.split(' '), '--yes');
+    await runOk(t, cluster, ...line.split(' '), '--yes');
     t.regex(await alice('put', '/app/a', '2'), /permission denied/);
     t.notRegex(await status(), /still in effect/);
   },

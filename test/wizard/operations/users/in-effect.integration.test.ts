@@ -3,16 +3,16 @@ import { etcdctlAs } from '../../../support/etcdctl.js';
 import { discardData } from '../../../support/filled-clusters.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
-import { done, fails, jsonOf } from '../../portal/kits.js';
+import { fails, jsonOf, runOk } from '../../portal/kits.js';
 
 const { test } = requires('etcdctl');
 
 test('user list shows the roles that are held, and marks those that differ from the grants', async (t) => {
   const cluster = await appliedCluster(t);
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'up', '--detach');
   const root = etcdctlAs(cluster, 'root');
-  await done(t, cluster, 'user', 'add', 'bob', '--role', 'writer');
-  await done(t, cluster, 'user', 'grant', 'app', 'root', '--until', '2099-01-31');
+  await runOk(t, cluster, 'user', 'add', 'bob', '--role', 'writer');
+  await runOk(t, cluster, 'user', 'grant', 'app', 'root', '--until', '2099-01-31');
   cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));
   await root('user', 'grant-role', 'bob', 'root');
   await root('user', 'revoke-role', 'bob', 'writer');
@@ -27,49 +27,49 @@ test('user list shows the roles that are held, and marks those that differ from 
     may: ['readwrite every key'],
   });
 
-  await done(t, cluster, 'user', 'grant', 'bob', 'writer');
+  await runOk(t, cluster, 'user', 'grant', 'bob', 'writer');
   t.regex(await root('user', 'get', 'app'), /root/, 'a command for one user changes no other');
-  await done(t, cluster, 'upkeep');
+  await runOk(t, cluster, 'upkeep');
   t.notRegex(await root('user', 'get', 'app'), /root/);
-  await done(t, cluster, 'user', 'revoke', 'app', 'root');
+  await runOk(t, cluster, 'user', 'revoke', 'app', 'root');
   await root('user', 'grant-role', 'app', 'root');
   await root('user', 'grant-role', 'other', 'writer');
-  await done(t, cluster, 'access', 'apply');
+  await runOk(t, cluster, 'access', 'apply');
   t.like((await jsonOf(t, cluster, 'access', 'history', '--user', 'app')).grants?.at(-1), {
     role: 'root',
     source: 'store',
     endedBy: userInfo().username,
   });
   t.regex((await cluster.run(['user', 'list'])).stdout, /^other +writer \(direct\)/m);
-  t.regex(await done(t, cluster, 'access', 'history', '--user', 'App'), /the history has no user "App"/);
-  await done(t, cluster, 'down');
+  t.regex(await runOk(t, cluster, 'access', 'history', '--user', 'App'), /the history has no user "App"/);
+  await runOk(t, cluster, 'down');
   t.like(await jsonOf(t, cluster, 'user', 'show', 'app'), { grants: [{ role: 'writer', state: 'unverified' }] });
 });
 
 test('user show names a role whose edit in the plan is not applied', async (t) => {
   const cluster = await appliedCluster(t);
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'up', '--detach');
   const show = async (): Promise<string> => (await cluster.run(['user', 'show', 'app'])).stdout;
   t.regex(await show(), /store: up to date\n$/);
   cluster.writePlan((plan) => plan.replace('readwrite', 'read'));
   t.regex(await show(), /readwrite prefix .*store: the plan has other permissions for writer, quorate access plan/s);
-  await done(t, cluster, 'access', 'apply', '--yes');
+  await runOk(t, cluster, 'access', 'apply', '--yes');
   t.regex(await show(), /store: up to date\n$/);
 });
 
 test('a removed role stays removed after a restore, and a new role has only the given permissions', async (t) => {
   const cluster = await appliedCluster(t);
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'up', '--detach');
   const root = etcdctlAs(cluster, 'root');
-  await done(t, cluster, 'role', 'add', 'old', '--readwrite', '/secret/');
+  await runOk(t, cluster, 'role', 'add', 'old', '--readwrite', '/secret/');
   await root('user', 'add', 'other', '--no-password');
   await root('user', 'grant-role', 'other', 'old');
-  await done(t, cluster, 'snapshot', 'save', cluster.at('../saved.db'));
+  await runOk(t, cluster, 'snapshot', 'save', cluster.at('../saved.db'));
   await root('user', 'revoke-role', 'other', 'old');
-  await done(t, cluster, 'role', 'remove', 'old');
+  await runOk(t, cluster, 'role', 'remove', 'old');
   await discardData(t, cluster);
-  await done(t, cluster, 'snapshot', 'restore', cluster.at('../saved.db'));
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'snapshot', 'restore', cluster.at('../saved.db'));
+  await runOk(t, cluster, 'up', '--detach');
   t.is(await root('role', 'list'), 'root\nwriter\n');
 
   await root('role', 'add', 'old');
@@ -80,6 +80,6 @@ test('a removed role stays removed after a restore, and a new role has only the 
     /1 user has the role old: other; nothing was changed/,
   );
   await root('user', 'revoke-role', 'other', 'old');
-  await done(t, cluster, 'role', 'add', 'old', '--read', '/public/');
+  await runOk(t, cluster, 'role', 'add', 'old', '--read', '/public/');
   t.notRegex(await root('role', 'get', 'old'), /secret/);
 });

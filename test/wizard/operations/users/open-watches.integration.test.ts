@@ -4,7 +4,7 @@ import { etcdctlAs, kitFlags } from '../../../support/etcdctl.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
-import { done } from '../../portal/kits.js';
+import { runOk } from '../../portal/kits.js';
 
 /**
  * Starts a watch.
@@ -29,24 +29,24 @@ function watchAs(t: ExecutionContext, cluster: TestCluster, user: string): (valu
 
 requires('etcd', 'etcdctl').test('status names the restart that closes a watch which outlives its role', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd' });
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'up', '--detach');
   const started = Date.now();
   const receives = watchAs(t, cluster, 'app');
   await receives('first');
   await eventually("a later second than etcd's start time", () => Date.now() > started + 1_000 || undefined);
-  await done(t, cluster, 'user', 'grant', 'app', 'writer', '--until', '2099-01-31');
-  t.notRegex(await done(t, cluster, 'status'), /watches/);
+  await runOk(t, cluster, 'user', 'grant', 'app', 'writer', '--until', '2099-01-31');
+  t.notRegex(await runOk(t, cluster, 'status'), /watches/);
 
   cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));
-  await done(t, cluster, 'access', 'apply');
+  await runOk(t, cluster, 'access', 'apply');
   await receives('second');
   t.regex(
-    await done(t, cluster, 'status'),
+    await runOk(t, cluster, 'status'),
     /warning: the cluster: app lost a role .* watches .*\nhint: .* restart m1: quorate restart /,
   );
 
-  await done(t, cluster, 'down');
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'down');
+  await runOk(t, cluster, 'up', '--detach');
   await watchAs(t, cluster, 'root')('third');
-  t.notRegex(await done(t, cluster, 'status'), /watches/);
+  t.notRegex(await runOk(t, cluster, 'status'), /watches/);
 });

@@ -10,11 +10,11 @@ import { freePort } from '../../../support/ports.js';
 import { main, runHere } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
-import { done, fails, jsonOf } from '../../portal/kits.js';
+import { fails, jsonOf, runOk } from '../../portal/kits.js';
 
 requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and proposes their end date", async (t) => {
   const cluster = await appliedCluster(t);
-  const run = (line: string) => done(t, cluster, ...line.split(' '));
+  const run = (line: string) => runOk(t, cluster, ...line.split(' '));
   await run('up -d');
   const root = etcdctlAs(cluster, 'root');
   await root('role', 'add', 'con-writer');
@@ -75,7 +75,7 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
 
 requires('etcd', 'etcdctl').test('the history tells who could access a key when, and who allowed it', async (t) => {
   const cluster = await plannedCluster(t, { engine: testEngine() });
-  const run = (line: string) => done(t, cluster, ...line.split(' '));
+  const run = (line: string) => runOk(t, cluster, ...line.split(' '));
   await run('apply');
   await run('up -d');
   const me = userInfo().username;

@@ -5,7 +5,7 @@ import { plannedCluster, rootClient, type TestCluster } from '../../../support/l
 import { requires } from '../../../support/required-tools.js';
 import { inKit } from '../../../support/shell.js';
 import { eventually } from '../../../support/wait.js';
-import { done, fails, jsonOf, snapshotOf } from '../../portal/kits.js';
+import { fails, jsonOf, runOk, snapshotOf } from '../../portal/kits.js';
 
 const engine = testEngine();
 
@@ -16,20 +16,20 @@ const { test } = requires('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
 test(`${engine}: roles are changed in plan and store together, and nothing else is`, async (t) => {
   const cluster = await plannedCluster(t, { engine });
-  await done(t, cluster, 'apply');
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'apply');
+  await runOk(t, cluster, 'up', '--detach');
   const { auth } = rootClient(t, cluster);
-  await done(t, cluster, 'role', 'add', 'shop', '--readwrite', '/shop/', '--read', '/config/');
-  await done(t, cluster, 'user', 'grant', 'app', 'shop');
+  await runOk(t, cluster, 'role', 'add', 'shop', '--readwrite', '/shop/', '--read', '/config/');
+  await runOk(t, cluster, 'user', 'grant', 'app', 'shop');
   t.true(await allows(cluster, 'app', 'put /shop/a 1'));
   t.false(await allows(cluster, 'app', 'put /config/a 1'));
   t.is((await cluster.run(['plan'])).code, 0);
 
   // As in an incident. Commands about another role leave it so.
   await auth.userRevokeRole('app', 'writer');
-  await done(t, cluster, 'role', 'grant', 'shop', '--write', '/config/');
-  await done(t, cluster, 'role', 'revoke', 'shop', '--write', '/shop/');
-  await done(t, cluster, 'user', 'grant', 'app', 'shop');
+  await runOk(t, cluster, 'role', 'grant', 'shop', '--write', '/config/');
+  await runOk(t, cluster, 'role', 'revoke', 'shop', '--write', '/shop/');
+  await runOk(t, cluster, 'user', 'grant', 'app', 'shop');
   t.deepEqual(await auth.userGet('app'), ['shop']);
   t.true(await allows(cluster, 'app', 'put /config/a 1'));
   t.true(await allows(cluster, 'app', 'get /shop/a'));
@@ -60,40 +60,40 @@ test(`${engine}: roles are changed in plan and store together, and nothing else 
   for (const [line, message] of Object.entries(mistakes)) t.regex(await fails(t, cluster, ...line.split(' ')), message);
   t.is(readFileSync(cluster.at('quorate.yaml'), 'utf8'), plan);
 
-  await done(t, cluster, 'role', 'grant', 'shop', '--readwrite', '/config/eu/');
+  await runOk(t, cluster, 'role', 'grant', 'shop', '--readwrite', '/config/eu/');
   t.regex(
-    await done(t, cluster, 'role', 'revoke', 'shop', '--readwrite', '/config/'),
+    await runOk(t, cluster, 'role', 'revoke', 'shop', '--readwrite', '/config/'),
     /keeps what was granted separately: readwrite prefix \/config\/eu\//,
   );
   t.true(await allows(cluster, 'app', 'put /config/eu/a 1'));
   t.false(await allows(cluster, 'app', 'get /config/a'));
   // As after an interruption: only the store has the wider permission.
   t.true(await allows(cluster, 'root', 'role grant-permission shop readwrite /config/ --prefix'));
-  await done(t, cluster, 'role', 'revoke', 'shop', '--readwrite', '/config/');
+  await runOk(t, cluster, 'role', 'revoke', 'shop', '--readwrite', '/config/');
   t.false(await allows(cluster, 'app', 'get /config/a'));
 
-  await done(t, cluster, 'user', 'revoke', 'app', 'shop');
-  await done(t, cluster, 'role', 'remove', 'shop');
+  await runOk(t, cluster, 'user', 'revoke', 'app', 'shop');
+  await runOk(t, cluster, 'role', 'remove', 'shop');
   t.false((await auth.roleList()).includes('shop'));
-  await done(t, cluster, 'down');
+  await runOk(t, cluster, 'down');
   t.regex(
     await fails(t, cluster, 'role', 'add', 'all', '--preset', 'read-only'),
     /does not respond.*nothing was changed/,
   );
-  await done(t, cluster, 'up', '--detach');
-  await done(t, cluster, 'role', 'add', 'all', '--preset', 'read-only');
-  await done(t, cluster, 'user', 'grant', 'app', 'all');
+  await runOk(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'role', 'add', 'all', '--preset', 'read-only');
+  await runOk(t, cluster, 'user', 'grant', 'app', 'all');
   t.regex((await cluster.run(['access', 'matrix'])).stdout, /^ {2}read every key\n {2}write prefix \/app\/$/m);
 });
 
 test(`${engine}: a grant ends at its date and stays ended, and the history survives a restore`, async (t) => {
   const cluster = await plannedCluster(t, { engine });
-  await done(t, cluster, 'apply');
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'apply');
+  await runOk(t, cluster, 'up', '--detach');
   const rolesOf = (user: string) => rootClient(t, cluster).auth.userGet(user);
-  await done(t, cluster, 'user', 'add', 'ann', '--role', 'writer');
+  await runOk(t, cluster, 'user', 'add', 'ann', '--role', 'writer');
   t.regex(
-    await done(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '1h'),
+    await runOk(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '1h'),
     /nothing enforces the end date of ann .*: quorate upkeep --install/,
   );
   const restore = await snapshotOf(t, cluster);
@@ -104,7 +104,7 @@ test(`${engine}: a grant ends at its date and stays ended, and the history survi
   t.deepEqual(await rolesOf('ann'), ['writer']);
   await restore();
   t.deepEqual(await rolesOf('ann'), ['writer']);
-  await done(t, cluster, 'user', 'remove', 'ann', '--yes');
+  await runOk(t, cluster, 'user', 'remove', 'ann', '--yes');
 
   const { grants = [] } = await jsonOf(t, cluster, 'access', 'history');
   const me = grants[0]?.grantedBy;
@@ -132,7 +132,7 @@ test(`${engine}: a grant ends at its date and stays ended, and the history survi
   t.regex(await fails(t, cluster, 'access', 'history'), /history\.jsonl is damaged in line \d+/);
   // As in a DIR of the previous release.
   rmSync(cluster.at('history.jsonl'));
-  await done(t, cluster, 'apply');
+  await runOk(t, cluster, 'apply');
   t.like((await jsonOf(t, cluster, 'access', 'history', '--user', 'app')).grants, [
     { role: 'writer', grantedBy: 'unknown' },
   ]);
@@ -140,8 +140,8 @@ test(`${engine}: a grant ends at its date and stays ended, and the history survi
 
 requires('etcdctl', 'curl').test('members report rejected requests with user and keys, to root only', async (t) => {
   const cluster = await plannedCluster(t);
-  await done(t, cluster, 'apply');
-  await done(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'apply');
+  await runOk(t, cluster, 'up', '--detach');
   for (const command of ['get --prefix traefik', 'get --prefix traefik', 'put /other secret', 'watch /one'])
     t.false(await allows(cluster, 'app', command));
   t.true(await allows(cluster, 'app', 'put /app/a 1'));

@@ -14,17 +14,17 @@ requires('etcd', 'etcdctl', 'openssl').test(
     await etcdctl('role', 'add', 'reader');
     await etcdctl('role', 'grant-permission', 'reader', '--prefix', 'read', '/registry/pods/');
     const dir = join(folder, 'dir');
-    const done = async (...words: readonly string[]): Promise<string> => {
+    const runOk = async (...words: readonly string[]): Promise<string> => {
       const { code, stderr } = await runHere([...words, '--dir', dir]);
       t.is(code, 0, stderr);
       return stderr;
     };
     // Exit code 2: it warns that auth is disabled.
     t.is((await runHere(['adopt', '--endpoints', endpoints[0] ?? '', ...asRoot, '--dir', dir])).code, 2);
-    await done('cert', 'ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'));
-    await done('apply');
+    await runOk('cert', 'ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'));
+    await runOk('apply');
 
-    t.regex(await done('user', 'add', 'ann', '--role', 'reader'), /auth is disabled, so ann has all permissions/);
+    t.regex(await runOk('user', 'add', 'ann', '--role', 'reader'), /auth is disabled, so ann has all permissions/);
     const kit = join(folder, 'ann');
     cpSync(join(dir, 'users/ann'), kit, { recursive: true });
     const removal = await runHere(['user', 'remove', 'ann', '--yes', '--json', '--dir', dir]);
@@ -35,7 +35,7 @@ requires('etcd', 'etcdctl', 'openssl').test(
     t.is((await shell(`etcdctl --endpoints ${endpoints.join()} ${tls} put /registry/secrets/x y`)).stdout, 'OK\n');
 
     await appendFile(join(dir, 'quorate.yaml'), `portal: { host: localhost, port: ${await freePort()} }\n`);
-    t.regex(await done('invite', 'bob', '--role', 'reader'), /auth is disabled, so bob has all permissions/);
+    t.regex(await runOk('invite', 'bob', '--role', 'reader'), /auth is disabled, so bob has all permissions/);
     const revocation = await runHere(['user', 'revoke', 'bob', 'reader', '--dir', dir]);
     t.is(revocation.code, 1);
     t.regex(revocation.stderr, /error: auth is disabled, so every client still has all permissions/);

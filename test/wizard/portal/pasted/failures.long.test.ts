@@ -11,7 +11,7 @@ import { releasedMain } from '../../../support/released.js';
 import { asRoot } from '../../../support/required-tools.js';
 import { shared } from '../../../support/shared-fixture.js';
 import { until } from '../../../support/wait.js';
-import { done, renews, writes } from '../kits.js';
+import { canRenew, runOk, writes } from '../kits.js';
 import { runningPortal } from '../portal.js';
 import { downloadFromPage, openFolder, paste, pathWith, requiredPrograms } from './machine.js';
 
@@ -49,7 +49,7 @@ serial('the curl line asks again after a typo, and a refusal leaves nothing behi
 
 serial('the curl line does not ask again for the right code of an invitation that has ended', async (t) => {
   const { terminal, code, session, portal } = await invited(t, 'ben');
-  await done(t, portal.cluster, 'user', 'revoke', 'ben', 'writer', '--yes');
+  await runOk(t, portal.cluster, 'user', 'revoke', 'ben', 'writer', '--yes');
   const output = await paste(terminal, { ...session, typed: [code] });
   t.regex(output, /link: error: .*ask the administrator for a role\n$/);
 });
@@ -81,7 +81,7 @@ serial('each script names a portal that is down, and the curl line continues wit
   t.regex(await waiting, new RegExp(isDown));
   t.deepEqual(readdirSync(join(asScript.home, 'quorate-join')), ['key']);
   await portal.restart();
-  await done(t, portal.cluster, 'user', 'approve', 'dan', '--fingerprint', key);
+  await runOk(t, portal.cluster, 'user', 'approve', 'dan', '--fingerprint', key);
   t.regex(await paste(terminal, asScript), /your key and certificate are in/);
   t.deepEqual(readdirSync(asScript.home), ['dan']);
 
@@ -89,7 +89,7 @@ serial('each script names a portal that is down, and the curl line continues wit
   t.teardown(() => portal.restart());
   for (const line of ['sh dan/renew.sh', 'pwsh -NoProfile -File dan/renew-kit.ps1'])
     t.regex(await paste(line, asScript), new RegExp(`^${isDown}`));
-  await t.throwsAsync(renews({ name: 'dan', folder: join(asScript.home, 'dan') }), { message: /does not respond/ });
+  await t.throwsAsync(canRenew({ name: 'dan', folder: join(asScript.home, 'dan') }), { message: /does not respond/ });
 });
 
 const pageOf = shared(async (t) => {
@@ -151,7 +151,7 @@ serial('status and doctor find the kit in the home folder, and say why it fails'
   const closed = `127.0.0.1:${await freePort()}`;
   writeFileSync(settings, readFileSync(settings, 'utf8').replace(/127.0.0.1:\d+/, closed));
   t.regex(await paste(second, session), new RegExp(`unreachable .*${closed}.*; check your VPN`));
-  await done(t, portal.cluster, 'user', 'remove', 'fay', '--yes');
+  await runOk(t, portal.cluster, 'user', 'remove', 'fay', '--yes');
   t.regex(
     await paste(first, session),
     /^fay on demo.*\nfailed connection: .*your access has ended; ask the administrator\n$/,
@@ -168,7 +168,7 @@ serial('after a rotation to new keys, every renewal asks for a new invitation', 
   const { terminal, asScript, portal } = await invited(t, 'hal');
   await paste(terminal, asScript);
   t.is((await portal.cluster.run(['cert', 'rotate-ca', '--new-keys'])).code, 2);
-  await done(t, portal.cluster, 'cert', 'rotate-ca', '--finish', '--yes');
+  await runOk(t, portal.cluster, 'cert', 'rotate-ca', '--finish', '--yes');
   for (const line of ['sh hal/renew.sh', 'pwsh -NoProfile -File hal/renew-kit.ps1', 'quorate user renew hal'])
     t.regex(await paste(line, asScript), /^error: .*CA that issued this certificate was replaced.*a new invitation/s);
   t.regex(await paste('quorate status', asScript), /CA, which was probably replaced/);

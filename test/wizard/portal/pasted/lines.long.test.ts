@@ -20,7 +20,7 @@ import { inKit } from '../../../support/shell.js';
 import { sized } from '../../../support/size.js';
 import { testWorkspace } from '../../../support/workspace.js';
 import { portalHere } from '../here.js';
-import { done, joinWith, jsonOf } from '../kits.js';
+import { joinWith, jsonOf, runOk } from '../kits.js';
 import type { Invitation } from '../portal.js';
 import {
   downloadFromPage,
@@ -41,7 +41,7 @@ const unixShells = (Object.keys(shells) as Shell[]).filter((shell) => shell !== 
 async function otherKitVariables(t: ExecutionContext): Promise<NodeJS.ProcessEnv> {
   const other = await plannedCluster(t);
   other.writePlan((text) => text.replace('name: app,', 'name: app, password: true, needsPassword: true,'));
-  await done(t, other, 'apply');
+  await runOk(t, other, 'apply');
   const { stdout } = await inKit(other.at('users/app'), 'app', 'env');
   t.regex(stdout, /^ETCDCTL_USER=app:./m);
   return Object.fromEntries([...stdout.matchAll(/^(ETCDCTL_\w+|QUORATE_KIT)=(.*)/gm)].map((match) => match.slice(1)));
@@ -51,7 +51,7 @@ const worldOf = shared(async (t) => {
   const dir = join(openFolder(t, 'my project'), 'quorate');
   const here = await portalHere(t, {}, { dir, keyType: defaultKeyType });
   const { cluster } = here;
-  await done(t, cluster, 'kv', 'put', '/app/first', 'value');
+  await runOk(t, cluster, 'kv', 'put', '/app/first', 'value');
   const invite = (name: string) => jsonOf<Invitation>(t, cluster, 'invite', name, '--role', 'writer');
   const invitations: Invitation[] = [];
   // For the two lines of an invitation.
@@ -66,7 +66,7 @@ const worldOf = shared(async (t) => {
     'no etcdctl': { path: pathWith(t, { etcdctl: undefined }) },
   };
   const upLines = (await cluster.run(['up', '--detach'])).stdout;
-  const kitLines = await done(t, cluster, 'user', 'kit', 'app');
+  const kitLines = await runOk(t, cluster, 'user', 'kit', 'app');
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   giveToUser(dir);
   return { cluster, plan, invitations, link, portalKit, page, machines, upLines, kitLines };

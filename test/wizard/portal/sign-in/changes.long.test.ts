@@ -10,10 +10,10 @@ import { main } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 import {
-  done,
+  canRenew,
   fails,
   isRejected,
-  renews,
+  runOk,
   shownPin,
   signedIn,
   signInPage,
@@ -35,25 +35,25 @@ serial(`${engine}: revocations and changed roles of groups are in force when the
   for (const name of ['ann', 'bob', 'vic']) directory.set(name, { groups: ['ops'] });
   const [ann, vic] = [await signedIn(t, portal, 'ann'), await signedIn(t, portal, 'vic')];
   t.is(await statusOf(vic, `${url}/people`), '200');
-  await done(t, cluster, 'cert', 'revoke', 'vic', '--reason', 'key-compromise', '--yes');
+  await runOk(t, cluster, 'cert', 'revoke', 'vic', '--reason', 'key-compromise', '--yes');
   t.is(await statusOf(vic, `${url}/people`), '403');
-  t.false(await renews(vic));
+  t.false(await canRenew(vic));
 
   const { auth } = rootClient(t, cluster);
   cluster.writePlan((text) => text.replace('"ops":["writer","root"]', '"ops":["writer"]'));
-  t.regex(await done(t, cluster, 'access', 'apply'), /changes to portal\.signIn are not in force yet: quorate apply/);
-  t.regex(await done(t, cluster, 'apply'), /the groups of ann, vic now give the roles writer\n/);
+  t.regex(await runOk(t, cluster, 'access', 'apply'), /changes to portal\.signIn are not in force yet: quorate apply/);
+  t.regex(await runOk(t, cluster, 'apply'), /the groups of ann, vic now give the roles writer\n/);
   t.deepEqual(await auth.userGet('ann'), ['writer']);
   t.regex(
     (await cluster.run(['access', 'history', '--events'])).stdout,
     new RegExp(`ann +${userInfo().username} +revoked role root`),
   );
-  t.true(await renews(ann));
+  t.true(await canRenew(ann));
   await signedIn(t, portal, 'bob');
   for (const name of ['ann', 'bob']) t.deepEqual(await auth.userGet(name), ['writer']);
 
   cluster.writePlan((text) => text.replace('"roles":{', '"blocked":["bob","nna"],$&'));
-  t.regex(await done(t, cluster, 'apply'), / blocked bob\n.*nobody has signed in as nna;/ms);
+  t.regex(await runOk(t, cluster, 'apply'), / blocked bob\n.*nobody has signed in as nna;/ms);
   t.deepEqual(await auth.userGet('bob'), []);
 
   // A portal that runs from a copy of its folder gets no updates.
@@ -79,11 +79,11 @@ requires('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, 
     await signedIn(t, portal, 'leo'),
   ];
   const restore = await snapshotOf(t, cluster);
-  await done(t, cluster, 'user', 'remove', 'vic', '--yes');
+  await runOk(t, cluster, 'user', 'remove', 'vic', '--yes');
   const ann = await signedIn(t, portal, 'ann');
-  t.true(await renews(tia), 'this uses up the refresh token in the snapshot');
+  t.true(await canRenew(tia), 'this uses up the refresh token in the snapshot');
   directory.delete('leo');
-  t.false(await renews(leo));
+  t.false(await canRenew(leo));
   await portal.stop();
   const said = await restore();
   t.regex(said, /were deleted again: vic\n/);
@@ -97,7 +97,7 @@ requires('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, 
   t.regex(await fails(t, cluster, 'portal'), /accounts\/\w+\.json is damaged\nhint: delete it/);
   writeFileSync(file, saved);
   await portal.restart();
-  for (const kit of [tia, ann, tia]) t.true(await renews(kit), kit.name);
+  for (const kit of [tia, ann, tia]) t.true(await canRenew(kit), kit.name);
   directory.set('impostor', { name: 'ann', groups: ['dev'] });
   t.regex(await signInPage(portal, 'impostor'), /get access here/);
   t.true(await writes(await signedIn(t, portal, 'vic')));

@@ -11,7 +11,7 @@ import { shell } from '../../../support/shell.js';
 import { eventually } from '../../../support/wait.js';
 import { localCertificate } from '../company-ca.js';
 import { portalHere } from '../here.js';
-import { joinWith, renews, shownPin, writes } from '../kits.js';
+import { canRenew, joinWith, shownPin, writes } from '../kits.js';
 
 const secret = 'a-secret-with-dashes';
 
@@ -100,12 +100,12 @@ requires('glewlwyd', 'sqlite3', 'curl', 'openssl', 'etcdctl').test(
       folder: await joinWith(t, here, `${here.url}/join/${id}#${await shownPin(here)}`, code),
     };
     t.true(await writes(ann));
-    t.true(await renews(ann), JSON.stringify(here.events));
+    t.true(await canRenew(ann), JSON.stringify(here.events));
 
     await api('admin', 'DELETE', '/user/ann');
     here.clock.aheadMs = 61 * 60_000;
     await here.portal.signIn?.checkUsers();
     t.deepEqual(await rootClient(t, here.cluster).auth.userGet('Ann.Lee'), []);
-    t.false(await renews(ann));
+    t.false(await canRenew(ann));
   },
 );

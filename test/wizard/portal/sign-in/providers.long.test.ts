@@ -14,7 +14,7 @@ import { main, quorate, runHere } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 import { portalHere } from '../here.js';
-import { done, jsonOf, renews, signedIn, signInLink, signInPage, writes } from '../kits.js';
+import { canRenew, jsonOf, runOk, signedIn, signInLink, signInPage, writes } from '../kits.js';
 import { type Behaviour, imitatedProvider } from './imitation.js';
 
 const { test } = requires('curl', 'openssl', 'etcdctl');
@@ -73,7 +73,7 @@ test('settings adapt the sign-in to each kind of provider', async (t) => {
   const joined = await runHere(['join', link, '--code-env', 'CODE_OF_ONEIL', '--out', join(here.home, 'oneil')]);
   t.regex(joined.stderr, /your provider allows no renewal/);
   await use(state.behaviour, { ...lenient, parameters: { access_type: 'offline' } });
-  t.true(await renews(await signedIn(t, here, 'oneil')));
+  t.true(await canRenew(await signedIn(t, here, 'oneil')));
 
   await use({ claims: account('bob', { _claim_names: { groups: 'src1' } }) }, {});
   t.regex(await refusal(), /group overage/);
@@ -112,7 +112,7 @@ test('leavers lose their roles without renewing, and no failure of the provider 
     { userInfo: [401, {}] },
   ];
   for (const failure of failures) t.deepEqual(await rolesAfterCheck(failure), ['writer'], JSON.stringify(failure));
-  t.true(await renews(ann));
+  t.true(await canRenew(ann));
   t.deepEqual(await rolesAfterCheck({ refresh: [400, { error: 'invalid_grant' }] }, 60_000), ['writer'], 'not due yet');
   const departures: readonly Partial<Behaviour>[] = [
     { refresh: [400, { error: 'invalid_grant' }] },
@@ -121,7 +121,7 @@ test('leavers lose their roles without renewing, and no failure of the provider 
   ];
   for (const departure of departures) {
     t.deepEqual(await rolesAfterCheck(departure), [], JSON.stringify(departure));
-    t.false(await renews(ann));
+    t.false(await canRenew(ann));
     await signIn();
   }
   await signIn({ claims: account('ann', {}), userInfo: [200, account('ann')] });
@@ -132,7 +132,7 @@ test('leavers lose their roles without renewing, and no failure of the provider 
   t.deepEqual(await rolesAfterCheck({}, 3 * dayMs), []);
   await signIn();
   await shell(`. ${cluster.at('users/root/root.env')} && etcdctl del --prefix /`);
-  t.true(await renews(ann));
+  t.true(await canRenew(ann));
   await shell(`. ${cluster.at('users/root/root.env')} && etcdctl del --prefix /`);
   t.deepEqual(
     await rolesAfterCheck({ refresh: [400, { error: 'invalid_grant' }] }),
@@ -178,13 +178,13 @@ test('a user whose checks alone keep failing is reported, and suspended after a 
     { name: 'ann' },
   );
   t.regex((await cluster.run(['user', 'list'])).stdout, /^ann +writer \(unverified\) .*\nbob +writer +sign-in/m);
-  t.regex(await done(t, cluster, 'status'), /user ann: the checks with the provider have failed since/);
+  t.regex(await runOk(t, cluster, 'status'), /user ann: the checks with the provider have failed since/);
   await checkFor(6, { failsFor: 'id-ann' });
   t.deepEqual([await auth.userGet('ann'), await auth.userGet('bob')], [[], ['writer']]);
   t.regex((await cluster.run(['access', 'history', '--events'])).stdout, /revoked role writer: suspended/);
 
   await use({ claims: account('ann') });
-  t.true(await renews(ann));
+  t.true(await canRenew(ann));
   t.deepEqual(await auth.userGet('ann'), ['writer']);
 });
 
