@@ -10,7 +10,10 @@ const { AlarmType } = etcdserverpb;
 const numbers: Readonly<Record<AlarmKind, number>> = { 'no-space': AlarmType.NOSPACE, corrupt: AlarmType.CORRUPT };
 const kinds = Object.keys(numbers) as readonly AlarmKind[];
 
-/** Converts from and to etcd's enum; undefined for NONE and unknown numbers. */
+/**
+ * Converts an alarm to etcd's enum. `alarmOfNumber` converts it back, and returns undefined for NONE and unknown
+ * numbers.
+ */
 export const alarmNumber = (kind: AlarmKind): number => numbers[kind];
 export const alarmOfNumber = (number: number): AlarmKind | undefined => kinds.find((kind) => numbers[kind] === number);
 
@@ -28,8 +31,8 @@ const touchesData: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
 ]);
 
 /**
- * The active alarms, stored in table `alarms` (etcd's AlarmMember message -> itself). While there are any, all members
- * refuse the same actions from the same log entry on.
+ * The active alarms. Each is stored in the table `alarms`, with etcd's AlarmMember message as both key and value.
+ * Because alarms are replicated, all members refuse the same actions from the same log entry on.
  */
 export class Alarms {
   #table: Table;
@@ -69,7 +72,7 @@ export class Alarms {
     throw new ClusterError('corrupt', `the data of member ${members} differs from the other members`, { members });
   }
 
-  /** Returns the changed alarm, or nothing when there was no change. */
+  /** Raises or disarms an alarm, and returns it. Returns an empty list if the alarm to disarm was not raised. */
   apply({ change, member, alarm }: Extract<MaintenanceOperation, { kind: 'alarm' }>): readonly Alarm[] {
     const key = tableKey({ member, alarm });
     const raised = this.#table.get(key) !== undefined;
