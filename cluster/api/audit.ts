@@ -65,7 +65,7 @@ export class Audit {
   }
 }
 
-/** Locks and elections report errors of their inner calls only by text. */
+/** Whether the error denies access. Locks and elections keep only the text of an inner call's error, not its code. */
 function isRefusal(error: unknown): boolean {
   if (!(error instanceof ClusterError)) return false;
   const code = error.code === 'remote' ? errorCodeFromMessage(error.message) : error.code;
@@ -82,7 +82,7 @@ function authenticationOf({ path, token, user, certificate }: AuditedCall): Auth
   return user !== undefined && user === certificate?.commonName ? 'certificate' : 'none';
 }
 
-// Decides which requests are recorded at every audit level: those that change something, or read the whole state.
+// Methods that are recorded only at the audit level `all`. The others change something, or download the whole state.
 
 const reading: ReadonlySet<string> = new Set([
   ...['KV/Range', 'KV/RangeStream', 'Watch/Watch', 'Cluster/MemberList'].map((name) => `/etcdserverpb.${name}`),
@@ -119,8 +119,8 @@ export function isMutatingRequest(path: string, request: object | undefined): bo
   return true;
 }
 
-// Selects the request fields for audit records. Only listed fields are included, so that a new field, or a secret in an
-// unusual place, cannot be recorded by accident.
+// The request fields that audit records contain. This is an allowlist, so that a new field, or a secret in an unusual
+// place, cannot be recorded by accident.
 
 const listed: ReadonlySet<string> = new Set([
   'key',
@@ -206,7 +206,7 @@ interface TurnedAway {
   readonly cancelReason?: string;
 }
 
-/** Records a client stream in the audit log: each request, and each refused one. */
+/** Records a client stream in the audit log: each request, and each refusal. */
 export class AuditedStream {
   readonly #audit: Audit;
   readonly #call: ServerCall;
@@ -223,8 +223,8 @@ export class AuditedStream {
   }
 
   /**
-   * Requests are answered in order, so the refused one is normally the latest; a client that does not wait may have
-   * sent another one since.
+   * Records a response that refuses a watcher. Requests are answered in order, so the refusal is attributed to the
+   * latest request. That can be wrong if the client has sent another request without waiting.
    */
   answered(response: unknown): void {
     const { created, canceled, cancelReason = '' } = response as TurnedAway;
@@ -237,7 +237,7 @@ export class AuditedStream {
   }
 }
 
-/** `changes`: records changes and all refused requests; `all`: also reads. */
+/** The level `changes` records changes and all refused requests. The level `all` also records reads. */
 export type AuditLevel = 'changes' | 'all';
 
 export type Authentication = 'certificate' | 'token' | 'password' | 'none';
@@ -254,7 +254,7 @@ export interface AuditRecord {
   readonly gateway?: true | undefined;
   readonly method: string;
   readonly what?: AuditedFields | undefined;
-  /** `failed`: permitted, but ended with another error. */
+  /** `failed` means that the request was permitted, but ended with another error. */
   readonly outcome: 'allowed' | 'refused' | 'failed';
   readonly reason?: string | undefined;
   readonly authRevision: number;

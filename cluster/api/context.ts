@@ -13,7 +13,7 @@ import { parseGrpcTimeoutMs, type Status } from './grpc-headers.js';
  * A call as its handler sees it, apart from the request. The transports implement it and compute each part on demand.
  */
 export interface CallContext extends Requester {
-  /** From the metadata key `token` or `authorization`. */
+  /** The auth token, from the metadata key `token` or `authorization`. */
   readonly token: string | undefined;
   /** The subject CN of the client's certificate, if its chain is verified. */
   readonly commonName: string | undefined;
@@ -24,7 +24,7 @@ export interface CallContext extends Requester {
   readonly leaderRequired: boolean;
   /** Aborts when the client has disconnected, its deadline has passed, or the server ends or interrupts the call. */
   readonly signal: AbortSignal;
-  /** Address and port, for logs. */
+  /** The client's address and port, for logs. */
   readonly remote: string;
   /** Flow control state of the connection: its unread responses and waiting reads. */
   readonly unread: UnreadResponses;
@@ -39,7 +39,8 @@ export interface CallContext extends Requester {
    */
   hold(bytes: number): void;
   /**
-   * Counts the response in the budget for ranges instead, and returns that budget. The reservation ends with the call.
+   * Moves the accounting of this call's response from `unread` to the memory budget for ranges, and returns that
+   * budget. The call's reservation is released when the call ends.
    * @throws {@link ClusterError} `cancelled` if the call has ended
    */
   useRangeBudget(): RangeBudget;
@@ -74,8 +75,8 @@ export abstract class ServerCall implements CallContext {
   /** Sends a unary response with status OK. */
   abstract answer(frame: Buffer | EncodedChunks): void;
   /**
-   * Sends one of several responses. Returns undefined when the next one can follow at once, otherwise a promise that
-   * resolves when it can, and rejects when the client has disconnected.
+   * Sends one response of a stream. Returns undefined if the next response can follow at once. Otherwise returns a
+   * promise that resolves when there is room, and rejects if the client disconnects.
    */
   abstract write(frame: Buffer): Promise<unknown> | undefined;
   /** Ends the call, after any responses that were sent. */
@@ -109,7 +110,7 @@ export abstract class ServerCall implements CallContext {
     return !this.over && this.#deadline?.hasPassed !== true;
   }
 
-  /** The final gRPC status: the one sent to the client, or CANCELLED when none was sent. */
+  /** The final gRPC status: what was sent to the client, or CANCELLED if nothing was sent. */
   get code(): number {
     return this.#code ?? grpcCodes.CANCELLED;
   }
@@ -147,7 +148,7 @@ export abstract class ServerCall implements CallContext {
     this.#controller?.abort();
   }
 
-  /** The client has read this many bytes, or has disconnected. */
+  /** Stops counting bytes as unread, because the client has read them or has disconnected. */
   protected release(bytes: number): void {
     if (this.#held > 0) this.#setHeld(Math.max(0, this.#held - bytes));
   }
@@ -165,7 +166,10 @@ export abstract class ServerCall implements CallContext {
     else this.#rangeBudget.sending(this, bytes);
   }
 
-  /** Call when a response of this size has left the transport's buffer full. Returns what `write` does. */
+  /**
+   * Call when a response of this size has left the transport's buffer full. Returns undefined if the next response can
+   * follow at once, and otherwise a promise to wait for.
+   */
   protected room(bytes: number): Promise<unknown> | undefined {
     this.#window ??= new SendWindow(this.#transport, this.unread, this.signal);
     return this.#window.add(bytes);
@@ -215,8 +219,8 @@ export type StreamHandler<Request, Response> = (request: Request, context: CallC
 
 export interface ResponseWriter<Response> {
   /**
-   * Returns undefined when the next response can follow at once, otherwise a promise that resolves when it can, and
-   * rejects when the client has disconnected.
+   * Returns undefined if the next response can follow at once. Otherwise returns a promise that resolves when there is
+   * room, and rejects if the client disconnects.
    */
   send(response: Response): Promise<unknown> | undefined;
   /** Like `send`, for a response that the handler has encoded, including the frame header. */
@@ -224,10 +228,11 @@ export interface ResponseWriter<Response> {
 }
 
 /**
- * Handles requests as they arrive and sends responses at any time. `requests` ends when the client has finished sending
- * (responses may continue), and throws ClusterError cancelled when the client disconnects; requests that the handler
- * does not take are not read from the connection. The stream ends when the handler's promise settles, which must happen
- * when the signal aborts.
+ * Handles requests as they arrive, and sends responses at any time. `requests` ends when the client has finished
+ * sending; responses may continue after that. It throws the ClusterError `cancelled` if the client disconnects. A
+ * request is read from the connection only when the handler asks for it.
+ *
+ * The stream ends when the handler's promise settles. The handler must settle it when the call's signal aborts.
  */
 export type BidirectionalHandler<Request, Response> = (
   requests: AsyncIterable<Request>,
@@ -255,7 +260,7 @@ export interface ClientCertificate {
   readonly serial: string;
 }
 
-/** Undefined without TLS, without a certificate, or when its chain is not verified. */
+/** Returns undefined if the socket has no TLS, or no client certificate with a verified chain. */
 export function verifiedClientCertificate(socket: unknown): ClientCertificate | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   const { subject, serialNumber } = socket.getPeerCertificate();

@@ -1,6 +1,6 @@
 // The latest rejected requests, for `quorate access denied`. They are kept in memory, with or without an audit log.
 
-/** Keys as the audit log quotes them. */
+/** The keys of a rejected request, quoted as in the audit log. */
 interface DeniedRange {
   readonly key: string;
   readonly end?: string | undefined;
@@ -15,7 +15,7 @@ interface Rejection {
   readonly reason?: string | undefined;
 }
 
-/** Identical rejected requests of one user. `time` and `remote` are those of the latest. */
+/** Identical rejected requests of one user. `time` and `remote` describe the latest of these requests. */
 export interface DeniedRequest extends Omit<Rejection, 'what'> {
   readonly ranges: readonly DeniedRange[];
   readonly count: number;

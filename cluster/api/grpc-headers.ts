@@ -11,7 +11,7 @@ export interface Status {
 
 const contentType = 'application/grpc';
 
-/** Sent without changes: HTTP/2 does not require a date, and every header adds bytes to each response. */
+/** The headers of every response. They omit the date: HTTP/2 does not require it, and every header adds bytes. */
 export const responseHeaders: OutgoingHttpHeaders = { ':status': 200, 'content-type': contentType };
 export const okTrailers: OutgoingHttpHeaders = { 'grpc-status': 0 };
 
@@ -20,7 +20,7 @@ export const trailersOf = ({ code, text }: Status): OutgoingHttpHeaders => ({
   'grpc-message': percentEncode(text),
 });
 
-/** Only accepts `+proto`, because other message formats cannot be decoded. */
+/** Whether a request is gRPC with protobuf messages. Other message formats, such as `+json`, cannot be decoded. */
 export const isGrpc = (headers: IncomingHttpHeaders): boolean =>
   headers[':method'] === 'POST' &&
   (headers['content-type'] === contentType || /^application\/grpc(\+proto)?(;|$)/i.test(headers['content-type'] ?? ''));
@@ -47,8 +47,8 @@ export const truncatedRequestStatus: Status = {
 };
 
 /**
- * The status for undecodable messages, with etcd's error text: that of 3.6 for truncated messages, and that of 3.7 for
- * all others.
+ * The status for undecodable messages. It has the error text of etcd 3.6 for truncated messages, and the text of etcd
+ * 3.7 for all others.
  */
 export const unmarshalErrorStatus = (cause: unknown): Status => ({
   code: grpcCodes.INTERNAL,
@@ -59,7 +59,7 @@ export const unmarshalErrorStatus = (cause: unknown): Status => ({
 
 const unitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** Longer timeouts than Node's timers support (almost 25 days) are capped. */
+/** Timeouts are capped at the longest delay that Node's timers support, almost 25 days. */
 const timeoutMaxMs = 2 ** 31 - 1;
 
 /** Parses `grpc-timeout` into milliseconds; undefined when it is invalid. */

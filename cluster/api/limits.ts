@@ -5,22 +5,23 @@ const kibibyte = 1024;
 const mebibyte = 1024 ** 2;
 
 /**
- * Maximum number of concurrent calls per connection, to which its open streams are added. Go clients send all calls on
- * one connection, and queue further ones. Also limits the running handlers of streams that were reset (CVE-2023-44487).
+ * Maximum number of concurrent calls per connection, not counting its open streams. Go clients send all calls on one
+ * connection, and queue the calls above this limit. It also limits the running handlers of streams that were reset
+ * (CVE-2023-44487).
  */
 export const maxCallsPerConnection = 4096;
 
 export interface StreamLimits {
   readonly perConnection: number;
   readonly perMember: number;
-  /** A connection may open this many even when others have used up `perMember`. */
+  /** A connection may open this many streams even when other connections have used up `perMember`. */
   readonly alwaysAllowed: number;
 }
 
-/** Some clients, such as jetcd, open a stream for each watch. One takes about 17 KB. */
+/** Some clients, such as jetcd, open a stream for each watch. Each stream takes about 17 KB. */
 export const streamLimits: StreamLimits = { perConnection: 32_768, perMember: 65_536, alwaysAllowed: 100 };
 
-/** For the gateway's streams, and separately for its other calls. */
+/** The limit for the gateway's streams. Its other calls have a separate limit of the same size. */
 export const maxGatewayCalls = 4096;
 
 const [nodeMajor = 0, nodeMinor = 0] = process.versions.node.split('.').map(Number);
@@ -30,14 +31,16 @@ export const canRaiseResetLimit = nodeMajor > 22 || (nodeMajor === 22 && nodeMin
 
 /**
  * How many calls a connection may cancel. Cancelling is the normal way to end a watch or a lease renewal, so streams
- * that got a response are exempt. Where nghttp2's limit is fixed, this one is just below it: the connection is then
- * closed gracefully instead of with an error.
+ * that got a response are exempt. Where nghttp2's limit is fixed, this limit is just below it, so that the connection
+ * is closed gracefully instead of with an error.
  */
 export const cancellationLimit = canRaiseResetLimit
   ? { burst: 10_000, perSecond: 500, exemptsAnsweredStreams: true }
   : { burst: 800, perSecond: 33, exemptsAnsweredStreams: false };
 
-/** nghttp2 counts all resets alike, so its limit is above the number of calls that a member can serve. */
+/**
+ * nghttp2 counts every reset, including exempt ones, so its limit is set above the rate at which a member serves calls.
+ */
 const resetOptions = { streamResetBurst: 100_000, streamResetRate: 100_000 };
 
 /**
@@ -52,8 +55,9 @@ export const sessionOptions = (maxStreams: number): ServerOptions & { readonly s
     initialWindowSize: 256 * kibibyte,
     maxHeaderListSize: 64 * kibibyte,
   },
-  // In MB. Above it, Node resets new streams, and ends the connection after 100 of them. It counts an event once for
-  // each watch stream, although they share its memory. So `unreadResponseLimits` apply instead.
+  // In MB. Above this limit, Node resets new streams, and ends the connection after 100 resets. Node counts a watch
+  // event once for each stream, although the streams share its memory. So this limit is set high, and
+  // `unreadResponseLimits` apply instead.
   maxSessionMemory: 4 * (maxCallsPerConnection + streamLimits.perConnection),
   ...resetOptions,
 });
@@ -65,29 +69,33 @@ export const unreadResponseLimits: UnreadResponseLimits = {
   stallMs: 5000,
 };
 
-/** For unfinished requests on all connections together. */
+/** The memory for unfinished requests of all connections together. */
 export const maxPartialRequestBytes = 128 * mebibyte;
 
 /** Size of the pieces in which a large response is written to the connection. */
 export const responseChunkBytes = 64 * kibibyte;
 
-/** For all streams of a connection together. */
+/** The HTTP/2 flow control window for all streams of a connection together. */
 export const connectionWindowBytes = 4 * mebibyte;
 
 /**
- * As in etcd, a message may exceed the request limit by this amount; beyond that, gRPC refuses it with its own text.
+ * As in etcd, a message may exceed the request limit by this amount and still get `request is too large`. Beyond that,
+ * gRPC refuses it with its own text.
  */
 export const grpcOverheadBytes = 512 * kibibyte;
 
 export const drainLimits = {
-  /** How long a stopping member waits for its clients' calls. With the time to close them, that is less than 5 s. */
+  /**
+   * How long a stopping member waits for its clients' calls. Including the time to close the connections, a stop takes
+   * less than 5 s.
+   */
   graceMs: 4000,
   /**
-   * How long it waits for a request that may be on its way, on a connection without calls or on a stream of renewals.
-   * This is more than a round trip.
+   * How long a stopping member waits for a request that may be in transit, on an idle connection or on a stream of
+   * renewals. This is more than a round trip.
    */
   lingerMs: 250,
 } as const;
 
-/** Detects clients whose machine has disappeared. */
+/** The idle time before TCP keepalive probes, which detect clients whose machine has disappeared. */
 export const keepAliveMs = 60_000;

@@ -15,7 +15,7 @@ import type { WatchHub } from '../watch/index.js';
 import type { AuditSink } from './audit.js';
 import type { DeniedRequests } from './denied.js';
 
-/** The data file of this member, sizes in bytes. */
+/** This member's data file. Sizes are in bytes. */
 interface Storage {
   size(): number;
   sizeInUse(): number;
@@ -37,7 +37,7 @@ interface Feature {
   readonly enabled: boolean;
 }
 
-/** Settings and checks for membership changes that are not part of the replicated state. */
+/** Settings and checks for membership changes. They are local to this member, and not replicated. */
 export interface ReconfigurationPolicy {
   /** --strict-reconfig-check */
   readonly strict: boolean;
@@ -56,7 +56,7 @@ export interface ReconfigurationPolicy {
 /** Everything that the handlers use, provided by the member. */
 export interface ApiState {
   readonly consensus: Consensus;
-  /** Handlers only apply read-only txns. */
+  /** Handlers call `apply` only for read-only txns. */
   readonly kv: Pick<Kv, 'revision' | 'compactedRevision' | 'range' | 'scan' | 'load' | 'compare' | 'keysOf' | 'apply'>;
   /** Resolves once compacted revisions are removed from the tables. */
   readonly compactionDone: (signal?: AbortSignal) => Promise<void>;

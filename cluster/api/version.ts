@@ -1,7 +1,8 @@
 import { ClusterError } from '../errors.js';
 
 /**
- * The version of etcd whose API is implemented. Clients check it: Kubernetes requests watch progress from 3.5.13 on.
+ * The version of etcd whose API is implemented. Clients check it: Kubernetes requests watch progress only from version
+ * 3.5.13 on.
  */
 export const etcdVersion = '3.6.0';
 
@@ -26,8 +27,8 @@ function partsOf(text: string): { readonly major: number; readonly minor: number
 
 /**
  * Parses the target version of a downgrade: "3.5" and "3.5.7" both mean 3.5.0.
- * @throws {@link ClusterError} `wrong-downgrade-version`; invalid-downgrade-target when it is not the previous minor
- * version
+ * @throws {@link ClusterError} `wrong-downgrade-version`; `invalid-downgrade-target` if it is not the previous minor
+ *   version
  */
 export function parseDowngradeTarget(text: string): string {
   const parts = partsOf(text);

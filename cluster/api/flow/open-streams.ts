@@ -24,8 +24,9 @@ export class StreamBudget {
 }
 
 /**
- * The open streams of one connection. A client queues the calls beyond HTTP/2's limit, and behind streams they would
- * wait forever. So that limit grows with the streams, and a stream is refused before it can take the last place.
+ * The open streams of one connection. A client queues the calls that exceed HTTP/2's concurrency limit. If streams
+ * filled that limit, the queued calls would wait forever. So the limit grows with the number of streams, and a stream
+ * is refused if it would take the last free slot.
  */
 export class OpenStreams {
   readonly #all: StreamBudget;
@@ -45,7 +46,7 @@ export class OpenStreams {
     return this.#maxCalls;
   }
 
-  /** Undefined if another stream may be opened. */
+  /** The status with which to refuse another stream, or undefined if there is room for it. */
   get refusal(): Status | undefined {
     const { limits, maxConcurrent, count } = this.#all;
     if (this.#count >= Math.min(limits.perConnection, Math.max(1, maxConcurrent - 1)))
@@ -59,7 +60,7 @@ export class OpenStreams {
   add(stream: NodeJS.EventEmitter): void {
     this.#change(1);
     stream.once('close', () => this.#change(-1));
-    // In few steps, because Node closes a connection with more than ten unacknowledged SETTINGS frames.
+    // The limit grows in large steps, because Node closes a connection with over ten unacknowledged SETTINGS frames.
     const steps = Math.round(this.#count / maxCallsPerConnection);
     const wanted = Math.min(this.#all.maxConcurrent, (1 + steps) * maxCallsPerConnection);
     if (wanted <= this.#maxCalls) return;

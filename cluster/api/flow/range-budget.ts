@@ -16,7 +16,7 @@ interface Reservation {
 
 interface WaitingRange {
   readonly bytes: number;
-  /** The number of checks at which it was waiting. */
+  /** How many periodic checks have found the range waiting. */
   rounds: number;
   resolve(): void;
   reject(error: Error): void;
@@ -33,8 +33,9 @@ export interface RangeCall {
  * Memory for ranges of several pages, from their first page until the client has read them. A range reserves its
  * estimated size, or waits without holding anything.
  *
- * One range at a time may exceed the budget, in order of arrival. So a range of any size is served eventually, while
- * those that fit pass it. Each connection has separate limits for small and large ranges, for the same reason.
+ * One range at a time may exceed the budget, in order of arrival. So a range of any size is served eventually, and
+ * ranges that fit need not wait behind it. For the same reason, each connection has separate limits for small and large
+ * ranges.
  */
 export class RangeBudget {
   readonly #limits: UnreadResponseLimits;
@@ -42,11 +43,11 @@ export class RangeBudget {
   readonly #waitLog: RateLimitedLog;
   readonly #reservations = new Map<RangeCall, Reservation>();
   readonly #lanes = new WeakMap<ResponseClient, { readonly small: Lane; readonly large: Lane }>();
-  /** Bounded by the limit for calls per connection. */
+  /** The limit on calls per connection bounds the size of this map. */
   readonly #waiting = new Map<RangeCall, WaitingRange>();
   /** The sum of all reservations, including `#excess`. */
   #bytes = 0;
-  /** The reservation that does not fit. */
+  /** The only reservation that may exceed the budget. */
   #excess: Reservation | undefined;
   #stallTimer: NodeJS.Timeout | undefined;
 
@@ -83,7 +84,10 @@ export class RangeBudget {
     return new Promise((resolve, reject) => void this.#waiting.set(call, { bytes, rounds: 0, resolve, reject }));
   }
 
-  /** Reports how much of a complete response is left to send. From the first report on, the client has to read. */
+  /**
+   * Reports how much of a complete response is left to send. After the first report, a client that does not read counts
+   * as stalled.
+   */
   sending(call: RangeCall, remainingBytes: number): void {
     const reservation = this.#reservations.get(call);
     if (reservation === undefined) return;
@@ -120,7 +124,8 @@ export class RangeBudget {
   }
 
   #admitWaiting(): void {
-    // Moving the excess into the budget would leave no room for small ranges, so it waits until there is plenty.
+    // Counting the oversized reservation within the budget too early would leave no room for small ranges. So it stays
+    // separate until half of the budget is free.
     if (this.#bytes <= this.#limits.allBytes / 2) this.#setExcess(undefined);
     for (const [call, { bytes, resolve }] of this.#waiting) {
       if (!this.tryReserve(call, bytes)) continue;
@@ -138,7 +143,7 @@ export class RangeBudget {
     }, this.#limits.stallMs / stallRounds).unref();
   }
 
-  /** Slow readers are not disconnected, so the operator needs to know who they are. */
+  /** Logs which clients hold the most memory. Slow readers are not disconnected, so the operator has to find them. */
   #logLongWaits(): void {
     const waiting = [...this.#waiting.values()];
     for (const range of waiting) range.rounds += 1;

@@ -3,7 +3,7 @@ import { maxTurnMs, type TurnBudget, turnBudget } from '../../turn-budget.js';
 import type { CallContext } from '../context.js';
 import { type ReadQueue, UnreadResponses } from './unread-responses.js';
 
-/** After a longer read, the next one of its queue counts as long work. */
+/** After a read that takes at least this long, the next read of the same queue waits for the turn budget. */
 const largeMs = 0.25;
 
 /**
@@ -15,7 +15,10 @@ const largeMs = 0.25;
 export class ReadScheduler {
   readonly #now: () => number;
   readonly #budget: TurnBudget;
-  /** Queues with waiting calls, by the size of their last read. Connections that are full are in neither set. */
+  /**
+   * Queues with waiting calls, by the duration of their last read. A connection with too many unread responses is in
+   * neither set.
+   */
   readonly #light = new Set<ReadQueue>();
   readonly #heavy = new Set<ReadQueue>();
   #spentMs = 0;
@@ -29,8 +32,8 @@ export class ReadScheduler {
   }
 
   /**
-   * Returns undefined when the read may run at once, which is the usual case. Call `take` directly afterwards.
-   * Rejects with ClusterError cancelled when the client has disconnected.
+   * Returns undefined when the read may run at once, which is the usual case. Call `take` directly afterwards. Rejects
+   * with the ClusterError `cancelled` if the client has disconnected.
    * @param hasBegun - whether this continues an earlier read; it then waits for its turn, but not for unread responses
    */
   wait(context: CallContext, hasBegun = false): Promise<void> | undefined {
@@ -94,7 +97,7 @@ export class ReadScheduler {
     });
   }
 
-  /** Resumes a single call, which resumes the next one after its read. */
+  /** Resumes one waiting call. That call resumes the next when its read is done. */
   #releaseLight(): void {
     if (this.#light.size === 0) return;
     for (const queue of this.#light) {
@@ -104,7 +107,7 @@ export class ReadScheduler {
     }
   }
 
-  /** All large reads together are one job for the budget, so that many of them do not displace other long work. */
+  /** All large reads together count as one job in the turn budget, so that they can't displace other long work. */
   #scheduleHeavy(): void {
     if (this.#awaitsBudget || this.#heavy.size === 0) return;
     this.#awaitsBudget = true;

@@ -2,14 +2,14 @@ import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
 import type { RateLimitedLog } from '../../logger.js';
 import type { Status } from '../grpc-headers.js';
 
-/** Limits for which etcd sends another status than ResourceExhausted. */
+/** The error texts of limits that etcd reports with a status other than ResourceExhausted. */
 const limitTexts: ReadonlySet<string> = new Set(
   (['too-many-requests', 'request-too-large', 'too-many-ops'] as const).map(
     (code) => toGrpcStatus(new ClusterError(code, '')).text,
   ),
 );
 
-/** Logs the status if it means that the call has met a limit. */
+/** Logs the status if it means that the call was refused at a limit. */
 export function logRefusal(
   log: RateLimitedLog,
   { code, text }: Status,

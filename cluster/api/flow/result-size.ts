@@ -5,7 +5,7 @@ import { maxPendingResultKeys, minTrackedResponseBytes } from './unread-response
 /** Minimum size of a key-value message besides key and value. */
 const keyBytes = 20;
 
-/** Assumed for a range of unknown length, and the most that one request is charged. */
+/** The number of keys assumed for a range of unknown length. No request is estimated to return more. */
 const manyKeys = maxPendingResultKeys / 8;
 
 const sumOf = <Item>(items: readonly Item[], size: (item: Item) => number): number =>

@@ -2,7 +2,10 @@ import { once } from 'node:events';
 import { minTrackedResponseBytes, type UnreadResponses } from './unread-responses.js';
 
 const maxWindowBytes = 16 * 1024 ** 2;
-/** Twice this is still less than the time after which a client counts as stalled. */
+/**
+ * A client that drains the buffer within this time gets a larger window. It is less than half of the time after which a
+ * client counts as stalled.
+ */
 const promptMs = 2000;
 
 /**
@@ -16,7 +19,7 @@ export class SendWindow {
   readonly #signal: AbortSignal;
   readonly #now: () => number;
   #windowBytes = 0;
-  /** Written since the buffer became full. */
+  /** Bytes written since the buffer became full. */
   #unsentBytes = 0;
   #drained: Promise<void> | undefined;
 
@@ -31,7 +34,7 @@ export class SendWindow {
     this.#unread = unread;
     this.#signal = signal;
     this.#now = now;
-    // A transport that was ended does not drain.
+    // A transport that has closed emits no `drain` event.
     transport.once('close', () => this.#setUnsent(0));
   }
 
@@ -43,7 +46,7 @@ export class SendWindow {
     this.#setUnsent(this.#unsentBytes + bytes);
     if (this.#drained === undefined) {
       this.#drained = this.#drain();
-      // It may not be awaited.
+      // The caller may not await the promise, so prevent an unhandled rejection.
       this.#drained.catch(() => {});
     }
     return this.#unsentBytes < this.#windowBytes && !this.#unread.isFull ? undefined : this.#drained;

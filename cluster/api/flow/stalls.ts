@@ -3,11 +3,11 @@ import type { Logger } from '../../logger.js';
 // What the two response budgets share: their limits, and the treatment of clients that stop reading.
 
 export interface UnreadResponseLimits {
-  /** Per connection; above it, its calls wait until it has read responses. */
+  /** The limit for one connection. Above it, the connection's calls wait until the client has read responses. */
   readonly connectionBytes: number;
-  /** For all connections together; above it, calls wait, and connections that do not read are closed. */
+  /** The limit for all connections together. Above it, calls wait, and connections that do not read are closed. */
   readonly allBytes: number;
-  /** How long a connection may read nothing while the total is exceeded. */
+  /** How long a connection may read nothing while `allBytes` is exceeded. */
   readonly stallMs: number;
 }
 

@@ -3,7 +3,7 @@ import { grpcCodes } from '../../errors.js';
 import { GrowingBuffer } from '../../wire/grpc-frames.js';
 import type { Status } from '../grpc-headers.js';
 
-/** Sent to a connection with many unfinished requests, while all connections together have too many. */
+/** The status for a connection with many unfinished requests, while the limit for all connections is exceeded. */
 export const requestBufferFullStatus: Status = {
   code: grpcCodes.RESOURCE_EXHAUSTED,
   text: 'too many bytes of unfinished requests, most of them on this connection',
@@ -73,8 +73,9 @@ export class PartialRequest {
 const sliceBytes = 16 * 1024;
 
 /**
- * Joins the data waiting in a stream until it is read. Node stores every DATA frame as its own object, a hundred bytes
- * even for a single byte: the windows of one connection would allow hundreds of megabytes.
+ * Merges the chunks that wait in a stream's buffer. Node stores every DATA frame as an object of about a hundred bytes,
+ * even if the frame has a single byte. The flow control windows of one connection would thus allow hundreds of
+ * megabytes.
  */
 export function coalesceChunks(stream: Readable): void {
   // Node calls `push` for incoming data; readers call `read`, also through listeners.

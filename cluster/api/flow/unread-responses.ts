@@ -18,14 +18,14 @@ interface WaitingCall {
 /** Reads that take their turns in order. */
 export interface ReadQueue {
   readonly waiting: WaitingCall[];
-  /** Whether the last read took long. */
+  /** Whether the last read took so long that the next has to wait for the turn budget. */
   readsLarge: boolean;
 }
 
 export class UnreadResponses implements ReadQueue {
   readonly remote: string;
   readonly waiting: WaitingCall[] = [];
-  /** The further pages of started ranges. They have their own queue, so that new calls do not wait behind them. */
+  /** Reads that continue a started range. They have their own queue, so that new calls do not wait behind them. */
   readonly pages: ReadQueue = { waiting: [], readsLarge: false };
   readonly pendingResultKeys = new Semaphore(maxPendingResultKeys);
   readsLarge = false;
@@ -49,7 +49,10 @@ export class UnreadResponses implements ReadQueue {
     return this.#all.ranges;
   }
 
-  /** Updates the size of a unary response. One response alone never fills the connection, so other calls pass it. */
+  /**
+   * Updates the size of a unary response. One response alone never fills the connection, so it does not hold up other
+   * calls.
+   */
   resizeAnswer(from: number, to: number): void {
     const maxBytes = this.#all.limits.connectionBytes / 2;
     const counted = Math.min(to, maxBytes) - Math.min(from, maxBytes);
@@ -66,7 +69,7 @@ export class UnreadResponses implements ReadQueue {
     return this.#answerBytes >= this.#all.limits.connectionBytes || this.#all.exceededBy(this.#bytes);
   }
 
-  /** `as`: whether the bytes belong to a streamed or a unary response. */
+  /** @param as - whether the bytes belong to a unary response or to a stream */
   hold(bytes: number, as: 'answer' | 'stream'): void {
     this.#change(bytes, as === 'answer' ? bytes : 0);
   }
@@ -103,7 +106,7 @@ export class UnreadResponses implements ReadQueue {
     this.close();
   }
 
-  /** The connection was closed, which frees its unread responses. Its waiting calls resume and end. */
+  /** Frees the unread responses of a connection that was closed. Its waiting calls resume and end. */
   close(): void {
     if (this.#isClosed) return;
     const bytes = this.#bytes;
@@ -114,16 +117,21 @@ export class UnreadResponses implements ReadQueue {
   }
 }
 
-/** Smaller responses are not counted, because that would slow down every call. The number of calls limits them. */
+/**
+ * Smaller responses are not counted, because that would slow down every call. The limit on concurrent calls bounds
+ * their memory.
+ */
 export const minTrackedResponseBytes = 4 * 1024;
 
-/** Assumed size for a connection without unread responses when shares are compared: about one large response. */
+/**
+ * Room for about one large response. It is added to a connection's unread bytes when they are compared with its share.
+ */
 const firstAnswerBytes = 1024 ** 2;
 
 /** Large responses that clients have not read yet, on all connections together. */
 export class UnreadResponseBudget {
   readonly limits: UnreadResponseLimits;
-  /** Ranges of several pages are counted here instead. */
+  /** The separate budget for ranges of several pages, which this budget does not count. */
   readonly ranges: RangeBudget;
   readonly #logger: Logger;
   readonly #holders = new Set<UnreadResponses>();
@@ -146,8 +154,8 @@ export class UnreadResponseBudget {
   }
 
   /**
-   * Compares with an equal share of the limit. Using a share of the current total would let every connection grow as
-   * large as the largest one.
+   * Whether the budget is exceeded, and a connection with this many unread bytes has used its equal share of the limit.
+   * With a share of the current total instead, every connection could grow as large as the largest.
    */
   exceededBy(bytes: number): boolean {
     return this.#isExceeded && (bytes + firstAnswerBytes) * this.#holders.size >= this.limits.allBytes;

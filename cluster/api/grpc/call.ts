@@ -11,7 +11,7 @@ import type { Connection } from './connection.js';
 const withTrailers = { waitForTrailers: true };
 const withoutMore = { endStream: true };
 
-// Shared by all calls instead of created for each one; `this` is the stream.
+// All calls share this listener, to avoid a closure per call. `this` is the stream.
 function sendOk(this: ServerHttp2Stream): void {
   sendTrailers(this, okTrailers);
 }
@@ -31,8 +31,8 @@ function stopSending(stream: ServerHttp2Stream): void {
 const discardMs = 1000;
 
 /**
- * Resets the stream only if the client does not end it. nghttp2 counts the data that is in flight during a reset as
- * misbehaviour, and terminates the connection after 1000 such frames.
+ * Discards the rest of a request, and resets the stream only if the client does not end it in time. nghttp2 counts the
+ * data that is in flight during a reset as misbehaviour, and terminates the connection after 1000 such frames.
  */
 function discardRequest(stream: ServerHttp2Stream): void {
   if (stream.readableEnded || stream.destroyed) return;
@@ -103,7 +103,7 @@ export class GrpcCall extends ServerCall {
     return this.#stream.write(frame) ? undefined : this.room(frame.length);
   }
 
-  /** Does not wait for the rest of the request. */
+  /** Sends the status, without waiting for the rest of the request. */
   end(status?: Status, extra?: OutgoingHttpHeaders): void {
     if (!this.settle(status?.code ?? grpcCodes.OK)) return;
     if (status !== undefined) this.#connection.logRefusal(status, this.path);

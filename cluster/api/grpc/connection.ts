@@ -18,7 +18,7 @@ interface LastingCall {
   abandon(status: Status): void;
 }
 
-/** The errors of a client that has disconnected abruptly. */
+/** The error codes of a socket whose client has disconnected abruptly. */
 const hangUpCodes = new Set(['ECONNRESET', 'EPIPE']);
 
 const cancellationHint = canRaiseResetLimit
@@ -86,12 +86,15 @@ export class Connection {
     return this.#certificate;
   }
 
-  /** Whether no further handler may start. Those whose stream was reset by the client count until they end. */
+  /** Whether no further handler may start. A handler counts until it ends, even if the client has reset its stream. */
   get isBusy(): boolean {
     return this.#atWork >= Math.max(maxCallsPerConnection, this.streams.maxCalls);
   }
 
-  /** @param done - never rejects */
+  /**
+   * Counts a handler as running until it ends.
+   * @param done - the handler's promise, which never rejects
+   */
   work(done: Promise<void>): void {
     this.#atWork += 1;
     done.then(this.#worked);
@@ -113,7 +116,7 @@ export class Connection {
     for (const call of this.#lasting) if (which(call)) call.abandon(status);
   }
 
-  /** Closes the connection if the client cancels this stream beyond `cancellationLimit`. Running calls continue. */
+  /** Closes the connection gracefully if the client cancels this stream and thereby exceeds `cancellationLimit`. */
   limitCancellation(stream: ServerHttp2Stream, isStreaming: boolean): void {
     stream.on('close', () => {
       if (!stream.aborted && stream.rstCode === constants.NGHTTP2_NO_ERROR) return;
@@ -128,7 +131,10 @@ export class Connection {
     logRefusal(this.#log, status, { path, remote: this.remote });
   }
 
-  /** Call periodically. Short waits for a client to read are normal, so they are not logged as they begin. */
+  /**
+   * Logs calls that wait for the client to read. Call this periodically: short waits are normal, so a wait is not
+   * logged when it begins.
+   */
   logIfUnread(): void {
     if (this.unread.isFull && this.unread.waiting.length > 0) this.#logWaiting('the client has unread responses');
   }
@@ -161,7 +167,7 @@ export class Connection {
     this.destroy();
   }
 
-  /** Sends GOAWAY, which also names the last call that was accepted, and closes after that call. */
+  /** Sends GOAWAY, and closes the connection once the calls that were already accepted have finished. */
   close(): void {
     this.#session.close();
   }
@@ -196,13 +202,16 @@ function outliveGoaway(session: ServerHttp2Session): void {
   });
 }
 
-/** How many checks in a row must find no leader, because a reconnect costs clients much more than a refused request. */
+/**
+ * How many consecutive checks must find no leader. One is not enough, because a reconnect costs clients much more than
+ * a refused request.
+ */
 const maxMisses = 3;
 
 /**
- * Detects that this member has lost its cluster, for clients that do not want responses then (metadata `hasleader`).
- * Checks once per election timeout; after several checks without a leader, calls `onLost`, and again at every check
- * until there is a leader.
+ * Detects that this member has no leader, for clients that want an error in that case (metadata `hasleader`). It checks
+ * once per election timeout. After `maxMisses` checks without a leader, it calls `onLost` at every check until there is
+ * a leader again.
  */
 export function watchForLeaderLoss(
   electionMs: number,

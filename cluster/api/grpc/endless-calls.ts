@@ -5,16 +5,19 @@ import { drainLimits } from '../limits.js';
 
 const stopped = toGrpcStatus(new ClusterError('stopped', 'this member is stopping'));
 
-/** Not etcd's text: its Go client converts `server stopped` to an error that `KeepAliveOnce` does not retry. */
+/**
+ * This differs from etcd's text, `server stopped`, which the Go client converts to an error that `KeepAliveOnce` does
+ * not retry.
+ */
 const renewElsewhere: Status = { code: grpcCodes.UNAVAILABLE, text: 'this member is stopping' };
 
-/** How a stop ends each kind of call. */
+/** How a stopping member ends each kind of call. */
 const endings = {
   stream: (call: ServerCall): void => call.abandon(stopped),
 
   /**
-   * A waiter first deletes its key. If it responded earlier, the client could find that key through another member, get
-   * the lock, and then lose it unnoticed.
+   * A call that waits for a lock or an election deletes its key before it responds. Otherwise the client could find
+   * that key through another member, get the lock, and then lose it unnoticed.
    */
   wait: (call: ServerCall): void => call.interrupt(stopped),
 
@@ -32,7 +35,7 @@ export type EndlessKind = keyof typeof endings;
 
 interface RunningCall {
   readonly kind: EndlessKind;
-  /** The end of its handler. */
+  /** Resolves when the call's handler has ended. */
   readonly done: Promise<void>;
 }
 
@@ -54,7 +57,7 @@ export class EndlessCalls {
     return { ...method, serve };
   }
 
-  /** Ends these calls, including any that begin later. */
+  /** Ends all tracked calls, and any that begin later. */
   dismiss(): void {
     this.#isDismissed = true;
     for (const [call, { kind }] of this.#running) endings[kind](call);

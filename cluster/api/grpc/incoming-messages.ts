@@ -39,7 +39,7 @@ export class IncomingMessages implements AsyncIterableIterator<Buffer> {
     coalesceChunks(stream);
     stream.on('data', (chunk: Buffer) => this.#read(chunk, maxBytes));
     stream.on('end', () => (this.#reader.isInside ? this.#give(truncatedRequestStatus) : this.#finish('said all')));
-    // A stream that was reset also emits 'end'. 'aborted' comes before that, and 'close' only after everything was
+    // A stream that was reset also emits 'end'. It emits 'aborted' before that, and 'close' only after all its data was
     // read.
     stream.on('aborted', () => {
       this.#finish('broken off');
@@ -54,8 +54,8 @@ export class IncomingMessages implements AsyncIterableIterator<Buffer> {
   }
 
   /**
-   * Only one call at a time. Done when the client has finished sending; rejects with ClusterError cancelled when it
-   * disconnects.
+   * Returns the next message, or `done` when the client has finished sending. Rejects with the ClusterError `cancelled`
+   * if the client disconnects. Calls of `next` must not overlap.
    */
   next(): Promise<IteratorResult<Buffer, undefined>> {
     assert(this.#taker === undefined, 'messages are taken one at a time');

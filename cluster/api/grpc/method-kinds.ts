@@ -58,7 +58,7 @@ export const serveServerStream = <Request extends object, Response>(
     return undefined;
   });
 
-/** For methods with one request. `respond` returns the size of the response, or undefined if there may be several. */
+/** Serves a method that takes one request. `respond` returns the size of the response, or undefined for a stream. */
 function single<Request extends object, Response>(
   kind: 'unary' | 'stream',
   method: ServerMethod<Request, Response>,
@@ -133,7 +133,7 @@ const statusPath = '/etcdserverpb.Maintenance/Status';
 const snapshotPath = '/etcdserverpb.Maintenance/Snapshot';
 const defragmentPath = '/etcdserverpb.Maintenance/Defragment';
 
-/** Learners serve what needs no other member. */
+/** Whether a learner serves the request. It serves only requests that involve no other member. */
 const servedByLearner = (path: string, request: unknown): boolean =>
   path === statusPath ||
   path === snapshotPath ||
@@ -188,7 +188,7 @@ function checkSize({ length }: Buffer, maxBytes: number): void {
   throw new ClusterError('request-too-large', `requests are limited to ${maxBytes} bytes`, { length });
 }
 
-/** @throws {@link ClusterError} `cancelled` after it has refused an invalid message */
+/** @throws {@link ClusterError} `cancelled` if the message is invalid; the call has then been ended with an error */
 function decoded<Request, Response>(
   method: ServerMethod<Request, Response>,
   message: Buffer,
@@ -206,7 +206,7 @@ function decoded<Request, Response>(
 
 /** Sends the error to the client, unless the call has ended. */
 function fail(call: ServerCall, error: unknown, { runner, logger }: Pick<KindOptions, 'runner' | 'logger'>): void {
-  // The error is then most likely a result of the call's end. A deadline that has passed sends its own status.
+  // If the call has ended, the error is most likely a result of that. An expired deadline sends its own status.
   if (!call.isWaiting) return;
   const status = call.interruption ?? toGrpcStatus(error);
   if (status.code === grpcCodes.INTERNAL) {

@@ -44,7 +44,10 @@ interface MethodsOptions {
 type AnyMethod = Method<never, object, never, unknown>;
 type AnyHandler = Handler<never, unknown>;
 
-/** Snapshots and streamed ranges finish, and so does a health watch, which reports the stop itself. */
+/**
+ * The methods whose calls a stopping member has to end. Snapshots and streamed ranges are not listed, because they
+ * finish. Nor is the health watch, which reports the stop and then ends.
+ */
 const endlessKinds: ReadonlyMap<string, EndlessKind> = new Map([
   [watchMethods.watch.path, 'stream'],
   [electionMethods.observe.path, 'stream'],

@@ -61,7 +61,7 @@ export interface GrpcServerOptions {
   /** --enable-grpc-gateway. Default: true. */
   readonly gatewayEnabled?: boolean;
   readonly slowLimits?: SlowRequestThresholds;
-  /** Pings to clients; those that do not answer in time are disconnected. An interval of 0 disables pings. */
+  /** Pings to clients. A client that does not answer in time is disconnected. An interval of 0 disables pings. */
   readonly keepalive?: { readonly intervalMs: number; readonly timeoutMs: number };
   readonly heldLimits?: Partial<UnreadResponseLimits>;
   readonly cancellationRate?: Rate;
@@ -179,7 +179,8 @@ export class GrpcServer {
   }
 
   /**
-   * Tells the clients to leave, ends their streams, and finishes their calls. Disconnects those left after `graceMs`.
+   * Tells the clients to leave, ends their streams, and finishes their calls. Closes any connection left after
+   * `graceMs`.
    */
   async close(graceMs: number = drainLimits.graceMs): Promise<void> {
     clearInterval(this.#pinging);
@@ -255,7 +256,10 @@ export class GrpcServer {
     }
   }
 
-  /** The gateway has its own limit for these, but they must not displace the connection's other calls either. */
+  /**
+   * Whether the URL opens a stream through the gateway. The gateway limits its streams itself, but they must not
+   * displace the connection's other calls either.
+   */
   #isGatewayStream(url: string): boolean {
     const method = gatewayPaths.get(url.replace(/^\/v3beta\//, '/v3/').replace(/\?.*/, '')) ?? '';
     const served = this.#methods.get(method);
@@ -297,7 +301,7 @@ export class GrpcServer {
       } catch (error) {
         call.end(framingErrorStatus(error, this.#maxMessageBytes));
       }
-      // Frees the received part while the rest is discarded.
+      // Removing the listeners frees the received part of the request, while the rest is discarded.
       if (call.over) stream.off('data', onData).off('end', onEnd);
     };
     const onEnd = (): void => {

@@ -5,7 +5,7 @@ const settingsAckBytes = 9;
 /** Node ends a session with ten unacknowledged SETTINGS frames. */
 const maxPendingProbes = 5;
 
-/** Node writes HTTP/2 past the socket's stream, so only the TCP handle knows whether a write is blocked. */
+/** Node's HTTP/2 bypasses the socket's stream, so only the TCP handle knows whether a write is blocked. */
 interface SocketInternals extends Socket {
   readonly _parent?: SocketInternals | null;
   readonly _handle?: { readonly writeQueueSize?: number; getpeername?(address: object): number } | null;
@@ -18,7 +18,7 @@ const isDrained = (socket: SocketInternals): boolean => (socket._parent ?? socke
  * is the first to notice: that write never completes, and the socket is not read any more.
  */
 export function isDisconnected(socket: SocketInternals): boolean {
-  // Not `remoteAddress`, which is cached.
+  // `remoteAddress` would not show the disconnect, because it is cached.
   const errorNumber = (socket._parent ?? socket)._handle?.getpeername?.({}) ?? 0;
   return errorNumber !== 0;
 }
@@ -27,7 +27,8 @@ export function isDisconnected(socket: SocketInternals): boolean {
  * Detects a session that nghttp2 has terminated, for example after an oversized frame or too many stream resets. Node
  * emits no event then, and stops reading, so the socket and its calls remain even after the client has disconnected.
  *
- * Such a session sends nothing any more. So one that has become quiet gets an empty SETTINGS frame to send.
+ * A terminated session sends nothing any more. So the detector queues an empty SETTINGS frame on a quiet session, and
+ * checks whether the frame is sent.
  */
 export class TerminationDetector {
   readonly #session: ServerHttp2Session;
@@ -43,7 +44,7 @@ export class TerminationDetector {
     this.#socket = socket;
   }
 
-  /** To be called at intervals. Returns true at the latest on the third call after a termination. */
+  /** Call this periodically. It returns true no later than the third call after the session was terminated. */
   check(): boolean {
     if (this.#session.destroyed) return false;
     const { bytesRead, bytesWritten } = this.#socket;
@@ -64,7 +65,7 @@ export class TerminationDetector {
   #probe(): void {
     this.#needsProbe = false;
     this.#pendingProbes += 1;
-    // Not a PING, which Node does not send during a graceful close.
+    // The probe can't be a PING, because Node sends none during a graceful close.
     this.#session.settings({}, () => {
       this.#pendingProbes -= 1;
       // The acknowledgement does not count as activity.

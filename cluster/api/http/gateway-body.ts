@@ -40,7 +40,7 @@ export async function* readBodyMessages(
   const splitter = new JsonSplitter();
   const part = new PartialRequest(received);
   timer?.start();
-  // The rest of the body is drained instead of closing the connection, because a response is being sent.
+  // The request is not destroyed when the loop ends: a response is being sent, so the rest of the body is drained.
   try {
     for await (const chunk of body.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       timer?.stop();

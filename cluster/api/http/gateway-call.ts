@@ -33,10 +33,10 @@ const invalidTimeout = (text: string): Status => ({
   text: `invalid grpc-timeout: ${text}`,
 });
 
-/** A call through the gateway: like a gRPC call for the handlers, and an HTTP response for the client. */
+/** A call through the JSON gateway. Handlers see it as a gRPC call, and the client gets an HTTP response. */
 export class GatewayCall extends ServerCall {
   readonly viaGateway = true;
-  /** The certificate of a gateway does not identify its clients (CVE-2018-16886). */
+  /** Client certificates do not identify users through the gateway (CVE-2018-16886). */
   readonly commonName = undefined;
   readonly path: string;
   readonly unread: UnreadResponses;
@@ -48,7 +48,7 @@ export class GatewayCall extends ServerCall {
     this.#options = options;
     this.path = options.path;
     this.unread = options.unread;
-    // The client may have left while the gateway was loaded. Over HTTP/2, `socket` stands for the stream.
+    // The client may have left while the gateway's code was being loaded. Over HTTP/2, `socket` stands for the stream.
     this.isClosed = options.request.socket.destroyed;
     options.response.on('close', () => {
       this.isClosed = true;
@@ -93,7 +93,10 @@ export class GatewayCall extends ServerCall {
     this.#end(status, this.#options.lasting ? errorLine : errorBody);
   }
 
-  /** Sends an error about an invalid request, which has the same format for all methods if nothing was answered yet. */
+  /**
+   * Rejects an invalid request. Unless a response has begun, the error has the unary format, also for streaming
+   * methods.
+   */
   refuse(status: Status): void {
     this.#end(status, errorBody);
   }
@@ -137,9 +140,12 @@ const httpStatuses: Readonly<Record<number, number>> = {
 
 const httpStatusOf = (code: number): number => httpStatuses[code] ?? 500;
 
-/** `error` is the field of grpc-gateway version 1, used by etcd up to 3.4; later versions only have the other two. */
+/**
+ * The body of an error. grpc-gateway version 1 (etcd up to 3.4) has the field `error`; later versions have only
+ * `message` and `code`.
+ */
 export const errorBody = ({ code, text }: Status): string => JSON.stringify({ error: text, message: text, code });
 
-/** An error in a stream of responses, also with the fields of both versions. */
+/** An error in a stream of responses, with the fields of both versions of grpc-gateway. */
 const errorLine = ({ code, text }: Status): string =>
   `${JSON.stringify({ error: { grpc_code: code, http_code: httpStatusOf(code), message: text, code } })}\n`;

@@ -138,7 +138,9 @@ async function awaitEarlierResponses(request: HttpRequest, response: HttpRespons
   });
 }
 
-/** Converts errors as stream handlers expect them: anything that ends the requests early counts as a disconnect. */
+/**
+ * Converts the errors of a request body to `cancelled`, because stream handlers treat any early end as a disconnect.
+ */
 async function* guarded(messages: AsyncIterable<Buffer>, call: GatewayCall): AsyncGenerator<Buffer> {
   try {
     yield* messages;

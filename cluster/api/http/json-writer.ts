@@ -7,7 +7,8 @@ import type { HttpResponseWriter } from './page.js';
 export const jsonSliceBytes = 64 * 1024;
 
 /**
- * Writes large responses as JSON, as fast as their clients read. All of them together are one job for the turn budget.
+ * Writes large responses as JSON, as fast as their clients read. All responses together count as one job in the turn
+ * budget.
  */
 export class JsonWriter {
   #lastTurn: Promise<void> = Promise.resolve();

@@ -29,7 +29,7 @@ export function corsHeaders({ cors }: OriginOptions, { headers }: HttpRequest): 
   };
 }
 
-/** The reason for refusing a request before it is processed; undefined when there is none. */
+/** Returns the response that rejects a request for its Host header or client certificate, or undefined to serve it. */
 export function checkRequestOrigin(
   options: OriginOptions,
   state: Pick<ApiState, 'auth'>,
@@ -55,8 +55,8 @@ const bringsToken = ({ headers }: HttpRequest): boolean =>
   headers.authorization !== undefined || headers['grpc-metadata-token'] !== undefined;
 
 /**
- * etcd's error text. etcd also rejects requests that carry a token or ask for one; here these are served, and the CN is
- * ignored.
+ * etcd's error text for a gateway request whose certificate has a CN. etcd also rejects such a request if it carries a
+ * token or asks for one. This server accepts those, and ignores the CN.
  */
 const namesNobody = 'CommonName of client sending a request against gateway will be ignored and not used as expected';
 

@@ -27,7 +27,7 @@ interface PagesOptions {
   readonly logger: Logger;
   readonly access: OriginOptions;
   /**
-   * Imported on the first request, because it is most of this folder's code. Undefined with
+   * Loads the gateway on the first request, because it is most of this folder's code. Undefined with
    * --enable-grpc-gateway=false.
    */
   readonly gateway: (() => Promise<Gateway>) | undefined;
@@ -142,13 +142,16 @@ const takesGzip = ({ headers }: Pick<HttpRequest, 'headers'>): boolean =>
     .split(',')
     .some((coding) => /^\s*gzip\s*(;\s*q=(1|0\.0*[1-9])[\d.]*\s*)?$/i.test(coding));
 
-/** Node's memory figures, under the names of Go's closest equivalents. Unlike etcd's page, without the command line. */
+/** Node's memory statistics, under the names of Go's closest equivalents. */
 function memoryFigures() {
   const { rss, heapTotal, heapUsed } = process.memoryUsage();
   return { Alloc: heapUsed, Sys: rss, HeapAlloc: heapUsed, HeapSys: heapTotal, HeapIdle: heapTotal - heapUsed };
 }
 
-/** Only leader and follower can be distinguished here; without a leader, `raftState` is omitted. */
+/**
+ * The Raft status in /debug/vars. The API can tell only a leader from a follower, so `raftState` is omitted while there
+ * is no leader.
+ */
 function raftStatus({ consensus }: ApiState) {
   const { memberId: id, term, commitIndex: commit, leader, appliedIndex: applied } = consensus.status();
   const raftState = leader === id ? 'StateLeader' : 'StateFollower';
@@ -162,7 +165,10 @@ function raftStatus({ consensus }: ApiState) {
   };
 }
 
-/** /debug/vars in the format of Go's expvar: one variable per line, sorted by name. */
+/**
+ * /debug/vars in the format of Go's expvar: one variable per line, sorted by name. Unlike etcd's page, it omits the
+ * command line.
+ */
 const varsPage: HttpRoute = (state) => {
   const vars = {
     file_descriptor_limit: processLimit('Max open files'),

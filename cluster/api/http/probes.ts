@@ -5,8 +5,8 @@ import { minimalRead } from '../../operations/kv.js';
 import type { ApiState } from '../state.js';
 import { type HttpRequest, type HttpResponse, methodNotAllowed, plainError } from './page.js';
 
-// Health checks: whether this member is up, and whether it can serve clients. /health as in all etcd versions, /livez
-// and /readyz as since 3.5.11, with etcd's texts.
+// Health checks: whether this member is up, and whether it can serve clients. /health follows all etcd versions, and
+// /livez and /readyz follow etcd 3.5.11 and later. The texts are etcd's.
 
 type Check = (state: ApiState) => Promise<void> | void;
 
@@ -31,7 +31,7 @@ function nonLearner({ consensus, members }: ApiState): void {
   if (members.member(consensus.status().memberId)?.isLearner) throw new CheckFailure('not supported for learner');
 }
 
-/** In the order of their output. */
+/** The checks of each endpoint, in the order in which they are printed. */
 const checks: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   '/livez': { serializable_read: serializableRead },
   '/readyz': {
@@ -44,7 +44,7 @@ const checks: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
 
 export type HttpRoute = (state: ApiState, url: URL, request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 
-/** As in etcd, HEAD is refused as well. */
+/** Restricts a route to GET. As in etcd, HEAD is refused as well. */
 export const getOnly =
   (page: HttpRoute): HttpRoute =>
   (state, url, request) =>

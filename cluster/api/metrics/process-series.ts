@@ -34,7 +34,7 @@ const virtualBytes = (): number =>
   Number(/^VmSize:\s+(\d+) kB$/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]) * 1024;
 /** Go reports an unlimited value as its largest number. */
 const maxVirtualBytes = (): number => processLimit('Max address space') ?? 2 ** 64;
-/** Includes all processes in this network namespace, because the kernel has no counters per process. */
+/** The traffic of all processes in this network namespace, because the kernel has no counters per process. */
 function networkBytes(field: 'InOctets' | 'OutOctets'): number {
   const [names = [], values = []] = readFileSync('/proc/self/net/netstat', 'utf8')
     .split('\n')

@@ -6,9 +6,9 @@ import { processSeries } from './process-series.js';
 import { type Labels, metricHelp, type Series } from './series.js';
 import { requestSeries, serverSeries, storeSeries } from './server-series.js';
 
-// Imported by the first scrape, because a member does not need prom-client to start.
+// This file is imported by the first scrape, so that a member does not load prom-client at startup.
 
-/** Shows what was counted elsewhere, because prom-client's own counting costs 50 times as much. */
+/** Exposes the member's own counters as a prom-client metric. Counting with prom-client would cost 50 times as much. */
 function metricOf({ name, type, read }: Series): Metric {
   const get = async () => {
     const found = read();

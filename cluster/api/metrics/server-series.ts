@@ -120,7 +120,10 @@ export function requestSeries({ metrics }: ApiState): readonly Series[] {
   ];
 }
 
-/** Counts receive failures only. Sending fails only when the client has disconnected, which etcd does not count. */
+/**
+ * The streams whose failures are counted, with etcd's label. Only failures to receive count: sending fails only when
+ * the client has disconnected, which etcd does not count.
+ */
 const streams = { '/etcdserverpb.Watch/Watch': 'watch', '/etcdserverpb.Lease/LeaseKeepAlive': 'lease-keepalive' };
 
 const byVersion = (type: string, { counts }: VersionMetrics): readonly LabelledValue<number>[] =>

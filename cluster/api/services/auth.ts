@@ -7,7 +7,7 @@ import type { authMethods } from '../../wire/services.js';
 import type { CallContext, Handlers } from '../context.js';
 import type { RequestRunner } from './request-runner.js';
 
-/** Maximum number of password checks when users or roles changed before the sign-in was applied. */
+/** How often a sign-in checks the password. It starts again if users or roles change before it is applied. */
 const maxSignIn = 3;
 
 async function signIn(runner: RequestRunner, name: string, password: string, context: CallContext) {
@@ -23,7 +23,7 @@ async function signIn(runner: RequestRunner, name: string, password: string, con
   }
 }
 
-/** Issues a token for the user who signs in, whatever certificate or older token the call has. */
+/** Issues a token for the user who signs in, regardless of the call's certificate or older token. */
 async function makeToken(runner: RequestRunner, caller: Caller, context: CallContext) {
   const signed = await runner.state.authenticator.sign(caller);
   if (signed !== undefined) return { header: runner.header(), token: signed };
@@ -57,7 +57,7 @@ type UserMethods = Extract<keyof typeof authMethods, `user${string}`>;
 /** The user methods of etcdserverpb.Auth. */
 function userHandlers(runner: RequestRunner): Handlers<typeof authMethods, UserMethods> {
   const { auth, permissions, passwords } = runner.state;
-  /** Checked before hashing a password, which is expensive. Apply checks the permission again. */
+  /** Checks the permission before a password is hashed, which is expensive. The applier checks it again. */
   const checkAdmin = async (context: CallContext): Promise<void> =>
     permissions.checkAdmin(await runner.caller(context));
 
@@ -144,8 +144,8 @@ interface Given {
 const bcryptHash = /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/;
 
 /**
- * Returns the hash to be stored. Computed before proposing, because the log must not contain passwords, and apply must
- * be deterministic while hashes need random salts.
+ * Returns the hash to be stored. It is computed before the proposal, because the log must not contain passwords. A hash
+ * also needs a random salt, and applying an entry must be deterministic.
  * @throws {@link ClusterError} `invalid-argument`, `too-many-requests`
  */
 async function passwordHashOf(

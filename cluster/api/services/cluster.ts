@@ -21,15 +21,15 @@ const memberMessage = ({ id, name, peerUrls, clientUrls, isLearner }: Member) =>
 
 /**
  * How long a leader tries to transfer leadership before its own removal. This disrupts clients less than a transfer
- * afterwards.
+ * after the removal.
  */
 const handOverMs = 2000;
 
 /**
  * Patroni before 3.3.9, 4.0.8 and 4.1.1 lists the members before it signs in. etcd runs such a request as the user in
- * its own server certificate. Here, the caller is no user, and gets only this list.
+ * its own server certificate. Here, the caller acts as no user, and can only list the members.
  *
- * A token is ignored: after an outage, those releases send their expired one, and sign in again only once they have
+ * A token is ignored: after an outage, those releases send their expired token, and sign in again only once they have
  * the list.
  */
 const isGatewayDiscovery = (context: CallContext): boolean => context.viaGateway && context.certificate !== undefined;
@@ -115,7 +115,7 @@ const insideTexts: Readonly<Partial<Record<ClusterErrorCode, string>>> = {
   'permission-denied': 'auth: permission denied',
 };
 
-/** Must come from a limited set of texts, because it becomes a metric label. */
+/** The reason for a failed promotion. It becomes a metric label, so it must come from a limited set of texts. */
 function promotionReason(error: unknown): string {
   if (!(error instanceof ClusterError)) return 'internal error';
   const { text } = toGrpcStatus(error);
@@ -137,8 +137,9 @@ function peerUrlsOf(given: readonly string[] | null | undefined): readonly strin
 }
 
 /**
- * Transfers leadership away from a member that is about to stop, if it leads, so that no election timeout is needed.
- * @param patienceMs - after this time the transfer is left to an election
+ * Transfers leadership away from a member that is about to stop, so that the cluster need not wait for an election
+ * timeout. Does nothing if the member is not the leader.
+ * @param patienceMs - how long to try; after that, an election chooses the next leader
  */
 export async function transferLeadershipFrom(
   state: HealthState,
@@ -153,8 +154,8 @@ export async function transferLeadershipFrom(
   await withTimeout(patienceMs, signal, (late) => consensus.moveLeader(successor, late)).catch(() => {});
 }
 
-// etcd's checks on membership changes that depend on this member's connections: a majority must have been connected for
-// some time, so that the change does not cost the quorum.
+// etcd's checks of membership changes that depend on this member's connections. A majority must have been connected for
+// `healthyMs`, so that the change does not cost the quorum.
 
 const healthyMs = 5000;
 
@@ -162,7 +163,7 @@ type HealthState = Pick<ApiState, 'consensus' | 'members' | 'reconfiguration'>;
 
 const votersOf = ({ members }: HealthState) => members.list().filter(({ isLearner }) => !isLearner);
 
-/** This member always counts as connected. */
+/** How long a member has been connected. The local member always counts as connected. */
 function connectedMs({ consensus, reconfiguration }: HealthState, id: MemberId): number {
   return id === consensus.status().memberId ? Number.POSITIVE_INFINITY : reconfiguration.connectedMs(id);
 }

@@ -44,7 +44,7 @@ export function electionHandlers(
       }
       if (!queued.isFirst) await queue.untilFirst(queued, notLeader);
     } catch (error) {
-      // A leader whose new value was withdrawn with its call still leads.
+      // If the call was cancelled while a leader was updating its value, that leader keeps its key and still leads.
       const keepsLeading = queued.isFirst && hasCode(error, 'cancelled');
       if (!keepsLeading) await queue.giveUp(queued);
       throw error;
@@ -78,7 +78,7 @@ export function electionHandlers(
       return { header, kv: keyValueMessage(kv) };
     }),
 
-    /** Succeeds when the caller does not lead. */
+    /** Succeeds even if the caller is not the leader. */
     resign: throughClient(async ({ leader }, context) => {
       const queued = candidateOf(leader);
       const header = await queueOf(queued.name, context).change(queued, deleteOperation(queued.key));
@@ -89,7 +89,10 @@ export function electionHandlers(
 
 type Observe = (typeof electionMethods)['observe'];
 
-/** Implements v3electionpb.Election/Observe: sends the leader, what it proclaims, and each next leader. */
+/**
+ * Implements v3electionpb.Election/Observe: sends the current leader, each value that it proclaims, and then the same
+ * for every later leader.
+ */
 export function observeHandler(runner: RequestRunner): StreamHandler<RequestOf<Observe>, ResponseOf<Observe>> {
   return async function* observe({ name }, context) {
     const queue = new KeyQueue(runner, name, context);
@@ -166,10 +169,10 @@ export function lockHandlers(runner: RequestRunner): Handlers<typeof lockMethods
   };
 }
 
-// Locks and elections are recipes of etcd's client library, which its server also runs for other clients. Errors of
-// that inner client are returned with their text and the code Unknown.
+// Locks and elections are recipes of etcd's client library. etcd's server runs them with an internal client, and
+// returns that client's errors with their text and the code Unknown. The functions below imitate that.
 
-/** An error with the text of one of the recipes. */
+/** An error that clients receive with this text and the code Unknown. */
 export const unknownStatusError = (text: string): ClusterError => new ClusterError('remote', text);
 
 const toUnknown = (error: unknown): unknown =>

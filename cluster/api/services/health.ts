@@ -29,7 +29,7 @@ export function healthHandlers(stopping: AbortSignal): HealthHandlers {
       throw new ClusterError('unknown-service', `no service "${service}"`, { service });
     },
 
-    /** Contains only the whole server, whose name is empty. */
+    /** Lists only the server as a whole, whose service name is empty. */
     async list() {
       return { statuses: { '': { status: current() } } };
     },

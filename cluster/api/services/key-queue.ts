@@ -100,7 +100,7 @@ export class KeyQueue {
     }
   }
 
-  /** The current holder. */
+  /** Reads the first key of the queue, which belongs to the current holder. */
   async foremost(): Promise<{ readonly kv: KeyValue | undefined; readonly header: Header }> {
     return this.#runner.readLinearized(this.#context, (caller) => ({
       kv: this.#find(caller, this.#first()),

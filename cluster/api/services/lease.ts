@@ -60,7 +60,9 @@ const idOf = (field: ProtoInt64 | null | undefined): LeaseId => leaseId(int64ToB
 
 const drawn = Buffer.alloc(8);
 
-/** Positive, like etcd's. A collision (1 in 2^63) is rejected like a duplicate id chosen by a client. */
+/**
+ * A random positive ID, as in etcd. A collision (1 in 2^63) is rejected like a duplicate ID that a client has chosen.
+ */
 export function randomLeaseId(): LeaseId {
   randomFillSync(drawn);
   return leaseId(BigInt.asUintN(63, drawn.readBigUInt64BE()) || 1n);
@@ -77,8 +79,8 @@ export function keepAliveHandler(
 ): BidirectionalHandler<RequestOf<KeepAlive>, ResponseOf<KeepAlive>> {
   const { leaseKeeper } = runner.state;
   const keepAlive = async ({ ID }: RequestOf<KeepAlive>, context: CallContext) => {
-    // Created before the renewal, so that no client is told that a lease was alive at a revision at which it was
-    // already revoked.
+    // The header is created before the renewal. Otherwise a client could be told that a lease was alive at a revision
+    // at which it was already revoked.
     const header = runner.header();
     const id = leaseId(int64ToBigInt(ID));
     const seconds = await runner.elsewhere(context, (caller) => leaseKeeper.renew(id, caller));
@@ -97,7 +99,7 @@ async function* untilAborted<Request>(requests: AsyncIterable<Request>, signal: 
   let stopWaiting = (): void => {};
   signal.addEventListener('abort', () => stopWaiting(), { once: true });
   while (!signal.aborted) {
-    // Not Promise.race: a promise that lasts as long as the stream would retain every request.
+    // Promise.race would leak here: a promise that lasts as long as the stream would retain every request.
     const next = await new Promise<IteratorResult<Request> | undefined>((resolve, reject) => {
       stopWaiting = () => resolve(undefined);
       iterator.next().then(resolve, reject);
@@ -115,8 +117,9 @@ type Event<Request> =
   | { readonly kind: 'failed'; readonly error: unknown };
 
 /**
- * Answers requests in order, up to `maxOpen` at a time: a slow one delays the following responses, but not their
- * processing. Ends after the last request. Throws the first error, also one of `requests`, after the earlier responses.
+ * Processes up to `maxOpen` requests concurrently, and yields their responses in order. A slow request delays the later
+ * responses, but not their processing. The first error, from `answer` or from `requests`, is thrown after all earlier
+ * responses.
  */
 export async function* mapConcurrentInOrder<Request, Answer>(
   requests: AsyncIterable<Request>,

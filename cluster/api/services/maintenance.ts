@@ -34,7 +34,7 @@ const errorsOf = ({ alarms }: ApiState, leader: MemberId): string[] => [
 export function maintenanceHandlers(runner: RequestRunner): Handlers<typeof maintenanceMethods, Served> {
   const { state } = runner;
   const { consensus, members, alarms, permissions, downgrade } = state;
-  /** Also checked here, because alarms raised by members have no user. */
+  /** The permission is checked here as well as in the applier, because alarms that members raise have no user. */
   async function changeAlarm(change: 'activate' | 'disarm', request: etcdserverpb.AlarmRequest, context: CallContext) {
     await runner.checkAdmin(context);
     const alarm = alarmOfNumber(request.alarm);
@@ -53,7 +53,7 @@ export function maintenanceHandlers(runner: RequestRunner): Handlers<typeof main
   }
 
   return {
-    /** This member's own view, without waiting for others. */
+    /** Reports this member's own view, without waiting for the others. */
     async status(_, context) {
       await runner.checkAuthenticated(context);
       const { memberId: id, leader, term, commitIndex, appliedIndex } = consensus.status();
@@ -92,11 +92,11 @@ export function maintenanceHandlers(runner: RequestRunner): Handlers<typeof main
       }
     },
 
-    /** As in etcd, the responses of this and `moveLeader` have no header. */
+    /** As in etcd, the responses of `defragment` and `moveLeader` have no header. */
     async defragment(_, context) {
       await runner.checkAdmin(context);
-      // Otherwise the copy would contain the rows that this member has yet to remove. The wait outlasts the caller,
-      // whose timeout is often shorter.
+      // A pending compaction finishes first, or the copy would contain the rows that it has yet to remove. The wait
+      // continues after the call has ended, because the caller's timeout is often shorter.
       await state.compactionDone();
       await state.storage.defragment();
       return {};
@@ -151,8 +151,8 @@ export function checksumHandlers(runner: RequestRunner): Handlers<Methods, 'hash
 }
 
 /**
- * Sends the whole state in pieces, as a file that etcd's tools can restore; without a header, as in etcd. The state is
- * first copied to disk, so that a slow client delays no other work.
+ * Streams the whole state as a file that etcd's tools can restore. As in etcd, the responses have no header. The state
+ * is first copied to disk, so that a slow client delays no other work.
  */
 export const snapshotHandler = (
   runner: RequestRunner,

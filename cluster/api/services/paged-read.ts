@@ -6,12 +6,12 @@ import { minTrackedResponseBytes } from '../flow/unread-responses.js';
 /** A range or transaction that is read in steps, with other work in between. */
 export interface PagedRead<Response> {
   readonly isComplete: boolean;
-  /** The memory that it holds. */
+  /** The memory that the pages read so far take. */
   readonly bytes: number;
-  /** The memory that it will need, if the remaining keys resemble those read so far. */
+  /** The memory that the whole response will need, if the remaining keys resemble those read so far. */
   readonly estimatedBytes: number;
   /**
-   * Returns the size of the response if the first step completes it.
+   * Reads the next step. If the first step completes the read, returns the size of the response.
    * @throws {@link ClusterError} `compacted`, `future-revision`
    */
   readNext(): number;
@@ -22,13 +22,16 @@ export interface PagedRead<Response> {
 
 /** A read whose revision is compacted starts again at the latest one. After this many times, it is read in one turn. */
 const maxCompactions = 3;
-/** Factors for a reservation: over the estimated size, and over a reservation that was too small. */
+/**
+ * A reservation is `headroom` times the estimated size, and at least `minGrowth` times a reservation that was too
+ * small.
+ */
 const headroom = 1.1;
 const minGrowth = 1.5;
 
 /**
  * Reads all pages within the memory budget for ranges. Returns undefined if compactions keep interrupting it; the
- * caller then reads at once.
+ * caller then reads everything in one step.
  * @param runStep - checks the permission and runs a step in the call's next turn
  * @param canRestart - whether a compacted revision may be replaced by the latest one
  */

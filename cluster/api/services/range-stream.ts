@@ -16,13 +16,13 @@ import { checkKey } from './validation.js';
 type Request = RequestOf<typeof kvMethods.rangeStream>;
 type Response = ResponseOf<typeof kvMethods.rangeStream>;
 
-/** Number of keys in the first chunk, and the maximum. */
+/** The number of keys in the first chunk. Later chunks grow up to `maxKeys`. */
 const keysFirst = 10;
 const maxKeys = 1000;
 
 /**
  * KV.RangeStream of etcd 3.7: a range in chunks of about the maximum request size, all at the same revision. The last
- * chunk contains the count and the header, whose revision is the store's at the first chunk.
+ * chunk contains the count and the header, which has the store's revision at the time of the first chunk.
  */
 export function rangeStreamHandler(runner: RequestRunner, chunkBytes: number): StreamHandler<Request, Response> {
   return async function* rangeStream(request, context) {

@@ -34,7 +34,10 @@ export const isPaged = (range: Range): boolean => (range.end?.length ?? 0) > 0 &
 export const createPages = (source: RangeSource, range: Range): PagedRange =>
   isUnfilteredKeyOrder(range) ? new RangePages(source, range) : new SortedPages(source, range);
 
-/** Reads in the call's next turn. Checks the permission each time, so that a user who loses it gets nothing. */
+/**
+ * Runs one step of a read in the call's next turn. Each step checks the permission, so that a user who loses it between
+ * two steps gets no response.
+ */
 function read<Result>(
   runner: RequestRunner,
   range: Range,

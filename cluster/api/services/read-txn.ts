@@ -16,7 +16,7 @@ export const onlyReads = ({ success, failure }: Txn): boolean => [...success, ..
 const reads = (operation: Operation): boolean =>
   operation.kind === 'range' || (operation.kind === 'txn' && onlyReads(operation));
 
-/** Whether all reads of a txn are serializable. A txn with compares only is not. */
+/** Whether all reads of a txn are serializable. A txn that has only compares is linearizable. */
 function isSerializable({ success, failure }: Txn): boolean {
   const operations = [...success, ...failure];
   return operations.length > 0 && operations.every(isSerializableRead);

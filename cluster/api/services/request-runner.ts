@@ -12,13 +12,14 @@ import type { ApiState } from '../state.js';
 
 type ResultOf<Kind extends ActionResult['kind']> = Extract<ActionResult, { kind: Kind }>;
 
-/** Limit for attempts to identify a caller when users or roles change before the permission check. */
+/** How often a caller is identified, if users or roles keep changing before the permission check. */
 const maxIdentified = 3;
 
 /**
- * What all handlers have in common: identifying the caller, proposing or reading, filling the header. These waits need
- * no AbortSignal: they end at the deadline of consensus, which asks the call itself whether a write is still wanted.
- * Creating a signal alone took 5 % of the CPU time of a put.
+ * What all handlers have in common: identifying the caller, proposing or reading, and filling the header.
+ *
+ * Proposals and reads take no AbortSignal, because creating one took 5 % of the CPU time of a put. They end at the
+ * deadline of `Consensus`, which asks the call itself whether its client still waits for a write.
  */
 export class RequestRunner {
   readonly state: ApiState;
@@ -45,7 +46,7 @@ export class RequestRunner {
     throw new ClusterError('no-leader', 'there is no leader');
   }
 
-  /** @throws {@link ClusterError} `not-supported-for-learner`, unless learners serve the request */
+  /** @throws {@link ClusterError} `not-supported-for-learner`, if this member is a learner and `isServed` is false */
   checkLearner(isServed: boolean): void {
     if (isServed || !this.state.isLearner()) return;
     throw new ClusterError('not-supported-for-learner', 'this member is a learner');
@@ -57,7 +58,7 @@ export class RequestRunner {
   }
 
   /**
-   * Undefined when auth is off or the request has no credentials.
+   * Identifies the caller. Returns undefined if auth is off, or the request has no credentials.
    * @throws {@link ClusterError} `invalid-auth-token`
    */
   async caller(context: CallContext): Promise<Caller | undefined> {
@@ -98,12 +99,15 @@ export class RequestRunner {
     return { header };
   }
 
-  /** Undoes what a call has left behind, with its caller's permissions. Unlike `propose`, it outlives the call. */
+  /**
+   * Proposes an action that removes what a call has left behind, with the caller's permissions. Unlike `propose`, it
+   * continues after the call has ended.
+   */
   async cleanUp(action: Action, context: CallContext): Promise<void> {
     await this.#whileStale(context, (caller) => this.state.consensus.propose(action, caller));
   }
 
-  /** For requests decided by another member: repeats `ask` when that member finds the caller's identity outdated. */
+  /** Runs a request that another member decides. Repeats `ask` if that member finds the caller's identity outdated. */
   elsewhere<Result>(context: CallContext, ask: (caller: Caller | undefined) => Promise<Result>): Promise<Result> {
     return this.#whileStale(context, ask);
   }
@@ -135,7 +139,8 @@ export class RequestRunner {
   }
 
   /**
-   * Raises the alarm, after which all members refuse writes; but only for callers that were allowed to make the change.
+   * Refuses a write that exceeds the quota, and raises the NOSPACE alarm, after which all members refuse writes. A
+   * caller who lacks permission for the write can't raise the alarm.
    */
   async #refuseForSpace(action: Action, caller: Caller | undefined): Promise<never> {
     const { permissions, alarms, consensus, storage } = this.state;

@@ -23,7 +23,7 @@ const waiting: ReadonlySet<string> = new Set(['/v3lockpb.Lock/Lock', '/v3electio
 export class SlowRequestLog {
   readonly #log: RateLimitedLog;
   readonly #limits: SlowRequestThresholds;
-  /** Faster calls need not be reported. */
+  /** The lower of the two thresholds. Calls that are faster need not be passed to `note`. */
   readonly leastMs: number;
 
   constructor(logger: Logger, limits: SlowRequestThresholds) {

@@ -69,7 +69,7 @@ export class SortedPages implements PagedRange {
     const selected = runs.reduce((sum, run) => sum + run.length, 0);
     const total = Math.min(selected, this.#maxKeys);
     const merged = mergeRuns(range, runs);
-    // Without `return`, so that the end of a page does not close the generator.
+    // This iterator has no `return` method, so that the end of a page does not close the generator.
     const remaining = { [Symbol.iterator]: () => ({ next: () => merged.next() }) };
     const parts: Uint8Array[] = [];
     const scannedBytes = this.bytes;

@@ -9,13 +9,13 @@ import type { PagedRead } from './paged-read.js';
 import { createPages, isPaged } from './range.js';
 import { encodeRange, maxPageBytes, type PagedRange, pageMs, type RangeSource, revisionOf } from './range-pages.js';
 
-/** Of TxnResponse and ResponseOp in kv-service.proto. */
+/** Protobuf field numbers of TxnResponse and ResponseOp, from kv-service.proto. */
 const fieldNumbers = { responses: 3, responseRange: 1, responseTxn: 4 };
 
-/** The most keys that a compare reads at once. Values may be large. */
+/** The most keys that a compare reads at once. A compare of values reads fewer, because values may be large. */
 const comparedKeys = ({ against }: Compare): number => (against.target === 'value' ? 25 : 500);
 
-/** Yields wherever a step may end, and `page` where it has to. */
+/** The generator yields undefined where a step may end, and `page` where it has to end. */
 type Steps<Result> = Generator<'page' | undefined, Result>;
 
 /** Approximate memory of a transaction that has no results yet. */
@@ -28,7 +28,7 @@ export class TxnPages implements PagedRead<never> {
   readonly #source: RangeSource;
   readonly #txn: Txn;
   #steps: Steps<EncodedFields[]> | undefined;
-  /** The range that is being read, and the size of those before it. */
+  /** The range that is being read. `#finishedBytes` is the size of the ranges before it. */
   #current: PagedRange | undefined;
   #finishedBytes = initialBytes;
   #response: EncodedChunks | undefined;
@@ -97,7 +97,7 @@ export class TxnPages implements PagedRead<never> {
     }
   }
 
-  /** As in `txnResponse`, a nested transaction has an empty header, and a range's has only the revision. */
+  /** As in `txnResponse`, a nested transaction has an empty header, and a range's header has only the revision. */
   *#readOperation(operation: Operation, at: Revision): Steps<Uint8Array[]> {
     if (operation.kind === 'txn') {
       const fields = yield* this.#readTxn(operation, at, {});

@@ -15,7 +15,7 @@ interface Told extends Events {
   readonly frame: Buffer;
 }
 
-/** Used for watches that were not created, and for all watches of a stream. */
+/** The watch ID in a response that refuses a watch, or that concerns all watches of a stream. */
 const noId = -1;
 /** Upper bounds for the size of a message without its events, and of an event's header. */
 const messageBytes = 100;
@@ -33,8 +33,8 @@ export class WatchResponseEncoder {
   /** Encoded events without previous values, which are the same for all watchers. */
   readonly #encoded = new WeakMap<Event, Uint8Array>();
   /**
-   * The last message. Most streams have one watcher with the same id, so the next watcher often gets exactly the same
-   * bytes.
+   * The last message that was encoded. Most streams have one watcher with the same ID, so the next watcher often gets
+   * exactly the same bytes.
    */
   #last: Told | undefined;
 
@@ -44,7 +44,7 @@ export class WatchResponseEncoder {
     this.#maxBytes = maxBytes;
   }
 
-  /** Returns undefined when the next response can follow at once, otherwise a promise that resolves when it can. */
+  /** Sends a message. Returns undefined if the next can follow at once, and otherwise a promise to wait for. */
   tell(answer: WatchMessage, replies: ResponseWriter<Message>): Promise<unknown> | undefined {
     return answer.kind === 'events' ? this.#tellEvents(answer, replies) : replies.send(this.#message(answer));
   }
@@ -96,7 +96,7 @@ export class WatchResponseEncoder {
     return encoded;
   }
 
-  /** The key before a revision; undefined when that revision is compacted. */
+  /** The key's previous value, as of the revision before `at`. Undefined if that revision is compacted. */
   #before(key: Uint8Array, at: Revision): KeyValue | undefined {
     try {
       return this.#runner.state.kv.range(rangeOperation({ key, revision: revision(at - 1) })).kvs[0];

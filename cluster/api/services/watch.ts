@@ -100,7 +100,7 @@ const watchOf = (request: Creation, range: WatchOptions['range'], user: string |
 });
 
 /**
- * Starts with the first watcher that wants progress notifications. Streams that start together, for example after a
+ * Sends progress notifications, once a watcher has asked for them. Streams that start together, for example after a
  * restart, get slightly different intervals.
  */
 function progressTimer(stream: WatchStream, everyMs: number) {
