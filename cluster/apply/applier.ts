@@ -21,11 +21,13 @@ import { type Command, decodeCommand, type ProposalId } from './command.js';
 import { withoutOwnerSearches } from './owner-searches.js';
 import { PermissionChecker } from './permissions.js';
 
-/** The key-value store: a Kv, or an object that always refers to the current one after snapshots. */
+/** The key-value store: a Kv, or an object that always refers to the current Kv, which a snapshot replaces. */
 type KeyValues = Pick<Kv, 'revision' | 'apply' | 'compact' | 'keysOf' | 'deleteKeysOf'>;
 
 interface ApplierOptions {
-  /** If given, this member does not search for the owners of locks that others have proposed. */
+  /**
+   * This member's ID. If given, the search for a lock's owner is skipped in transactions that other members proposed.
+   */
   readonly memberId?: MemberId | undefined;
   readonly backend: Pick<Backend, 'transact'>;
   readonly kv: KeyValues;
@@ -36,7 +38,7 @@ interface ApplierOptions {
   readonly downgrade: DowngradeState;
 }
 
-/** The outcome of a proposal: the same on all members, except that only the proposer finds the owner of a lock. */
+/** The outcome of a proposal. It is the same on all members, except that only the proposer looks up a lock's owner. */
 export interface ApplyResult {
   readonly proposal: ProposalId;
   readonly action: Action['kind'];
@@ -164,8 +166,8 @@ interface LeaseParts {
 
 /**
  * Applies a lease action after the permission check; `term` is the entry's term. Expirations and checkpoints are
- * decided by a leader's clock and are ignored in any other term: a delayed proposal could otherwise end a lease that
- * was kept alive at the next leader.
+ * decided by a leader's clock and are ignored in any term but that leader's. A delayed proposal could otherwise end a
+ * lease that was kept alive at the next leader.
  */
 function carryOutLease(parts: LeaseParts, action: LeaseAction, term: Term): void {
   const { leases } = parts;

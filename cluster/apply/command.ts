@@ -25,7 +25,7 @@ import {
 
 /**
  * Identifies the caller waiting for the outcome. A proposer must never reuse a `sequence`, not even after a restart: an
- * entry from before may still be committed.
+ * entry from before the restart may still be committed.
  */
 export interface ProposalId {
   readonly proposer: MemberId;
@@ -38,7 +38,7 @@ export interface Command {
   readonly action: Action;
 }
 
-/** Throws ClusterError too-many-ops when transactions are nested too deeply to be decoded again. */
+/** @throws {@link ClusterError} `too-many-ops` if transactions are nested too deeply to be decoded again */
 export function encodeCommand({ proposal, caller, action }: Command): Uint8Array {
   const message = actionMessage(action);
   message.proposer = bigIntToLong(proposal.proposer);
@@ -55,8 +55,8 @@ export function encodeCommand({ proposal, caller, action }: Command): Uint8Array
 }
 
 /**
- * Decodes the entry at `index`. Keys and values are views into `data`, not copies. Throws AssertionError when it
- * contains no command: a bug or a damaged log, after which the member must not continue.
+ * Decodes the entry at `index`. Keys and values are views into `data`, not copies. Throws an AssertionError if the
+ * entry contains no command. That means a bug or a damaged log, so the member must not continue.
  */
 export function decodeCommand(data: Uint8Array, index: Index): Command {
   try {

@@ -2,14 +2,15 @@ import type { Operation, Range, Txn } from '../operations/kv.js';
 
 const singleKey = new Uint8Array(0);
 
-/** How a lock finds its owner. It reads the keys of all waiters. */
+/** Whether the range is the query with which a lock finds its owner. That query reads the keys of all waiters. */
 const isOwnerSearch = ({ limit, target }: Range): boolean => limit === 1 && target === 'create';
 
 /**
- * A transaction that makes the same changes and fails in the same cases, for members at which no caller awaits the
- * result. Permissions must be checked on the original.
+ * Returns a cheaper transaction that makes the same changes, and fails in the same cases. It is for members at which no
+ * caller awaits the result. Permissions must be checked on the original.
  *
- * Other ranges stay. They can be large, and members wait for a blocked leader only if the entry has blocked them too.
+ * Only the searches for a lock's owner are removed. Other ranges can be large enough to block the leader, and followers
+ * wait for a blocked leader only if the same entry has blocked them too.
  */
 export const withoutOwnerSearches = (txn: Txn): Txn => ({
   ...txn,
@@ -17,6 +18,8 @@ export const withoutOwnerSearches = (txn: Txn): Txn => ({
   failure: txn.failure.map(narrow),
 });
 
-/** The range is not dropped, because a compacted or future revision fails the whole transaction. */
+/**
+ * Reduces an owner search to one key. It is not dropped, because a compacted or future revision fails the transaction.
+ */
 const narrow = (operation: Operation): Operation =>
   operation.kind === 'range' && isOwnerSearch(operation) ? { ...operation, end: singleKey } : operation;
