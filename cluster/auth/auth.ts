@@ -22,10 +22,10 @@ const rootPermissions: Role['permissions'] = [{ access: 'readwrite', key: new Ui
 export class Auth {
   readonly #directory: AuthStore;
   readonly #tokens: SimpleTokenStore;
-  /** Merged permissions by user; computed on first use, cleared with every change. */
+  /** Each user's merged permissions. They are computed on first use, and cleared with every change. */
   readonly #grants = new Map<string, Grants>();
 
-  /** `tokens` belong to this member and are not replicated; they are updated when users change. */
+  /** @param tokens - this member's own tokens, which are not replicated. They are updated when users change. */
   constructor(tables: TableSource, tokens: SimpleTokenStore) {
     this.#directory = new AuthStore(tables);
     this.#tokens = tokens;
@@ -77,8 +77,8 @@ export class Auth {
   }
 
   /**
-   * Applies a permitted operation. Changes nothing when it throws a ClusterError. For `authenticate`, `token` must be
-   * the complete token.
+   * Applies a permitted operation. If it throws a ClusterError, nothing has changed. For `authenticate`, `token` must
+   * be the complete token.
    */
   apply(operation: AuthOperation): void {
     const wasEnabled = this.enabled;
@@ -91,7 +91,7 @@ export class Auth {
     }
   }
 
-  /** Applies a plan's access section once; later calls do nothing. Changes nothing when it throws a ClusterError. */
+  /** Applies a plan's access section once; later calls do nothing. If it throws a ClusterError, nothing has changed. */
   bootstrap(declaration: AccessDeclaration | undefined): void {
     if (this.bootstrapped) return;
     if (declaration !== undefined) applyAccessDeclaration(this.#directory, declaration);
@@ -100,7 +100,8 @@ export class Auth {
   }
 
   /**
-   * Switches to the tables of an installed snapshot. Drops all tokens, because the user changes in between are unknown.
+   * Switches to the tables of an installed snapshot. Drops all tokens, because the snapshot does not show which
+   * passwords have changed meanwhile.
    */
   reload(tables: TableSource): void {
     this.#directory.reload(tables);

@@ -19,7 +19,7 @@ export interface Credentials {
 interface AuthenticatorOptions {
   readonly auth: Auth;
   readonly tokens: SimpleTokenStore;
-  /** Replaces simple tokens, which are then refused. */
+  /** If set, members issue JSON Web Tokens, and refuse simple tokens. */
   readonly jwt?: SignedTokenProvider | undefined;
   readonly passwords: PasswordHasher;
   /** Whether the certificate's CN is the user name (--client-cert-auth). */
@@ -38,9 +38,10 @@ export class Authenticator {
   }
 
   /**
-   * The caller; undefined when auth is off or the request has no credentials. A token takes precedence over the
-   * certificate. Rejects with ClusterError: invalid-auth-token; auth-old-revision for a JSON Web Token issued before
-   * the latest change of users and roles.
+   * Returns the caller, or undefined if auth is off or the request has no credentials. A token takes precedence over
+   * the certificate.
+   * @throws {@link ClusterError} `invalid-auth-token`; `auth-old-revision` for a JSON Web Token that was issued before
+   *   the latest change of users and roles
    */
   async identify({ token, commonName }: Credentials, signal?: AbortSignal): Promise<Caller | undefined> {
     const { auth, clientCertAuth, jwt } = this.#options;
@@ -51,16 +52,16 @@ export class Authenticator {
   }
 
   /**
-   * The user that the certificate names, even while auth is off: for long requests that continue after auth is enabled.
+   * The user that the certificate names, even while auth is off. A watch that outlasts the enabling of auth needs this.
    */
   certified({ commonName }: Credentials): string | undefined {
     return this.#options.clientCertAuth && commonName ? commonName : undefined;
   }
 
   /**
-   * Checks a password. The returned caller is proposed with `authenticate`; if users or roles change before that is
-   * applied, it is refused with auth-old-revision, and the password must be checked again. Rejects with ClusterError:
-   * auth-not-enabled, auth-failed, too-many-requests, cancelled.
+   * Checks a password, and returns the caller for an `authenticate` action. If users or roles change before that action
+   * is applied, it is refused with `auth-old-revision`, and the password must be checked again.
+   * @throws {@link ClusterError} `auth-not-enabled`, `auth-failed`, `too-many-requests`, `cancelled`
    */
   async signIn(user: string, password: string, request?: PasswordRequest): Promise<Caller> {
     const { auth, passwords } = this.#options;
@@ -70,7 +71,10 @@ export class Authenticator {
     throw new ClusterError('auth-failed', 'wrong user name or password', { user });
   }
 
-  /** Issues a JSON Web Token after the password was checked; undefined with simple tokens, which go through the log. */
+  /**
+   * Issues a JSON Web Token after the password was checked. Returns undefined with simple tokens, which go through the
+   * log.
+   */
   async sign(caller: Caller): Promise<string | undefined> {
     return this.#options.jwt?.sign(caller);
   }

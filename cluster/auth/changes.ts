@@ -7,8 +7,8 @@ import { type AuthStore, compareUtf8, type Role, type User } from './directory.j
 
 type OperationOf<Kind extends AuthOperation['kind']> = Extract<AuthOperation, { kind: Kind }>;
 /**
- * Makes all checks before it writes, so that a refused change has no effect. Returns whether the auth revision
- * increases.
+ * Applies one kind of operation, and returns whether the auth revision increases. It makes all checks before it writes,
+ * so that a refused change has no effect.
  */
 type Change<Kind extends AuthOperation['kind']> = (directory: AuthStore, operation: OperationOf<Kind>) => boolean;
 type Changes = { readonly [Kind in AuthOperation['kind']]: Change<Kind> };
@@ -38,7 +38,7 @@ const changes: Changes = {
     directory.removeUser(user);
     return true;
   },
-  // A user without a password stays without one: etcd accepts the new password and ignores it.
+  // A user who was created without a password never gets one: etcd accepts the new password, and ignores it.
   'user-change-password': (directory, { user, ...next }) => {
     const old = requireUser(directory, user);
     const noPassword = old.noPassword || next.noPassword;
@@ -97,7 +97,7 @@ const changes: Changes = {
   },
 };
 
-/** Applies one operation. Changes nothing when it throws a ClusterError. */
+/** Applies one operation. If it throws a ClusterError, nothing has changed. */
 export function applyAuthOperation(directory: AuthStore, operation: AuthOperation): void {
   // The types of `changes` pair each kind with its operation, which TypeScript cannot infer from a lookup.
   const change = changes[operation.kind] as (directory: AuthStore, operation: AuthOperation) => boolean;
@@ -155,7 +155,7 @@ export function checkNewRole(directory: AuthStore, name: string): void {
   throw new ClusterError('role-already-exists', `role "${name}" already exists`, { role: name });
 }
 
-/** As etcdctl's `auth enable` expects, `root` can be granted before the role exists. */
+/** The role `root` can be granted before it exists, because `etcdctl auth enable` relies on that. */
 function checkGrantable(directory: AuthStore, role: string): void {
   if (role !== rootUserName) requireRole(directory, role);
 }
@@ -169,7 +169,7 @@ export function checkPermissionRange(range: KeyRange): void {
   });
 }
 
-/** Keeps `root` while auth is enabled, because only root can disable it. */
+/** Protects the user and the role `root` while auth is enabled, because only root can disable it. */
 function checkRootMayChange(directory: AuthStore, name: string, change: string): void {
   if (!directory.enabled || name !== rootUserName) return;
   throw new ClusterError('invalid-auth-management', `${change} is refused while auth is enabled`);

@@ -31,7 +31,7 @@ export function checkAccessDeclaration(declaration: AccessDeclaration): void {
 
 /**
  * Creates a plan's users, roles and permissions in a single change. Throws ClusterError for everything that
- * `checkAccessDeclaration` finds, and for existing names; then nothing is changed.
+ * `checkAccessDeclaration` finds, and for existing names. Nothing is changed in that case.
  */
 export function applyAccessDeclaration(directory: AuthStore, declaration: AccessDeclaration): void {
   checkAccessDeclaration(declaration);
@@ -46,7 +46,7 @@ export function applyAccessDeclaration(directory: AuthStore, declaration: Access
   directory.raiseRevision();
 }
 
-/** Role `root` need not be declared, but should be listed like any other. */
+/** The declared roles, plus `root` if a user has it. That role need not be declared, but is listed like any other. */
 function rolesOf({ roles, users }: AccessDeclaration): readonly Role[] {
   const named = roles.map(({ name, permissions }) => ({
     name,

@@ -171,7 +171,7 @@ function encodeRole({ name, permissions }: Role): Uint8Array {
   return authpb.Role.encode({ name: textBytes(name), keyPermission: permissions.map(permissionMessage) }).finish();
 }
 
-/** Copies the bytes first, because the keys are views into them and the table may reuse its buffer. */
+/** Copies the bytes first, because the decoded keys are views into them, and the table may reuse its buffer. */
 function decodeRole(bytes: Uint8Array): Role {
   const { name, keyPermission } = authpb.Role.decode(Uint8Array.from(bytes));
   return { name: bytesText(name), permissions: keyPermission.map(permissionOf) };

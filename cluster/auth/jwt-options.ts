@@ -47,9 +47,9 @@ export interface JwtOptions {
 
 /** JSON Web Tokens, implemented in `jwt`. */
 export interface SignedTokenProvider {
-  /** Rejects with ClusterError token-verify-only when there is no private key. */
+  /** @throws {@link ClusterError} `token-verify-only` if there is no private key */
   sign(caller: Caller): Promise<string>;
-  /** Undefined when the token is invalid or has expired. */
+  /** The token's user and auth revision. Undefined if the token is invalid or has expired. */
   caller(token: string): Promise<Caller | undefined>;
 }
 
@@ -67,7 +67,7 @@ const rsaBitsMin = 2048;
  */
 export async function readJwtKeys({ method, publicKeyFile, privateKeyFile }: JwtOptions): Promise<JwtKeys> {
   const findings: string[] = [];
-  // Read one after another, so that the problems are reported in order.
+  // The files are read in turn, so that their problems are reported in a fixed order.
   const publicKey = await read('pub-key', publicKeyFile, findings);
   const privateKey = await read('priv-key', privateKeyFile, findings);
   const rule: KeyRule | number = signMethods[method];

@@ -22,7 +22,7 @@ interface Verified {
 export class JwtTokens implements SignedTokenProvider {
   readonly #options: JwtOptions;
   readonly #keys: JwtKeys;
-  /** Milliseconds since the Unix epoch, because members compare these times. */
+  /** The wall clock, in milliseconds since the Unix epoch. Other members check the expiry times that it yields. */
   readonly #now: () => number;
   /** Verified tokens by digest. A valid signature stays valid until the token expires. */
   readonly #verified = new Map<string, Verified>();

@@ -2,12 +2,14 @@ import { ClusterError } from '../errors.js';
 import { type Cancellable, Semaphore } from '../operations/semaphore.js';
 
 // bcrypt runs on libuv's threads, which the log's fsyncs need as well: at cost 10, one comparison occupies a thread for
-// 60 ms. So only a few run at a time, and the others wait in a queue. Loaded on first use, because most clusters
-// have no passwords.
+// 60 ms. So only a few run at a time, and the others wait in a queue. The library is loaded on first use, because most
+// clusters have no passwords.
 const bcrypt = () => import('bcrypt');
 
 const maxRunning = 2;
-/** The queue holds 10,000 ordinary requests, and fewer large ones: their senders are not authenticated yet. */
+/**
+ * The queue holds 10,000 ordinary requests. It holds fewer large ones, because their senders are not authenticated yet.
+ */
 const minRequestBytes = 4096;
 const maxPendingBytes = 10_000 * minRequestBytes;
 
@@ -17,8 +19,8 @@ export interface PasswordRequest extends Cancellable {
 }
 
 /**
- * bcrypt ignores all further bytes. Longer passwords are refused, so that two different ones are never treated as
- * equal.
+ * bcrypt ignores everything after this many bytes. Longer passwords are refused, so that two different passwords are
+ * never treated as equal.
  */
 const maxPasswordBytes = 72;
 
@@ -30,7 +32,7 @@ interface Account {
 /** Hashes and checks passwords outside of the event loop. */
 export class PasswordHasher {
   readonly #cost: number;
-  /** A valid hash of the same cost that matches no password. */
+  /** A valid hash that matches no password. Checking it takes as long as checking a real hash. */
   readonly #decoy: string;
   readonly #threads = new Semaphore(maxRunning);
   #pendingBytes = 0;
@@ -40,7 +42,7 @@ export class PasswordHasher {
     this.#decoy = `$2b$${String(cost).padStart(2, '0')}$${'.'.repeat(53)}`;
   }
 
-  /** Rejects with ClusterError: invalid-argument (longer than `maxPasswordBytes`), too-many-requests, cancelled. */
+  /** @throws {@link ClusterError} `invalid-argument` above `maxPasswordBytes`; `too-many-requests`, `cancelled` */
   async hash(password: string, request: PasswordRequest = {}): Promise<string> {
     const bytes = Buffer.byteLength(password);
     if (bytes > maxPasswordBytes) {
@@ -50,8 +52,9 @@ export class PasswordHasher {
   }
 
   /**
-   * Checks an account's password. Takes the same time when the account does not exist or has no password, so that the
-   * time does not reveal which names exist. Rejects with ClusterError: too-many-requests, cancelled.
+   * Checks an account's password. It takes as long if the account does not exist or has no password, so that the
+   * response time does not reveal which names exist.
+   * @throws {@link ClusterError} `too-many-requests`, `cancelled`
    */
   async check(account: Account | undefined, password: string, request: PasswordRequest = {}): Promise<boolean> {
     const known = account !== undefined && !account.noPassword && account.passwordHash !== '';

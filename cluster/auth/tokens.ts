@@ -7,14 +7,14 @@ const letters = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 const lettersMin = 16;
 const maxTokenBytes = 64;
 
-/** Generates the random part before the sign-in is proposed (91 bits). */
+/** Generates the random part of a token, which has 91 bits, before the sign-in is proposed. */
 export const randomTokenPrefix = (): string =>
   Array.from({ length: lettersMin }, () => letters[randomInt(letters.length)]).join('');
 
 /** Completes a token once the index of its log entry is known. */
 export const formatSimpleToken = (drawn: string, entryIndex: number): string => `${drawn}.${entryIndex}`;
 
-/** The index in a token; undefined when it is not a simple token. */
+/** The log index in a simple token. Undefined for any other text. */
 export function tokenIndex(token: string): number | undefined {
   const match = /^[a-zA-Z]{16}\.([1-9]\d{0,15})$/.exec(token);
   return match === null ? undefined : Number(match[1]);
@@ -36,8 +36,8 @@ interface Holder {
 
 export class SimpleTokenStore {
   /**
-   * Keyed by digest, so that the time of a lookup reveals nothing about tokens. Sorted by last use, and therefore by
-   * expiry.
+   * The tokens' users, keyed by digest, so that the time of a lookup reveals nothing about tokens. Sorted by last use,
+   * and therefore by expiry.
    */
   readonly #holders = new Map<string, Holder>();
   readonly #now: () => number;
