@@ -69,8 +69,8 @@ export const readPageHeader = (page: Buffer): PageHeader => ({
 });
 
 /**
- * Reads a page number or another 64-bit count. Larger values than JavaScript can represent occur in no valid file and
- * are capped.
+ * Reads a page number or another 64-bit count. Values above Number.MAX_SAFE_INTEGER occur in no valid file, and are
+ * capped.
  */
 export function readPageId(bytes: Buffer, position: number): number {
   const id = bytes.readBigUInt64LE(position);

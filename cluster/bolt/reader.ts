@@ -18,7 +18,7 @@ import { TreeReader } from './tree.js';
 /** A bucket: its root page, or the content of its only page. */
 type Bucket = { readonly root: number } | { readonly inline: Buffer };
 
-/** Possible page sizes are powers of two; like bbolt, the reader tries them when the first meta page is invalid. */
+/** Page sizes are powers of two in this range. Like bbolt, the reader tries each to find the second meta page. */
 const pageBytesMin = 512;
 const maxPageBytes = 16 << 20;
 
@@ -28,7 +28,7 @@ const sectorBytes = 512;
 
 /**
  * Reads a bbolt file page by page without trusting its content: a page that is out of range, of the wrong kind, used
- * twice or out of order causes an error that names it. All methods throw ClusterError snapshot-damaged.
+ * twice or out of order causes an error that names it. All methods throw the ClusterError `snapshot-damaged`.
  */
 export class BoltReader {
   readonly path: string;
@@ -37,7 +37,7 @@ export class BoltReader {
   readonly #file: number;
   readonly #buckets: ReadonlyMap<string, Bucket>;
 
-  /** @throws {@link ClusterError} `snapshot-refused` (cannot be opened), snapshot-damaged */
+  /** @throws {@link ClusterError} `snapshot-refused` if the file cannot be opened; `snapshot-damaged` */
   static open(path: string): BoltReader {
     const file = openFile(path);
     try {
@@ -132,10 +132,7 @@ export class BoltReader {
     return newest;
   }
 
-  /**
-   * Searches the second meta page, whose position depends on the page size: only the first meta page states it
-   * reliably.
-   */
+  /** Finds the second meta page by trying every page size. The first meta page states the size, but may be damaged. */
   #secondMeta(): BoltMeta | undefined {
     for (let size = pageBytesMin; size <= maxPageBytes && size < this.fileBytes; size *= 2) {
       const meta = this.#metaAt(size);

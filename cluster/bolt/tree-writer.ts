@@ -5,11 +5,11 @@ import { bucketHeaderBytes, elementBytes, pageHeaderBytes, pageKinds, writePageH
 const inlinePart = 1 / 4;
 
 interface Element {
-  /** In a branch, the first key of the page below. */
+  /** In a branch, the first key of the child page. */
   readonly key: Uint8Array;
   /** Empty in a branch. */
   readonly value: Uint8Array;
-  /** In a leaf 0 for a row and `bucketFlag` for a bucket; in a branch the number of the page below. */
+  /** In a leaf, the flags: 0 for a row, and `bucketFlag` for a bucket. In a branch, the number of the child page. */
   readonly number: number;
 }
 
@@ -27,7 +27,7 @@ interface Level {
  *     level 1   7: [k0 → 3, k2 → 4, k4 → 5 ]   [k6 → 6, k8 → 8]
  *     leaves    3, 4, 5, 6 and 8 are written   [k9, k10, …]
  *
- * A branch is written only when enough children for another one remain: bbolt panics when it deletes below a branch
+ * A branch is written only when enough children for another branch remain: bbolt panics when it deletes below a branch
  * with a single child.
  */
 export class TreeWriter {
@@ -64,7 +64,7 @@ export class TreeWriter {
     return header;
   }
 
-  /** Writes the root as a page of its own in any case, and returns its number. */
+  /** Writes the root as a separate page, even if it is small enough to be inline, and returns its number. */
   finishAtRoot(): number {
     const rows = this.#level(0).elements.length;
     if (rows > 0 || this.#levels.length === 1) this.#write(0, rows);
@@ -105,7 +105,7 @@ export class TreeWriter {
     this.#write(height + 1, this.#fitting(above.elements));
   }
 
-  /** As many children as fit into a page, but at least two, leaving at least two. */
+  /** How many children go into the next page: as many as fit, but at least two, and at least two must remain. */
   #fitting(children: readonly Element[]): number {
     let bytes = pageHeaderBytes;
     const over = children.findIndex((child) => {
@@ -120,7 +120,7 @@ const nothing = new Uint8Array();
 const newLevel = (): Level => ({ elements: [], bytes: pageHeaderBytes });
 const bytesOf = ({ key, value }: Element): number => elementBytes + key.length + value.length;
 
-/** Encodes a page without padding. `bytes` is its length. The overflow count is set when it gets its position. */
+/** Encodes a page without padding. `bytes` is its length. The overflow count is set later, by `PageWriter.append`. */
 function encodePage(id: number, kind: number, elements: readonly Element[], bytes: number): Buffer {
   const page = Buffer.allocUnsafe(bytes);
   writePageHeader(page, { id, kind, count: elements.length, overflow: 0 });
@@ -172,7 +172,7 @@ export class PageWriter {
     return this.#next;
   }
 
-  /** Adds a page without padding: sets its overflow count and pads it to whole pages. */
+  /** Queues an unpadded page for writing. Sets its overflow count, and pads it to whole pages. */
   append(page: Buffer): void {
     const taken = Math.ceil(page.length / this.pageBytes);
     page.writeUInt32LE(taken - 1, 12);
@@ -183,7 +183,7 @@ export class PageWriter {
     this.#next += taken;
   }
 
-  /** Must be awaited regularly, because this limits the memory used. */
+  /** Writes the queued pages once there are enough. Callers must await this regularly, to limit the memory in use. */
   async drain(): Promise<void> {
     if (this.#pendingBytes >= maxPendingBytes) await this.flush();
   }

@@ -61,7 +61,7 @@ export class TreeReader {
       if (this.#last !== undefined && Buffer.compare(this.#last, key) >= 0) {
         throw snapshotDamagedError(this.#path, `element ${n} of ${name} is out of order`);
       }
-      // The next page may be read into the same buffer.
+      // A page's last key is copied, because the next page may be read into the same buffer.
       this.#last = n === count - 1 ? Buffer.from(key) : key;
       yield { key, value: page.subarray(middle, end), flags: page.readUInt32LE(at) };
     }

@@ -30,7 +30,7 @@ export class BoltWriter {
     this.#pages = new PageWriter(sink, pageBytes, firstPage);
   }
 
-  /** `lots`: the rows in batches. Full pages are written after each batch. */
+  /** Writes a bucket. `lots` has its rows in batches, and full pages are written after each batch. */
   async bucket(name: string, lots: Iterable<readonly Row[]> | AsyncIterable<readonly Row[]>): Promise<void> {
     const tree = new TreeWriter(this.#pages);
     for await (const rows of lots) {
