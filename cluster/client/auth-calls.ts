@@ -10,7 +10,10 @@ import { mayHaveEtcd34 } from './cluster-version.js';
 
 export interface AuthState {
   readonly enabled: boolean;
-  /** Only known if all members run etcd 3.5 or later. Before etcd 3.7, and in the included store, only root gets it. */
+  /**
+   * The auth revision. It is known only if all members run etcd 3.5 or later. The included store, and etcd before 3.7,
+   * report it only to root.
+   */
   readonly revision?: AuthRevision;
 }
 
@@ -36,8 +39,8 @@ export class AuthClient {
    * Whether auth is enabled. Works for any user: etcd 3.5 and 3.6 respond only to root, but being refused also means
    * that it is enabled.
    *
-   * etcd 3.4 lacks the call, and panics at the log entry that a member of 3.5 makes of it. So in a cluster with members
-   * of 3.4, the response to a wrong password is used instead.
+   * etcd 3.4 lacks the call, and panics at the log entry that a 3.5 member writes for it. So if any member may run 3.4,
+   * this signs in with a wrong password, and infers the state from the error.
    */
   async status(options?: CallOptions): Promise<AuthState> {
     try {
@@ -92,7 +95,7 @@ export class AuthClient {
 
   async userChangePassword(name: string, password: string, options?: CallOptions): Promise<void> {
     await this.#calls.anywhere(authMethods.userChangePassword, { name, password }, 'once', options);
-    // The change has ended this client's token, so it has to sign in again.
+    // The change has invalidated this client's token, so the client has to sign in with the new password.
     const { login } = this.#calls;
     if (login?.user === name) this.#calls.login = { ...login, password };
   }

@@ -3,10 +3,12 @@
 import { Channel, type ClientTls, type TransportOptions } from './channel.js';
 import type { Endpoint } from './endpoint.js';
 
-/** A host that loses power closes no connection, so one that has been unused for long may be dead without a sign. */
+/**
+ * A host that loses power does not close its connections, so one that has long been idle may be dead without a sign.
+ */
 const defaultMaxIdleMs = 10_000;
 
-/** @internal A channel, and the function that its client calls when it is done with it. */
+/** @internal A channel, with the function by which its client releases it. */
 export interface HeldChannel {
   readonly channel: Channel;
   release(): void;

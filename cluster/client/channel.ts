@@ -44,7 +44,7 @@ const optionsFor = (endpoint: Endpoint): ChannelOptions => ({
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
   'grpc.use_local_subchannel_pool': 1,
-  // Nothing reads these statistics, which every call would update.
+  // Nothing reads channelz's statistics, and every call would have to update them.
   'grpc.enable_channelz': 0,
   // grpc-js reads different proxy variables than etcdctl, and would use a proxy even for members on this machine.
   'grpc.enable_http_proxy': 0,
@@ -76,7 +76,7 @@ function createClient(endpoint: Endpoint, security: ChannelCredentials, socket: 
 
 /** Connection settings of a client, and a hook for observing its calls. */
 export interface TransportOptions {
-  /** By endpoint: a Unix socket to connect through, such as an SSH tunnel. TLS still verifies the endpoint's host. */
+  /** Unix sockets to connect through, by endpoint, such as SSH tunnels. TLS still verifies the endpoint's host. */
   readonly sockets?: ReadonlyMap<string, string>;
   /** Called before each call, with the path of its gRPC method. */
   readonly onCall?: (endpoint: string, method: string) => void;
@@ -201,7 +201,7 @@ export class Channel {
     }
   }
 
-  /** Ends with an error when the member loses the leader, instead of staying silent. */
+  /** Opens a watch that ends with an error if the member loses its leader, instead of staying silent. */
   #openWatch<Shape, Response>(method: Method<Shape, unknown, never, Response>, request: Shape, metadata: Metadata) {
     metadata.set('hasleader', 'true');
     const { path, requestSerialize, responseDeserialize } = method;
@@ -228,7 +228,10 @@ const brokenOff = (endpoint: Endpoint, { reason }: AbortSignal): ClusterError =>
         cause: reason,
       });
 
-/** PEM. Without `cert` and `key`, no client certificate is sent; without `ca`, the system's root CAs are trusted. */
+/**
+ * Certificates and key, in PEM. Without `cert` and `key`, no client certificate is sent; without `ca`, the system's
+ * root CAs are trusted.
+ */
 export interface ClientTls {
   readonly ca?: string | Buffer;
   readonly cert?: string | Buffer;

@@ -61,7 +61,7 @@ export interface RaisedAlarm {
   readonly kind: 'NOSPACE' | 'CORRUPT';
 }
 
-/** The status lists alarms among its errors, as text. Unlike the Alarm method, it works without a leader. */
+/** Parses an alarm from the errors in a member's status. Unlike the Alarm method, the status needs no leader. */
 function alarmIn(error: string): RaisedAlarm[] {
   const [, id = '0', kind] = /^(?:memberID:(\d{1,20}) +)?alarm:(\w+)/.exec(error) ?? [];
   return kind === 'NOSPACE' || kind === 'CORRUPT' ? [{ member: memberId(BigInt.asUintN(64, BigInt(id))), kind }] : [];

@@ -23,7 +23,10 @@ export const retryableCodes: ReadonlySet<ClusterErrorCode> = new Set([
   'not-supported-for-learner',
 ]);
 
-/** A request that must not be executed twice is only repeated when the previous server cannot have received it. */
+/**
+ * Whether to repeat a failed request at the next endpoint. A request that must not be executed twice is repeated only
+ * if the previous server cannot have executed it.
+ */
 const mayTryNext = (error: ClusterError, repeatable: Repeatable): boolean =>
   repeatable === 'repeatable'
     ? retryableCodes.has(error.code)
@@ -47,17 +50,22 @@ function noneConnected(errors: readonly ClusterError[]): ClusterError {
 export interface Login {
   readonly user: string;
   readonly password: string;
-  /** Whether it has permissions that the user of the certificate lacks. */
+  /** Whether this user has permissions that the certificate's user lacks. */
   readonly outranksCertificate: boolean;
 }
 
 /** A request that fails with one of these was not executed, and needs a new token. */
 const signInCodes: ReadonlySet<ClusterErrorCode> = new Set(['user-empty', 'invalid-auth-token', 'auth-old-revision']);
 
-/** etcd 3.5 reports `user-not-found` for a certificate whose name is no user. */
+/**
+ * Errors for a caller without permission. etcd 3.5 reports `user-not-found` if the certificate's name is not a user.
+ */
 const deniedCodes: ReadonlySet<ClusterErrorCode> = new Set(['permission-denied', 'user-not-found']);
 
-/** A change of users or roles outdates signed tokens, and concurrent requests may make several. */
+/**
+ * How often one call may sign in. Each change of users or roles invalidates signed tokens, and concurrent requests may
+ * make several such changes.
+ */
 const maxSignIns = 5;
 
 /** @internal Sends calls to the endpoint that answered last, then to the others. */
@@ -106,7 +114,7 @@ export class FailoverCaller {
     request: Shape,
     options: CallOptions = {},
   ): AsyncGenerator<Response> {
-    // A stream is not repeated, so a cheap call finds out first whether it needs a token.
+    // A stream is never repeated. So a cheap call goes first, which signs in if a token is needed.
     if (this.login !== undefined) await this.at(endpoint, authMethods.roleList, {}, options).catch(() => undefined);
     yield* this.#channelAt(endpoint).stream(method, request, this.#attempt(options));
   }
@@ -136,7 +144,7 @@ export class FailoverCaller {
     }
   }
 
-  /** Concurrent calls share one request. */
+  /** Signs in. Concurrent calls share one sign-in request. */
   #signIn({ user: name, password }: Login, options: CallOptions): Promise<void> {
     const authenticate = async (): Promise<void> => {
       this.token = undefined;
@@ -169,7 +177,7 @@ export class FailoverCaller {
     throw errors.find(({ code }) => code !== 'connection-failed') ?? noneConnected(errors);
   }
 
-  /** Starts the next call with another endpoint, so that one that hangs is not tried first every time. */
+  /** Starts the next call with another endpoint, so that an endpoint that hangs is not tried first every time. */
   #leave(position: number): void {
     if (this.#preferred === position) this.#preferred = (position + 1) % this.#channels.length;
   }

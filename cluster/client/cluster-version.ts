@@ -4,7 +4,7 @@ import { maintenanceMethods } from '../wire/services.js';
 import type { CallOptions } from './channel.js';
 import type { FailoverCaller } from './cluster-calls.js';
 
-/** The responses of a cluster that is not known to run etcd 3.5 on every member. */
+/** The errors with which a cluster answers unless it knows that every member runs etcd 3.5. */
 const notAll35Codes: ReadonlySet<ClusterErrorCode> = new Set([
   'invalid-downgrade-target',
   'cluster-version-unavailable',
@@ -15,9 +15,9 @@ const notAll35Codes: ReadonlySet<ClusterErrorCode> = new Set([
 /**
  * Whether a member of the cluster may run etcd 3.4, including one that is down.
  *
- * A member's status has only its own version, and members of 3.5 share a cluster with those of 3.4 during an upgrade.
- * So a member of 3.5 is asked whether 3.4 would be a valid downgrade. That changes nothing, and succeeds only once the
- * cluster has recorded that all its members run 3.5.
+ * A member's status has only its own version, and an upgrade mixes 3.4 and 3.5 members. So a 3.5 member is asked
+ * whether 3.4 would be a valid downgrade. That changes nothing, and succeeds only once the cluster has recorded that
+ * all its members run 3.5.
  */
 export async function mayHaveEtcd34(calls: FailoverCaller, options?: CallOptions): Promise<boolean> {
   const { version } = await calls.anywhere(maintenanceMethods.status, {}, 'repeatable', options);

@@ -15,7 +15,7 @@ export interface Endpoint {
 const defaultPort = 2379;
 
 /**
- * Parses `https://host:port`, `http://host:port` or `host:port`; for the latter, `secure` decides about TLS.
+ * Parses `https://host:port`, `http://host:port` or `host:port`. Without a scheme, `secure` selects TLS.
  * @throws {@link ClusterError} `invalid-argument`
  */
 export function parseEndpoint(text: string, secure: boolean): Endpoint {
@@ -39,7 +39,7 @@ export function parseEndpoint(text: string, secure: boolean): Endpoint {
   };
 }
 
-/** URL removes the port when it is the scheme's default, 443 or 80. */
+/** Node's `URL` drops a port that is the scheme's default, 443 or 80, so this recovers it from the text. */
 function portOf(full: string, port: string): number {
   if (port !== '') return Number(port);
   if (full.endsWith(':443')) return 443;
@@ -91,7 +91,7 @@ function isExempt({ host, port }: Endpoint, part: string): boolean {
 
 interface HttpProxy {
   readonly variable: string;
-  /** Without user name and password. */
+  /** The proxy's URL, without user name and password. */
   readonly url: string;
   /** `HOST:PORT` */
   readonly address: string;
@@ -99,13 +99,14 @@ interface HttpProxy {
   readonly credentials: string | undefined;
 }
 
-/** Undefined without a proxy, or if its variable is not an http URL. */
+/** The proxy through which to reach an endpoint. Undefined if there is none, or if its variable is not an http URL. */
 export const proxyForEndpoint = (endpoint: Endpoint, environment: Environment): HttpProxy | undefined =>
   isWithin(near, endpoint.host) ? undefined : configuredProxy(endpoint, environment);
 
 /**
- * etcdctl 3.5 and later use a proxy for private addresses too.
- * @returns undefined if it connects as this client does
+ * Finds a proxy that etcdctl would use although this client connects directly. etcdctl 3.5 and later use a proxy even
+ * for private addresses.
+ * @returns a warning and its hint, or undefined if both connect in the same way
  */
 export function findEtcdctlProxy(
   endpoints: readonly string[],

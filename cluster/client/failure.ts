@@ -4,7 +4,7 @@ import { type Endpoint, proxyForEndpoint } from './endpoint.js';
 
 type NetworkFailure = 'refused' | 'unresolved' | 'no-route' | 'timeout' | 'other';
 
-/** Something listens, but no usable connection came about. */
+/** Failures in which a server listens at the address, but no usable connection was established. */
 const handshakeFailures = [
   'server-name-mismatch',
   'server-expired',
@@ -18,7 +18,7 @@ const handshakeFailures = [
   'closed',
 ] as const;
 
-/** Why a connection failed. `closed` is without a TLS alert, so it may or may not be a rejection. */
+/** Why a connection failed. `closed` means that the server hung up without a TLS alert, which may be a rejection. */
 export type ConnectionFailure = NetworkFailure | (typeof handshakeFailures)[number];
 
 interface EndpointDetails {
@@ -30,7 +30,7 @@ const detailsByEndpoint = ({ details }: ClusterError): readonly EndpointDetails[
   (details.endpoints ?? [details]) as readonly EndpointDetails[];
 
 /**
- * Of several endpoints, the first counts.
+ * Why the connection failed. If several endpoints were tried, this is the failure at the first.
  * @returns undefined unless the error is `connection-failed`
  */
 export const connectionFailureOf = (error: unknown): ConnectionFailure | undefined => connectionFailuresOf(error)[0];
@@ -46,7 +46,8 @@ export const isHandshakeFailure = (failure: ConnectionFailure | undefined): bool
 
 /**
  * Whether a server took part in a failed request: it returned an error, or one side rejected the other's certificate or
- * protocol. Such a server must not be called unreachable, down or not running. Of several endpoints, any counts.
+ * protocol. Such a server must not be called unreachable, down or not running. If several endpoints were tried, a
+ * response from any of them counts.
  */
 export function hasServerResponded(error: unknown): boolean {
   return error instanceof ClusterError && detailsByEndpoint(error).some(({ responded }) => responded === true);
@@ -138,7 +139,7 @@ const hungUp: Reason = {
   hint: "it may have rejected the client certificate; the reason is in the server's log",
 };
 
-/** OpenSSL's other alerts, and its other objections to a server's certificate. */
+/** Matches the OpenSSL errors that `reasons` lacks: other alerts, and other objections to a server's certificate. */
 const otherTlsError = /SSL routines|certificate|subtree violation|constraint|critical extension|too weak/;
 
 const lastError = /Last error: (?:Error: )?(.*?)(?:\. Resolution note|$)/s;
@@ -162,7 +163,8 @@ interface ConnectionProgress extends RemoteEnd {
 
 /**
  * Whether the server responded before the connection failed. A member may reject a client by closing the connection,
- * but so does a tunnel or a proxy whose member is down. Behind those, only its certificate shows that it is running.
+ * but so does a tunnel or a proxy whose member is down. Behind a tunnel or proxy, only the member's certificate shows
+ * that it is running.
  */
 function respondedInHandshake(failure: ConnectionFailure, details: string, progress: ConnectionProgress): boolean {
   const { sent, isDirect = false, hasPresented = false } = progress;
@@ -217,12 +219,12 @@ const plainCodes: ReadonlyMap<number, ClusterErrorCode> = new Map([
 /** grpc-js's texts for calls that it has cancelled, or whose stream was reset. */
 const endedLocally = /^(Call cancelled|Cancelled on client|Received RST_STREAM)/;
 
-/** For much larger requests, which gRPC refuses before etcd can. */
+/** gRPC's own error for a request that is far above etcd's size limit, and so never reaches etcd. */
 const tooLarge = /received message larger than max/i;
 
 /**
- * Converts the error of a call. For connection-failed, `details.sent` is false when the request cannot have reached the
- * server, so that it is safe to send it to another one.
+ * Converts the error of a call. For `connection-failed`, `details.sent` is false when the request cannot have reached
+ * the server, so it is safe to send it to another server.
  */
 export function fromGrpcError(
   error: ServiceError,

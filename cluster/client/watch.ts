@@ -37,8 +37,7 @@ export async function* watch(
         triesLeft = maxRetries;
         const events = answer.events.map(eventOf);
         const last = events.at(-1);
-        // Resume from the last event, not from the header: that has the store's revision, and older events may still
-        // follow.
+        // Resume after the last event. The header has the store's current revision, and older events may still follow.
         if (last !== undefined) next = revision(last.kv.modRevision + 1);
         else next ??= revision(headerOf(answer.header).revision + 1);
         if (events.length > 0) yield events;
