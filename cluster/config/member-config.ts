@@ -41,7 +41,7 @@ export type MemberDataConfig = Pick<
 >;
 
 /**
- * Reads only these flags.
+ * Reads and checks only the flags that `MemberDataConfig` needs.
  * @throws {@link ClusterError} `flag-refused`
  */
 export function readMemberDataConfig(args: readonly string[]): MemberDataConfig {
@@ -63,7 +63,7 @@ const memberConfig = ({ values }: ParsedFlags) => ({
   listenMetricsUrls: values['listen-metrics-urls'],
   advertisePeerUrls: values['initial-advertise-peer-urls'],
   advertiseClientUrls: values['advertise-client-urls'],
-  /** In the given order; contains this member. */
+  /** The initial members, including this one, in the given order. */
   initialCluster: initialCluster(values),
   initialClusterToken: values['initial-cluster-token'],
   initialClusterState: values['initial-cluster-state'],
@@ -85,7 +85,10 @@ const memberConfig = ({ values }: ParsedFlags) => ({
     timeoutMs: values['grpc-keepalive-timeout'],
   },
   clientTls: clientTls(values),
-  /** Whether the client certificate's CN is the user. Needs the flag itself; a CA alone only requires certificates. */
+  /**
+   * Whether the client certificate's CN is the user. Only --client-cert-auth turns this on; a CA alone just requires
+   * certificates.
+   */
   clientCertAuth: values['client-cert-auth'],
   peerTls: peerTls(values),
   preVote: values['pre-vote'],
@@ -113,7 +116,7 @@ const memberConfig = ({ values }: ParsedFlags) => ({
   ...logConfig(values),
 });
 
-/** Uses at least 100 ms, as shorter intervals only cause load; 0 means etcd's default. */
+/** The interval of progress notifications: at least 100 ms, as shorter ones only cause load. 0 means etcd's default. */
 const watchProgressMs = (given: number): number => (given === 0 ? 600_000 : Math.max(given, 100));
 
 const auditLog = (values: FlagValues) =>
@@ -137,11 +140,11 @@ const logConfig = (values: FlagValues) => ({
   logRotation: values['enable-log-rotation'] ? parseLogRotation(values['log-rotation-config-json']) : undefined,
 });
 
-// zap's two highest levels end the process after logging; as a minimum level they mean errors.
+// zap's two highest levels end the process after logging. As a minimum level, they are treated as `error`.
 const logLevel = (given: FlagValues['log-level']): LogLevel =>
   given === 'panic' || given === 'fatal' ? 'error' : given;
 
-// journald records what a unit writes to stderr, so both of etcd's names for it mean stderr here.
+// journald records what a unit writes to stderr, so `systemd/journal` means stderr here, as does `default`.
 const logOutputs = (given: readonly string[]): readonly string[] => [
   ...new Set(given.map((place) => (place === 'default' || place === 'systemd/journal' ? 'stderr' : place))),
 ];
@@ -152,7 +155,7 @@ export interface TlsConfig {
   readonly requireClientCertificate: boolean;
   readonly rules: CertificateRules;
   readonly protocol: TlsProtocol;
-  /** Certificate for outgoing connections, if it is a different one; CAs and revocation list are the same. */
+  /** The files for outgoing connections, if those use another certificate. CAs and revocation list are the same. */
   readonly dialFiles?: TlsFiles;
 }
 

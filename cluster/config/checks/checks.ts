@@ -17,7 +17,7 @@ export function checkFlags(read: ParsedFlags): void {
   checkTls(read);
 }
 
-/** Only checks the flags that identify the member in its cluster. */
+/** Checks only the flags that identify the member in its cluster. */
 export function checkDataFlags(read: ParsedFlags): void {
   checkName(read);
   checkInitialCluster(read);
@@ -67,7 +67,7 @@ function checkListening({ values, given, fromFile, findings }: ParsedFlags): voi
     const hint = 'every listen URL needs its own port, including those for peers';
     addFinding(findings, '--listen-client-urls', `${hostPort} is used by two listen URLs`, hint);
   }
-  // As in etcd, only required on the command line; with a config file the default is used.
+  // As in etcd, --advertise-client-urls is required only on the command line. A config file may omit it.
   if (fromFile || !given.has('listen-client-urls') || given.has('advertise-client-urls')) return;
   const flag = '--advertise-client-urls';
   const message = `${flag} is required when --listen-client-urls is set explicitly`;
@@ -76,7 +76,7 @@ function checkListening({ values, given, fromFile, findings }: ParsedFlags): voi
 
 const recommendedBytes = 10 * 1024 ** 2;
 
-/** Only warns, as etcd does; many configurations for a single member on one machine use such addresses. */
+/** Warns of questionable values. As in etcd, they are not errors: many single-member setups advertise 0.0.0.0. */
 function checkUnwise({ values, warnings }: ParsedFlags): void {
   const requestBytes = values['max-request-bytes'];
   if (requestBytes > recommendedBytes) {

@@ -16,7 +16,7 @@ export function quotaBytes(given: number): number | undefined {
 export function requiredDiskBytes(quotaBackendBytes = 0): number | undefined {
   const quota = quotaBytes(quotaBackendBytes);
   if (quota === undefined) return undefined;
-  // The oldest segment is partly obsolete, and writes continue until the next truncation.
+  // The margin covers the obsolete part of the oldest segment, and the writes until the next truncation.
   const marginBytes = 4 * defaultSegmentBytes;
   return 2 * quota + maxHeldLogBytes(defaultMaxLogBytes, quota) + marginBytes;
 }

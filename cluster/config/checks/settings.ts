@@ -8,7 +8,7 @@ import { readFlags } from '../sources/values.js';
 import { checkFlags } from './checks.js';
 
 interface SettingInfo {
-  /** The flag's current name, even if it was given by a deprecated one. */
+  /** The flag's current name, even if it was given under a deprecated name. */
   readonly name: string;
   /** Why the included store ignores it; undefined if it does not. */
   readonly ignoredBecause: string | undefined;

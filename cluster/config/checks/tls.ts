@@ -3,10 +3,13 @@ import { type FlagName, initialCluster } from '../flags/flags.js';
 import { addFinding } from '../flags/texts.js';
 import type { ParsedFlags } from '../sources/values.js';
 
-/** The prefix of the certificate flags; client flags have none. */
+/** The prefix of the certificate flags: `peer-` for members, and none for clients. */
 type Side = '' | 'peer-';
 
-/** https URLs need certificate files. Files without https URLs are reported too, because that is probably a mistake. */
+/**
+ * Checks the TLS flags. An https URL needs certificate files. Files without an https URL are reported too, because that
+ * is probably a mistake.
+ */
 export function checkTls(read: ParsedFlags): void {
   const { values } = read;
   checkPair(read, '');
@@ -60,14 +63,15 @@ function checkMetrics({ values, findings }: ParsedFlags): void {
   addFinding(findings, '--listen-metrics-urls', message);
 }
 
-// etcd would trust the system's CAs here, so anyone with a public certificate could claim any user name.
+// Without --trusted-ca-file, etcd trusts the system's CAs, so anyone with a public certificate could claim any user
+// name.
 function checkClientAuthority({ values, findings }: ParsedFlags): void {
   if (!values['client-cert-auth'] || values['trusted-ca-file'] !== '') return;
   const flag = '--trusted-ca-file';
   addFinding(findings, flag, `--client-cert-auth needs ${flag}`, 'specify the CA of your client certificates');
 }
 
-// The sender of a message is identified by its certificate, so members with TLS need their own CA.
+// The sender of a message is identified by its certificate, so peer URLs with TLS need --peer-trusted-ca-file.
 function checkPeerAuthority({ values, findings }: ParsedFlags): void {
   const all = [...values['listen-peer-urls'], ...initialCluster(values).flatMap(({ urls }) => urls)];
   const secure = all.find((url) => url.secure);
@@ -95,7 +99,7 @@ function checkNames({ values, findings }: ParsedFlags, flag: 'client-cert-allowe
 
 type Listening = 'listen-client-urls' | 'listen-client-http-urls' | 'listen-metrics-urls' | 'listen-peer-urls';
 
-// etcd ignores these flags when no client certificates are required.
+// Checks a flag that restricts client certificates. etcd silently ignores such a flag if it asks for no certificates.
 function checkAsked(
   { values, given, findings, warnings }: ParsedFlags,
   flag: FlagName,

@@ -54,7 +54,7 @@ export const implementedFeatureGates = (gates: FeatureGates) =>
     return { name, stage, enabled: gates[name] };
   });
 
-/** Warnings for gates that are set to another value than their default and have no effect here. */
+/** Warnings for gates that have no effect here, but are not at their default. */
 export const ignoredFeatureGates = (gates: FeatureGates): string[] =>
   names
     .filter((name) => gates[name] !== featureGates[name] && !gatesWithEffect.includes(name))

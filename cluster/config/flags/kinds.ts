@@ -20,7 +20,7 @@ export interface Flag<Value> {
   /** The value's placeholder in `--help`; empty for booleans, which need no value. */
   readonly placeholder: string;
   readonly description: string;
-  /** Accepted because existing unit files contain it; a warning says that it has no effect. */
+  /** Marks a flag that is accepted only because existing unit files contain it. Setting it causes a warning. */
   readonly withoutEffect?: true;
 }
 
@@ -81,7 +81,7 @@ export const ignoredFlag = (standard: string, placeholder: string, why: string):
 /** Parses the flag, so that invalid values are refused, but ignores it. */
 export const markIgnored = <Value>(flag: Flag<Value>): Flag<Value> => ({ ...flag, withoutEffect: true });
 
-/** Refuses a flag, because ignoring it would be worse than not starting. Accepts the value `standard`. */
+/** A flag that is refused, because ignoring it would be worse than not starting. Only its default value is accepted. */
 export const unsupportedFlag = (standard: string, placeholder: string, why: string, hint: string): Flag<string> => ({
   ...stringFlag(standard, placeholder, `refused: ${why}`),
   parse: (value) => (isDefaultValue(value, standard) ? standard : rejectFlagValue(why, hint)),

@@ -25,7 +25,7 @@ const gate = (name: FeatureGate): Successor => ({
   textFor: (old) => `${name}=${parseBoolean(old)}`,
 });
 
-// Flags whose new name is not simply the old one without `experimental-`.
+// Older flags whose current name is not simply the old name without `experimental-`.
 const renamed: Readonly<Record<string, Successor>> = {
   debug: { name: 'log-level', isSwitch: true, textFor: (old) => (parseBoolean(old) ? 'debug' : undefined) },
   'log-output': same('log-outputs'),

@@ -1,4 +1,4 @@
-// Parsers for flag values. All throw ClusterError flag-refused, with etcd's message where there is one.
+// Parsers for flag values. All throw the ClusterError `flag-refused`, with etcd's message where there is one.
 
 import { type Address, parseAddress } from '../../address.js';
 import { ClusterError } from '../../errors.js';
@@ -164,7 +164,7 @@ function parseObject(json: string): Readonly<Record<string, unknown>> {
     const value: unknown = JSON.parse(json);
     if (typeof value === 'object' && value !== null) return value as Record<string, unknown>;
   } catch {
-    // reported below
+    // Invalid JSON is reported below.
   }
   return rejectFlagValue(
     'improperly formatted log rotation config',
@@ -196,7 +196,9 @@ export function parseAutoCompaction(mode: 'periodic' | 'revision', retention: st
   return retentionMs === 0 ? { kind: 'off' } : { kind: 'periodic', retentionMs };
 }
 
-/** The most similar name, if there is a similar one: one that starts with `written`, or differs in few letters. */
+/**
+ * The name that is most like `written`, if any is close: it starts with `written`, or differs in only a few letters.
+ */
 export function closestName(written: string, names: readonly string[]): string | undefined {
   const maxDistance = Math.max(2, Math.floor(written.length / 3));
   const ranked = names

@@ -19,7 +19,7 @@ export interface ParsedFlags extends FlagDiagnostics {
   readonly values: FlagValues;
   /** Flags that were set, as opposed to defaults. */
   readonly given: ReadonlySet<FlagName>;
-  /** Their unparsed texts, by the names that they were given with. */
+  /** The unparsed text of each flag that was set, under the name that the user wrote. */
   readonly texts: Readonly<Record<string, string>>;
   readonly fromFile: boolean;
 }
@@ -33,8 +33,8 @@ export function readFlags(args: readonly string[], environment: Environment): Pa
 }
 
 /**
- * Reads a config file instead. As in etcd, command line and variables are then ignored, but unknown flags are still
- * refused.
+ * Reads the flags from a config file. As in etcd, command line and variables are then ignored, but unknown flags are
+ * still refused.
  */
 export function readFileFlags(file: ConfigFile, args: readonly string[], environment: Environment): ParsedFlags {
   const notes: FlagDiagnostics = { findings: [...file.findings], warnings: [...file.warnings] };

@@ -17,7 +17,7 @@ export interface RawFlagValue {
 /** A value given with a deprecated flag, converted to the current flag. */
 interface WrittenOlder extends RawFlagValue {
   readonly today: FlagName;
-  /** As it was written. */
+  /** The value as it was written, before the conversion. */
   readonly given: string;
 }
 
@@ -44,7 +44,7 @@ export class RawFlags {
     return new Set([...this.#flags.keys(), ...[...this.#older.values()].map(({ today }) => today)]);
   }
 
-  /** All texts, by the names that they were given with. */
+  /** The text of every flag, under the name that the user wrote. */
   get texts(): Readonly<Record<string, string>> {
     return Object.fromEntries([...this.#asWritten]);
   }
@@ -55,8 +55,8 @@ export class RawFlags {
   }
 
   /**
-   * Sets a flag by any name that it had in etcd. As in Go, the last one of the same name applies. Returns false for an
-   * unknown name.
+   * Sets a flag by any name that it had in etcd. As in Go, the last value applies if a name is repeated. Returns false
+   * for an unknown name.
    */
   take(name: string, { text, source }: RawFlagValue): boolean {
     this.#asWritten.set(name, text);
@@ -74,7 +74,9 @@ export class RawFlags {
     return true;
   }
 
-  /** Call after all flags are set: reports flags that were set under two names, and drops the older one. */
+  /**
+   * Call after all flags are set: reports flags that were set under two names, and drops the value of the older name.
+   */
   checkTwins(): void {
     for (const [name, older] of this.#older) {
       const finding = twinFinding(name, older, this.#twinOf(name, older));
@@ -88,7 +90,7 @@ export class RawFlags {
     return [...this.#older.values()].filter(({ today }) => today === name);
   }
 
-  /** Another setting of the same flag, under its current or another older name. */
+  /** Finds a second value for the same flag, given under its current name or another older name. */
   #twinOf(name: string, { today }: WrittenOlder): RawFlagValue | undefined {
     const others = [...this.#older].filter(([other, older]) => other !== name && older.today === today);
     return this.#flags.get(today) ?? (today === 'feature-gates' ? undefined : others[0]?.[1]);
@@ -161,8 +163,8 @@ const flagOf = new Map([...deprecatedFlagNames, ...flagNames].map((name) => [fla
 const idle: ReadonlySet<string> = new Set(['ETCD_VERIFY', 'ETCD_UNSUPPORTED_ARCH']);
 
 /**
- * Adds the settings in ETCD_* variables. Empty ones count as unset. A variable that contradicts a command-line flag is
- * refused, as by etcd (which also refuses equal values); unknown ones cause a warning.
+ * Adds the settings in ETCD_* variables. An empty variable counts as unset, and an unknown one causes a warning. A
+ * variable that contradicts a command-line flag is refused; etcd refuses it even if the values are equal.
  */
 export function readEnvironment(environment: Environment, written: RawFlags, notes: FlagDiagnostics): void {
   for (const [variable, text] of Object.entries(environment)) {

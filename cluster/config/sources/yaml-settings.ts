@@ -184,7 +184,7 @@ const peerTls: YamlSection = {
   'skip-client-san-verification': 'peer-skip-client-san-verification',
 };
 
-/** The sections of etcd's config file, and `crl-file`, which etcd only has as a flag. */
+/** The sections of etcd's config file. They also accept `crl-file`, which etcd has only as a flag. */
 export const yamlSections: Readonly<Record<string, YamlSection>> = {
   'client-transport-security': clientTls,
   'peer-transport-security': peerTls,
