@@ -3,15 +3,15 @@ const memoryMs = 400;
 /** One slow entry, such as a large deletion, says little about the next ones. */
 const maxEntryMs = 50;
 const windowBytesMin = 64 << 10;
-/** A member that spends less of its time on applying is waiting for something else. */
+/** A member that spends less than this share of its time on applying is waiting for something else. */
 const busyShare = 1 / 4;
 
 /**
  * Limits a member's proposals in flight to what it applies in one heartbeat interval. A linearizable read waits for all
- * committed entries, so at the member's limit, writes have to queue before the log rather than in it.
+ * committed entries, so on an overloaded member, writes have to queue before they enter the log.
  *
- * The window widens while it is full although the member is not busy applying: slow disks and links need more in
- * flight.
+ * The window widens while it is full although the member is not busy applying: slow disks and links need more proposals
+ * in flight.
  */
 export class ApplyWindow {
   readonly #tickMs: number;

@@ -42,7 +42,7 @@ export class ProposalBacklog {
     return this.#isWindowFull && this.#commands.length > 0;
   }
 
-  /** Frees the proposals whose callers are gone, also while none can be proposed. */
+  /** Drops the proposals whose callers have stopped waiting. This also runs while nothing can be proposed. */
   tick(): void {
     this.#applyWindow.tick(this.waitsForWindow);
     this.#commands = this.#stillWanted(this.#commands);
@@ -60,7 +60,7 @@ export class ProposalBacklog {
     else this.#arrived.push(proposal);
   }
 
-  /** With `mayPropose` false, commands stay queued. */
+  /** Passes waiting proposals to raft. If `mayPropose` is false, only membership changes are passed. */
   feed(mayPropose: boolean): void {
     const hasCommands = this.#arrived.length > 0 || this.#commands.length > 0;
     if (!hasCommands && this.#changes.length === 0) return;
@@ -125,7 +125,10 @@ export class ProposalBacklog {
     return leader !== noMember && role !== 'leader';
   }
 
-  /** Unlike a timeout, a refusal tells the client that its write was not made. */
+  /**
+   * Refuses the commands that have waited too long. Unlike a timeout, this tells the client that its write was not
+   * made.
+   */
   #refuseOverdue(deadline: 'forwardBy' | 'proposeBy'): void {
     const now = this.#parts.clock.now();
     for (const command of this.#commands) {

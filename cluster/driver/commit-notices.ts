@@ -4,18 +4,21 @@ import type { Message } from '../raft/types.js';
 
 type Commit = Extract<Message, { kind: 'commit' }>;
 
-/** The longest delay that this adds to a follower's watches. */
+/** How long a `commit` message may be held. This is the longest delay that holding adds to a follower's watches. */
 const holdMs = 2;
 
 /**
- * Saves a leader's `commit` messages while writes follow each other without a pause: such a message waits for the next
- * one to that follower, and they travel together. Raft tolerates any delay of a message.
+ * Holds a leader's `commit` messages while writes follow each other without a pause. A held message is sent with the
+ * next message to that follower, or dropped if that message makes it unnecessary. Raft tolerates any delay of a
+ * message.
  */
 export class CommitNotices {
   readonly #clock: Pick<Clock, 'now' | 'after'>;
   readonly #send: (messages: readonly Message[]) => void;
   readonly #held = new Map<MemberId, Commit>();
-  /** The last entry that each follower has forwarded. Its client waits for the commit. */
+  /**
+   * The index of the last entry that each follower has forwarded. A client waits for that commit, so it is not held.
+   */
   readonly #awaited = new Map<MemberId, Index>();
   #lastCommitAt = Number.NEGATIVE_INFINITY;
   #expectsAppend = false;

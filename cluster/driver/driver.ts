@@ -19,8 +19,8 @@ const lateHeartbeat =
   'leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk';
 
 /**
- * The event loop that owns the raft. Messages, proposals, reads, ticks and finished writes are queued and handled
- * together in one turn, so that a burst becomes one batch: one append, one message per peer, one sync.
+ * The loop that drives the Raft state machine. Messages, proposals, reads, ticks and finished writes are queued and
+ * handled together in one turn, so that a burst becomes one batch: one append, one message per peer, one sync.
  */
 export class Driver {
   readonly #parts: DriverDependencies;
@@ -92,7 +92,7 @@ export class Driver {
       this.#turns.wake();
     });
     network.onStopped((id) => {
-      // Handled after the peer's queued messages, which would otherwise make this member follow it again.
+      // This is handled after the peer's queued messages, which would otherwise make this member follow it again.
       this.#stoppedPeers.push(id);
       this.#snapshotSender.peerStopped(id);
       this.#turns.wake();
@@ -102,7 +102,7 @@ export class Driver {
       await snapshots.keep(mark, file);
       this.#receive([{ kind: 'snapshot', from, to: raft.id, term: raft.term, mark }]);
     });
-    // The member may have waited long for its peers before it starts.
+    // The member may have waited a long time for its peers, which must not count as a late tick.
     this.#lastTickAt = clock.now();
     const tick = () => {
       this.#noticeLateTick();
@@ -119,7 +119,9 @@ export class Driver {
     this.#turns.wake();
   }
 
-  /** A leader whose event loop was blocked sends its heartbeats late and may lose its followers. */
+  /**
+   * Warns of a late tick. A leader whose event loop was blocked sends its heartbeats late, and may lose its followers.
+   */
   #noticeLateTick(): void {
     const { clock, metrics, raft } = this.#parts;
     const now = clock.now();
@@ -161,7 +163,7 @@ export class Driver {
   /** Stops taking input, waits for pending writes, and makes the state durable unless the disk has failed. */
   async stop(): Promise<void> {
     this.#halt();
-    // A snapshot of a stopped member's data does not read its log.
+    // Committed entries are applied first, because a snapshot of a stopped member's data folder does not read the log.
     if (!this.#failed) this.#slices.finish();
     await this.#lastWrite;
     await this.#commits.idle();
@@ -230,8 +232,8 @@ export class Driver {
       if (message.kind === 'propose') this.#notices.noteForwarded(message.from, raft.lastIndex);
     }
     while (this.#stoppedPeers.length > 0) raft.reportStopped(this.#stoppedPeers.pop() as MemberId);
-    // While the leader syncs its log, proposals collect into fewer, larger appends (about 1.1 x the throughput).
-    // They must not wait for an idle log: proposals forwarded by followers can keep it busy indefinitely.
+    // While the leader syncs its log, proposals collect into fewer, larger appends (about 1.1 x the throughput). They
+    // wait for one write only, because proposals forwarded by followers can keep it busy indefinitely.
     const isLogReady = this.#writesUnderWay === 0 || this.#hasFinishedWrite;
     this.#backlog.feed((isLogReady && !isBehind) || this.#leadership.role !== 'leader');
     if (!isBehind) this.#hasFinishedWrite = false;
@@ -266,8 +268,8 @@ export class Driver {
   }
 
   /**
-   * Raft hands out only 8 MiB of entries beyond those reported here. So writers wait when the data file falls behind,
-   * instead of filling the memory.
+   * Reports the applied index, unless too many changes wait for the data file. Raft hands out only 8 MiB of entries
+   * beyond the reported index. So writers wait when the data file falls behind, instead of filling the memory.
    */
   #reportApplied(): void {
     const { raft, machine } = this.#parts;
@@ -321,7 +323,7 @@ export class Driver {
 
   #install(ready: Ready, mark: SnapshotMetadata): void {
     this.#installing = true;
-    // The snapshot contains these entries.
+    // The snapshot already contains the entries that wait to be applied.
     this.#slices.clear();
     this.#backlog.skipEntries();
     const writesBefore = this.#lastWrite;

@@ -5,7 +5,7 @@ import type { Proposal } from './parts.js';
 interface Batch {
   readonly term: Term;
   proposals: readonly Proposal[];
-  /** Whether the end of `term` proves that those which are still awaited were not committed, and never will be. */
+  /** Whether the proposals that are still awaited when `term` ends are known to be lost, and so can be repeated. */
   isRepeatable: boolean;
 }
 
@@ -20,8 +20,8 @@ export const bytesOf = (proposals: readonly Proposal[]): number =>
   proposals.reduce((sum, { data }) => sum + data.length, 0);
 
 /**
- * The proposals that raft has appended or forwarded, until they are applied or their callers are gone.
- * "Proposals and leader changes" in raft/README.md explains when one may be proposed again.
+ * The proposals that raft has appended or forwarded, until they are applied or their callers stop waiting. "Proposals
+ * and leader changes" in raft/README.md explains when a proposal may be repeated.
  */
 export class InFlightProposals {
   readonly #isAwaited: (proposal: Proposal) => boolean;
@@ -39,7 +39,8 @@ export class InFlightProposals {
   }
 
   add(proposals: readonly Proposal[], term: Term, isFenced: boolean): void {
-    // Usually the oldest ones are applied by now. Their data should not outlive a minor garbage collection.
+    // The oldest batches are usually applied by now. Dropping them early lets a minor garbage collection free their
+    // data.
     while (this.#batches[0]?.proposals.some(this.#isAwaited) === false) this.#batches.shift();
     this.#batches.push({ term, proposals, isRepeatable: isFenced });
   }
@@ -51,12 +52,17 @@ export class InFlightProposals {
     this.#outsideWindow = this.#outsideWindow.filter(this.#isAwaited);
   }
 
-  /** Call when the proposals so far may never be answered, so that they do not delay later ones. */
+  /**
+   * Stops counting the current proposals in the window. They may never be answered, and must not delay later proposals.
+   */
   releaseWindow(): void {
     this.#outsideWindow = this.#awaitedIn(this.#batches);
   }
 
-  /** A snapshot may contain any of the proposals so far, and answers none of their callers. */
+  /**
+   * Call before a snapshot is installed. It may contain any current proposal, so none can be repeated safely. It also
+   * answers none of their callers.
+   */
   skipEntries(): void {
     for (const batch of this.#batches) batch.isRepeatable = false;
     this.releaseWindow();

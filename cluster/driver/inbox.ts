@@ -2,18 +2,20 @@ import { bytesOfMessage } from '../peers/codec.js';
 import type { Message } from '../raft/types.js';
 
 export interface InboxLimits {
-  /** For the messages that add entries, and for the others. */
+  /**
+   * The number of messages that may wait. It applies separately to those that were deferred because they add entries.
+   */
   readonly maxInbox: number;
-  /** For the messages that add entries. The last one may exceed it. */
+  /** The total size of the messages that add entries. The last message may exceed it. */
   readonly maxInboxBytes: number;
 }
 
-/** Includes `commit`, which is useless before its append. */
+/** Whether a message adds entries to the log. `commit` counts too, because it is useless before its append. */
 const addsEntries = ({ kind }: Message): boolean => kind === 'append' || kind === 'commit' || kind === 'propose';
 
 /**
- * Messages from peers that wait for a turn. Senders that keep to their windows do not fill it. Those up to version
- * 0.5.0 can, and then their messages are dropped as if the network had lost them.
+ * Messages from peers that wait for a turn. Senders that keep to their windows do not fill it. Members up to version
+ * 0.5.0 can fill it; their messages are then dropped as if the network had lost them.
  */
 export class Inbox {
   readonly #limits: InboxLimits;

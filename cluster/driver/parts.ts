@@ -22,7 +22,7 @@ export interface DriverOptions extends LogCompactionOptions, InboxLimits {
   readonly maxPendingBytes: number;
   /** With more than this, further entries wait for a commit. */
   readonly pauseApplyBytes: number;
-  /** Limit for the proposals that a follower has forwarded and not applied yet. */
+  /** Limit for the size of the proposals that a follower has forwarded and not applied yet. */
   readonly windowBytes: number;
   readonly slowApplyMs: number;
 }
@@ -48,7 +48,7 @@ export interface DriverDependencies {
   refuse(id: ProposalId, reason: 'full'): void;
   /** Called for a proposal that was probably lost in a leader change, but cannot be repeated safely. */
   abandon(id: ProposalId): void;
-  /** Called after a failure that damage to this member's data file would explain. */
+  /** Called after a failure that may be caused by damage to this member's data file. */
   suspectDamage(): void;
   /** Called when an entry took longer to apply than `slowApplyMs`. */
   onSlowApply(entry: Entry, tookMs: number): void;
@@ -68,8 +68,11 @@ export interface Proposal {
   readonly kind: 'command' | 'membership';
   readonly id: ProposalId;
   readonly data: Uint8Array;
-  /** If a follower's window is still full at this time, it refuses the command, which would probably time out. */
+  /**
+   * The time at which a follower refuses the command if its forwarding window is still full, rather than let it time
+   * out.
+   */
   readonly forwardBy: number;
-  /** The same for the other windows. It is later, because they are passed quickly. */
+  /** The same deadline for the other windows. It is later, because a command that gets past those is applied sooner. */
   readonly proposeBy: number;
 }

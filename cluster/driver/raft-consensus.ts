@@ -37,7 +37,10 @@ interface ConsensusParts {
 
 const transferPollMs = 20;
 
-/** Implements Consensus on top of the driver. Every request is bounded, has a deadline and gets a response. */
+/**
+ * Implements Consensus on top of the driver. The number of waiting requests is limited, and each has a deadline and
+ * gets a response.
+ */
 export class RaftConsensus implements Consensus {
   readonly #parts: ConsensusParts;
   readonly #limits: ConsensusLimits;
@@ -108,7 +111,7 @@ export class RaftConsensus implements Consensus {
     return { clusterId, memberId, leader, term, commitIndex: driver.commitIndex, appliedIndex: machine.appliedIndex };
   }
 
-  /** Call on every leader change, so that requests that time out can report it. */
+  /** Call on every leader change, so that a request that times out can name the change as the cause. */
   leaderIs(leader: MemberId): void {
     if (leader !== noMember && leader !== this.#leader) {
       this.#electedAt = this.#parts.clock.now();
@@ -117,7 +120,10 @@ export class RaftConsensus implements Consensus {
     this.#leader = leader;
   }
 
-  /** Rejects later requests: removed members may form a majority of their own, whose writes would be lost. */
+  /**
+   * Call when this member was removed. Later requests are rejected, because removed members could form a majority of
+   * their own, whose writes would be lost.
+   */
   leave(): void {
     this.#isRemoved = true;
   }
@@ -137,7 +143,7 @@ export class RaftConsensus implements Consensus {
       throw new ClusterError('too-many-requests', `${waiting} requests are waiting; retry later`, { waiting });
   }
 
-  /** An entry that peers reject would block all later ones. */
+  /** Refuses an entry that is too large for the peers. They would reject it, which would block all later entries. */
   #checkReplicable({ length }: Uint8Array): void {
     if (length <= maxReplicatedEntryBytes) return;
     const { voters, learners } = this.#parts.driver.status().membership;

@@ -20,8 +20,9 @@ interface Grant {
 }
 
 /**
- * Linearizable reads until they may be served (thesis 6.4):
- * waiting -> asked (one raft read index for all waiting reads) -> granted at an index -> that index is applied.
+ * Tracks linearizable reads until they may be served (thesis 6.4). A read passes through these states:
+ *
+ *     waiting -> asked (one read index for all waiting reads) -> granted at an index -> that index is applied
  */
 export class LinearizableReads {
   readonly #asked = new Map<number, Round>();

@@ -9,7 +9,7 @@ const progressIntervalMs = 5000;
 const pauseGrowth = 4;
 const maxPauseTicks = 300;
 
-/** These say nothing about the sender's data. */
+/** Errors that do not suggest damage to the sender's data file. */
 const unrelatedToData: ReadonlySet<ClusterErrorCode> = new Set([
   'connection-failed',
   'cancelled',
@@ -19,14 +19,16 @@ const unrelatedToData: ReadonlySet<ClusterErrorCode> = new Set([
 
 interface SendingParts extends Pick<DriverDependencies, 'network' | 'clock' | 'logger' | 'suspectDamage'> {
   readonly snapshots: Pick<SnapshotFiles, 'send'>;
-  /** Tells raft the outcome. After a failure, it asks for another snapshot if the member still needs one. */
+  /** Tells raft the outcome. After a failure, raft asks for another snapshot if the member still needs one. */
   report(to: MemberId, outcome: 'sent' | 'failed'): void;
 }
 
-/** Sends copies of the state to other members, and backs off after failures by reporting them late. */
+/**
+ * Sends snapshots to other members. After a failure it backs off, by reporting the failure to raft only after a pause.
+ */
 export class SnapshotSender {
   readonly #parts: SendingParts;
-  /** Since the last snapshot that arrived. */
+  /** The number of failures for each member since it last received a snapshot. */
   readonly #failures = new Map<MemberId, number>();
   readonly #pauseTicks = new Map<MemberId, number>();
 
@@ -36,7 +38,7 @@ export class SnapshotSender {
 
   /** Logs the progress and the outcome. Never rejects. */
   async send(to: MemberId): Promise<void> {
-    // A new term has begun. The report at the end of the pause answers this request too.
+    // Raft asks during a pause only in a new term. The report at the end of the pause answers that request too.
     if (this.#pauseTicks.has(to)) return;
     const { snapshots, network, clock, logger, report } = this.#parts;
     let progress: LogFields = { to, phase: 'copying' };
@@ -64,7 +66,7 @@ export class SnapshotSender {
     }
   }
 
-  /** A member that is restarted may have been repaired, so it need not wait. */
+  /** Ends the pause for a peer whose process has exited, because it may have been repaired when it restarts. */
   peerStopped(id: MemberId): void {
     this.#endPause(id);
   }

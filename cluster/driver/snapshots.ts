@@ -15,8 +15,9 @@ const receivedFile = /^received-(\d+)\.db$/;
 const markFile = 'installing.json';
 
 /**
- * Transfers copies of the state between members. An installation replaces both state and log, so its mark is stored
- * until both are done; a member interrupted in between completes the installation at its next start:
+ * Transfers copies of the state between members. An installation replaces both state and log, so the snapshot's
+ * metadata is stored until both are replaced. A member that is interrupted in between completes the installation at its
+ * next start:
  *
  *   keep      received-INDEX.db is ready; raft decides whether to install it
  *   install   write installing.json; state <- received-INDEX.db; log <- mark; remove installing.json
@@ -59,7 +60,9 @@ export class SnapshotFiles {
     }
   }
 
-  /** Refuses a damaged file here, because a failed installation would stop this member. */
+  /**
+   * Stores a received snapshot. A damaged file is refused here, because a failed installation would stop this member.
+   */
   async keep(mark: SnapshotMetadata, file: string): Promise<void> {
     await verifyStoreFile(file).catch((cause: unknown) => {
       if (!hasCode(cause, 'store-damaged')) throw cause;

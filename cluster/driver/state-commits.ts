@@ -18,7 +18,7 @@ interface StateCommitParts {
 }
 
 export interface LogCompactionOptions {
-  /** The log is compacted once it has this many durable applied entries more than `catchUpEntries`. */
+  /** The log is compacted once its durable applied entries exceed `catchUpEntries` by this number. */
   readonly snapshotEntries: number;
   /** Number of durable entries kept for followers that are slightly behind. */
   readonly catchUpEntries: number;
@@ -54,7 +54,9 @@ export class StateCommitter {
       });
   }
 
-  /** The last entry to remove by the log's own limits; undefined while the log is within them. */
+  /**
+   * The last entry that the log's limits ask to remove, regardless of followers. Undefined if the log is within them.
+   */
   #lastSurplusEntry(): number | undefined {
     const { log, machine } = this.#parts;
     const { snapshotEntries, catchUpEntries, maxLogBytes } = this.#options;
@@ -66,8 +68,8 @@ export class StateCommitter {
   }
 
   /**
-   * The indexes after which followers will continue, unless that keeps too much of the log. A follower responds to
-   * nothing while it installs a snapshot, so its connection shows whether it is still there.
+   * The indexes after which followers still need the log, except for followers that would keep too much of it. A
+   * follower does not respond while it installs a snapshot, so only its connection shows that it is still running.
    */
   #followerPositions(): readonly Index[] {
     const { log, machine, raft, network, snapshots } = this.#parts;

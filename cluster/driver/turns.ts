@@ -5,8 +5,8 @@ const busyInputs = 3;
 
 /**
  * Schedules the driver's turns. A busy member waits until an iteration of the event loop has delivered all input, and
- * handles it in one turn. An idle one handles the first input of an iteration at once: messages are sent at the end of
- * the iteration in which the turn runs, so waiting would delay them by one iteration.
+ * handles it in one turn. An idle member handles the first input of an iteration at once. Messages are sent at the end
+ * of the iteration in which the turn runs, so waiting would delay them by one iteration.
  *
  *     idle    append arrives ▸ turn ▸ its reply is sent │
  *     busy    append, 9 proposals, 2 replies arrive ▸ turn │ its messages are sent, further input arrives ▸ turn │ …
