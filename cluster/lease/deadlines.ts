@@ -13,9 +13,11 @@ interface Timer {
   readonly seconds: number;
   deadline: number;
   checkpointAt: number;
-  /** Whether the log has a checkpoint of the lease, or one is being proposed. */
+  /** Whether the log has a checkpoint of the lease, or a checkpoint is being proposed. */
   checkpointed: boolean;
-  /** Whether `due` has returned it. Its revocation may be in the log, so it must never be extended. */
+  /**
+   * Whether `due` has returned the lease as expired. Its revocation may be in the log, so it must never be extended.
+   */
   isExpired: boolean;
   /** The sort key in the heap; never later than `deadline` and `checkpointAt`. */
   wakesAt: number;
@@ -51,7 +53,9 @@ export class LeaseDeadlines implements LeaseObserver {
     for (const lease of leases) this.#add(lease, extendMs);
   }
 
-  /** Gives all leases back `ms`, in which they could not be renewed. No lease gets more than its TTL from now. */
+  /**
+   * Extends all leases by `ms`, a period in which they could not be renewed. No lease gets more than its TTL from now.
+   */
   extend(ms: number): void {
     const now = this.#now();
     for (const timer of this.#timers.values()) {
@@ -84,7 +88,7 @@ export class LeaseDeadlines implements LeaseObserver {
     return timer && timer.deadline - this.#now();
   }
 
-  /** Sorted by expiry time; on a follower in the given order. */
+  /** Sorts leases by expiry time. A follower does not know those times, and keeps the given order. */
   inOrder(leases: readonly Lease[]): readonly Lease[] {
     if (!this.#leading) return leases;
     return leases
@@ -94,8 +98,8 @@ export class LeaseDeadlines implements LeaseObserver {
   }
 
   /**
-   * Returns those leases that have a checkpoint in the log, and unmarks them: the caller must clear their checkpoints
-   * in the log.
+   * Returns the given leases that have a checkpoint in the log, and unmarks them. The caller must clear their
+   * checkpoints in the log.
    */
   takeCheckpointed(ids: readonly LeaseId[]): readonly LeaseId[] {
     return ids.filter((id) => {
@@ -123,8 +127,8 @@ export class LeaseDeadlines implements LeaseObserver {
   }
 
   /**
-   * Returns up to `max` leases that have expired or need a checkpoint. Expired ones are returned only once, unless
-   * postponed.
+   * Returns up to `max` leases that have expired or need a checkpoint. An expired lease is returned only once, unless
+   * it is postponed.
    */
   due(max: number): DueLeases {
     const now = this.#now();

@@ -21,7 +21,9 @@ interface KeeperParts extends Omit<LeaseHandlerDependencies, 'leadership'> {
   readonly clock: Clock;
   /** etcd uses 5 s plus twice the election timeout. */
   readonly timeoutMs: number;
-  /** How long a leader relies on one read index; at most the time by which a new leader extends every lease. */
+  /**
+   * How long a leader relies on one read index. It must not exceed the time by which a new leader extends every lease.
+   */
   readonly certainMs: number;
 }
 
@@ -58,7 +60,9 @@ const transientErrors: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>
 export class LeaseKeeper {
   readonly #parts: KeeperParts;
   readonly #leadership: ConfirmedLeadership;
-  /** Rejects each batch that is waiting for a leader's response, with the leader that it was sent to. */
+  /**
+   * The batches that wait for a leader's response: the function that rejects each, and the leader that it was sent to.
+   */
   readonly #unanswered = new Map<(error: ClusterError) => void, MemberId>();
   #queue: Waiter[] = [];
   #waiting = 0;
@@ -75,8 +79,8 @@ export class LeaseKeeper {
 
   /**
    * Renews a lease. Returns its time to live in seconds; undefined when it does not exist.
-   * @throws {@link ClusterError} `permission-denied`, `auth-old-revision`, `user-empty`; no-leader, timeout,
-   * too-many-requests, stopped
+   * @throws {@link ClusterError} `permission-denied`, `auth-old-revision`, `user-empty`, `no-leader`, `timeout`,
+   *   `too-many-requests`, `stopped`
    */
   renew(id: LeaseId, caller: Caller | undefined): Promise<number | undefined> {
     return this.#ask({ kind: 'renew', id, caller });
@@ -104,7 +108,8 @@ export class LeaseKeeper {
   }
 
   /**
-   * Call on every leader change. Repeats the batches sent to another leader, which may hang until the leases expire.
+   * Call on every leader change. Repeats the batches that were sent to a previous leader, which might otherwise hang
+   * until their leases expire.
    */
   leaderIs(leader: MemberId): void {
     if (leader === noMember) return;
@@ -146,7 +151,9 @@ export class LeaseKeeper {
     });
   }
 
-  /** Collects the next batch while the previous one is being answered, but for at most `holdMs`. */
+  /**
+   * Sends the queued requests as a batch. While an earlier batch is unanswered, they wait, but for at most `holdMs`.
+   */
   #send(): void {
     const { clock } = this.#parts;
     if (this.#queue.length === 0) return;
@@ -193,8 +200,8 @@ export class LeaseKeeper {
     if (leader === noMember) throw new ClusterError('no-leader', 'there is no leader');
     if (leader === memberId) return this.#whileLeading(leader, this.#asLeader(requests));
     const answers = decodeLeaseResponses(await this.#whileLeading(leader, ask(leader, encodeLeaseRequests(requests))));
-    // The caller must be identified again here, so this member first applies the user and role changes that the leader
-    // has applied.
+    // If the leader found a caller's identity outdated, this member has to identify the caller again. So it first
+    // applies the changes of users and roles that the leader has applied.
     const isStale = answers.some((answer) => answer.kind === 'refused' && answer.error.code === 'auth-old-revision');
     if (isStale) await consensus.linearize();
     return answers;

@@ -12,7 +12,7 @@ export interface Lease {
   readonly remainingSeconds: number;
 }
 
-/** Is notified of changes of the leases. Belongs to a single member, not to the replicated state. */
+/** An observer of changes to the leases. It belongs to a single member, and is not part of the replicated state. */
 export interface LeaseObserver {
   granted(lease: Lease): void;
   revoked(id: LeaseId): void;
@@ -27,7 +27,7 @@ export interface LeaseObserver {
 export class Leases {
   readonly #follower: LeaseObserver | undefined;
   #rows: Table;
-  /** The contents of the table. */
+  /** A copy of the table in memory. */
   #leases: Map<LeaseId, Lease>;
 
   constructor(tables: TableSource, follower?: LeaseObserver) {

@@ -13,7 +13,7 @@ export class OutageDetector {
   readonly #intervalMs: number;
   #availableAt: number;
   #previous = { commitIndex: 0, appliedIndex: 0 };
-  /** The commit index at `#availableAt`. A renewal that arrived then waits until it is applied. */
+  /** The commit index at `#availableAt`. A renewal that arrived at that time waits until this index is applied. */
   #awaitedIndex = 0;
 
   /** @param intervalMs - the longest regular time between calls of `check` */

@@ -86,10 +86,10 @@ export interface LeaseHandlerDependencies {
 }
 
 /**
- * Answers requests on the leader, after confirming that it still leads: a partitioned leader would extend leases
- * without its successor knowing (etcd#20418). Renewals may rely on a recent read index, time-to-live requests need a
- * new one.
- * @throws {@link ClusterError} `not-leader`, and what `linearize` throws
+ * Answers lease requests on the leader, after confirming that it still leads. A partitioned leader would otherwise
+ * extend leases without its successor knowing (etcd#20418). Renewals may rely on a recent read index, but time-to-live
+ * requests need a new read index.
+ * @throws {@link ClusterError} `not-leader`, and the errors of `linearize`
  */
 export async function handleLeaseRequests(
   { lessor, deadlines, leadership, check, metrics }: LeaseHandlerDependencies,
@@ -136,8 +136,8 @@ interface ConfirmedLeadershipParts {
 
 /**
  * Confirms that this member leads, by a read index that is at most `certainMs` old. A successor can only have been
- * elected after that read index was requested, and extends every lease by its full TTL plus an election timeout, so no
- * renewal granted here lasts until after the successor's deadline.
+ * elected after that read index was requested, and it restarts every lease with its full TTL plus an election timeout.
+ * So no renewal that is granted here outlasts the successor's deadline.
  */
 export class ConfirmedLeadership {
   readonly #parts: ConfirmedLeadershipParts;
@@ -148,7 +148,9 @@ export class ConfirmedLeadership {
     this.#parts = parts;
   }
 
-  /** Whether no new read index is needed. Everything this member knows to be committed must be applied as well. */
+  /**
+   * Whether the last read index still confirms the leadership. Everything known to be committed must also be applied.
+   */
   isValid(term: Term): boolean {
     const { consensus, clock } = this.#parts;
     if (this.#term !== term || clock.now() >= this.#until) return false;
