@@ -8,8 +8,8 @@ import { type Frame, firstFrame, frameFlags, frameTypes, http2FrameHeaderBytes, 
 
 const priorityBytes = 5;
 /**
- * The replacement, with its length prefix. Shorter than the original, so whatever the client's header table still
- * contains, the server's does too.
+ * The replacement value, with its length prefix. It is shorter than the original, so the server's HPACK table evicts no
+ * entry that the client's table still has.
  */
 const instead = Buffer.from('\u0004etcd');
 
@@ -49,11 +49,11 @@ export function withValidAuthorities(socket: Socket, maxFrameBytes: number): Dup
   return stream.on('error', () => {}).on('close', () => socket.destroy());
 }
 
-// Reads just enough of HPACK (RFC 7541) to find one field.
+// The functions below read just enough of HPACK (RFC 7541) to find one field.
 
-/** RFC 7541, appendix A */
+/** The index of `:authority` in the static table (RFC 7541, appendix A). */
 const authorityIndex = 1;
-/** `http://`, plain and in Huffman code: 41 bits, the last one 0 (RFC 7541, appendix B). */
+/** `http://`, plain and in Huffman code. The code has 41 bits, of which the last is 0 (RFC 7541, appendix B). */
 const scheme = Buffer.from('http://');
 const coded = Buffer.from([0x9d, 0x29, 0xae, 0xe3, 0x0c]);
 /** `#`, and its 12 bits in Huffman code. */
@@ -66,7 +66,7 @@ interface Span {
   readonly to: number;
 }
 
-/** Undefined when there is none, or when the block cannot be read. */
+/** Locates an invalid `:authority` value in a header block. Undefined if there is none, or the block cannot be read. */
 function invalidAuthority(block: Buffer, from: number): Span | undefined {
   const value = findAuthority(new BlockReader(block, from));
   return value !== undefined && isInvalid(block, value) ? value : undefined;

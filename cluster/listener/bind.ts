@@ -4,8 +4,8 @@ import { ClusterError } from '../errors.js';
 import { findPortOwner } from './port-holder.js';
 
 /**
- * Binds the server to an address and returns the port. As in etcd, `localhost` means 127.0.0.1, and 0.0.0.0 all
- * addresses of this machine, also those of IPv6.
+ * Binds the server to an address and returns the port. As in etcd, `localhost` means 127.0.0.1, and 0.0.0.0 means all
+ * addresses of this machine, including IPv6.
  */
 export async function bind(server: Server, address: Address): Promise<number> {
   const all = address.host === '0.0.0.0'; // Without a host, Node.js takes :: where the system has IPv6.

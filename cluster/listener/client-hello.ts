@@ -5,7 +5,10 @@ const handshakeType = 22;
 const headerBytes = 5;
 const maxRecordBytes = 2 ** 14;
 
-/** Also true for bytes that are not a handshake, which TLS rejects with its own reason. */
+/**
+ * Whether the first TLS record has arrived. Also true for bytes that are not a handshake, so that TLS rejects them with
+ * its own reason.
+ */
 function isComplete(seen: Buffer): boolean {
   if (seen[0] !== handshakeType) return true;
   if (seen.length < headerBytes) return false;
@@ -13,7 +16,7 @@ function isComplete(seen: Buffer): boolean {
   return length > maxRecordBytes || seen.length >= headerBytes + length;
 }
 
-/** Waits for the first TLS record of a connection, and puts it back. */
+/** Waits for the first TLS record of a connection, and leaves it unread in the socket. */
 export function awaitClientHello(socket: Socket, timeoutMs: number): Promise<'received' | 'closed' | 'timeout'> {
   return new Promise((resolve) => {
     let seen: Buffer = Buffer.alloc(0);

@@ -1,4 +1,5 @@
-// Holds back a Go client's connection from Node until its first request, which shows whether it needs authority.ts.
+// Holds a Go client's connection back from Node's HTTP/2 server until its first request has arrived. That request shows
+// whether the connection needs the workaround in authority.ts.
 
 import { getPackedSettings, type Settings } from 'node:http2';
 import type { Socket } from 'node:net';
@@ -19,15 +20,16 @@ const maxBytes = 128 * 1024;
 const pingBytes = 8;
 const usualMaxFrameBytes = 16_384;
 
-/** Go's clients send empty settings, and then wait for the server's. */
+/** Whether the client waits for the server's settings. Go's clients do that, after sending empty settings. */
 const waits = ({ bytes, type, flags: set }: Frame, unread: Buffer): boolean =>
   type === frameTypes.settings && set === 0 && bytes.length === http2FrameHeaderBytes && unread.length === 0;
 
 /**
- * Reads a connection up to its first request, and puts back what the client has sent. Clients that do not wait for the
- * server are left alone; those that do not acknowledge its settings within `answerMs` are disconnected.
- * @param settings - the server's; Node sends them again
- * @returns what Node has to read: nearly always the socket itself
+ * Reads a connection up to its first request, and puts back what the client has sent. A client that does not wait for
+ * the server's settings is passed on at once. A client that does not acknowledge them within `answerMs` is
+ * disconnected.
+ * @param settings - the server's HTTP/2 settings, which Node later sends again
+ * @returns the stream that Node has to read, which is nearly always the socket itself
  */
 export async function awaitFirstRequest(socket: Socket, settings: Settings, answerMs: number): Promise<Duplex> {
   const first = await readFirstRequest(socket, settings, answerMs);
@@ -36,12 +38,12 @@ export async function awaitFirstRequest(socket: Socket, settings: Settings, answ
   return isInvalid ? withValidAuthorities(socket, settings.maxFrameSize ?? usualMaxFrameBytes) : socket;
 }
 
-/** The last stream that was processed, and the error code: both are 0 (RFC 9113 6.8). */
+/** The payload of a GOAWAY frame in which the last processed stream and the error code are both 0 (RFC 9113 6.8). */
 const nothingProcessed = Buffer.alloc(8);
 
 /**
- * Ends a connection that Node has not got yet. The client may be sending its first request, and learns that it can
- * safely send it to another member.
+ * Ends a connection that was not passed to Node's HTTP/2 server yet. The client may be sending its first request, so a
+ * GOAWAY tells it that it can safely send that request to another member.
  */
 export function turnAway(socket: Socket): void {
   if (!socket.writable) return;
@@ -52,7 +54,10 @@ export function turnAway(socket: Socket): void {
   socket.end(Buffer.concat([settings, connectionFrame(frameTypes.goaway, 0, nothingProcessed)]));
 }
 
-/** Node's HTTP/2 bypasses the socket's queue. On TLS, it aborts the process if another write is still in progress. */
+/**
+ * Waits for the socket's pending writes. Node's HTTP/2 bypasses the socket's queue, and on TLS it aborts the process if
+ * another write is still in progress.
+ */
 async function finishWrites(socket: Socket, timeoutMs: number): Promise<void> {
   if (socket.destroyed || socket.writableLength === 0) return;
   const timer = setTimeout(() => socket.destroy(new Error('the client does not read')), timeoutMs);
@@ -60,7 +65,7 @@ async function finishWrites(socket: Socket, timeoutMs: number): Promise<void> {
   clearTimeout(timer);
 }
 
-/** @returns its first frame, unless the client is left alone */
+/** @returns the first frame of the first request; undefined if the client does not wait for the server's settings */
 function readFirstRequest(socket: Socket, settings: Settings, answerMs: number): Promise<Frame | undefined> {
   return new Promise((resolve) => {
     const kept: Buffer[] = [];

@@ -1,12 +1,12 @@
-// A handshake with P-384 takes the member's thread for some 10 ms. A thousand at once would keep it from heartbeats and
-// requests for seconds, and would all be finished too late. So they begin one at a time, between the other work.
+// A TLS handshake with P-384 occupies the member's thread for about 10 ms. A thousand at once would delay heartbeats
+// and requests for seconds, and would all finish too late. So handshakes begin one at a time, between other work.
 
 import type { Socket } from 'node:net';
 
-/** A machine with many clients gets its next responses when it has dealt with these. */
+/** Concurrent handshakes per remote address. A machine with many clients has to finish these before it gets more. */
 const maxActivePerAddress = 16;
 /**
- * If none of an address's handshakes ends in this time, they no longer count, so that they don't block the next ones.
+ * If none of an address's handshakes ends within this time, they stop counting, so that they don't block later ones.
  */
 const stalledMs = 1000;
 
@@ -28,7 +28,7 @@ export class HandshakeQueue {
     this.#begin = begin;
   }
 
-  /** @param socket - whose first TLS record has arrived */
+  /** @param socket - a socket whose first TLS record has arrived */
   add(socket: Socket): void {
     const address = socket.remoteAddress ?? '';
     const origin = this.#origins.get(address) ?? this.#addOrigin(address);

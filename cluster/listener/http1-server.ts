@@ -10,16 +10,16 @@ export interface Http1Handlers {
 }
 
 export interface Http1Limits {
-  /** For the headers of an HTTP/1.1 request. */
+  /** The time limit for the headers of an HTTP/1.1 request. */
   readonly headersMs: number;
-  /** For a complete HTTP/1.1 request; 0 when the handler enforces a limit itself. */
+  /** The time limit for a complete HTTP/1.1 request; 0 if the handler enforces a limit itself. */
   readonly requestMs: number;
 }
 
 /** Serves the HTTP/1.1 connections of a listener. */
 export class Http1Server {
   readonly #server: Server;
-  /** Each connection's last response; undefined while it has none to send. */
+  /** Each connection's latest response; undefined while the connection has no response to send. */
   readonly #responses = new Map<Socket, ServerResponse | undefined>();
   #isDraining = false;
 
@@ -56,7 +56,7 @@ export class Http1Server {
     return [...this.#responses].flatMap(([socket, response]) => (response === undefined ? [socket] : []));
   }
 
-  /** Makes the current or next response of each connection its last one. */
+  /** Closes each connection after its current or next response. */
   drain(): void {
     this.#isDraining = true;
     for (const response of this.#responses.values()) if (response !== undefined) closeAfter(response);

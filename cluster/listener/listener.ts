@@ -49,11 +49,11 @@ export interface ListenerOptions extends Http1Handlers {
 }
 
 export interface ListenerLimits extends Http1Limits {
-  /** For the first bytes, and again for the TLS handshake (etcd once had no such limit: GHSA-6vch-q96h-7gc3). */
+  /** The time limit for the first bytes, and again for the TLS handshake (etcd once had none: GHSA-6vch-q96h-7gc3). */
   readonly handshakeMs: number;
   /**
-   * Limit for connections that have not completed the handshake; above it, the oldest is closed. Clients complete it
-   * soon, so connections that are opened and left idle do not affect them.
+   * Limit for connections that have not completed the handshake; above it, the oldest is closed. Real clients finish
+   * the handshake quickly, so connections that are opened and left idle do not displace them.
    */
   readonly maxPending: number;
   /**
@@ -77,7 +77,7 @@ const defaults: ListenerLimits = {
   lingerMs: 0,
 };
 
-/** Detects clients whose machine has disappeared before their first request. */
+/** The idle time before TCP keepalive probes, which detect clients that disappear before their first request. */
 const keepAliveMs = 60_000;
 
 /**
@@ -90,7 +90,7 @@ export class Listener {
   readonly #log: RateLimitedLog;
   readonly #server: Server;
   readonly #http1: Http1Server;
-  /** Connections by address, oldest first. */
+  /** The connections that have not completed the handshake, by remote address and port, oldest first. */
   readonly #pending = new Map<string, Socket>();
   readonly #open = new Set<Socket>();
   /** HTTP/2 connections before their first request. */
@@ -104,8 +104,8 @@ export class Listener {
   #isClosing = false;
 
   /**
-   * @throws {@link ClusterError} `address-in-use` with the process that uses the port, if it can be found; flag-refused
-   * when the address does not belong to this machine
+   * @throws {@link ClusterError} `address-in-use` with the process that uses the port, if it can be found;
+   *   `flag-refused` if the address does not belong to this machine
    */
   static async open(options: ListenerOptions): Promise<Listener> {
     const listener = new Listener(options);
@@ -125,7 +125,7 @@ export class Listener {
       this.#admission = admissionOf(options, () => cachePeerChains(server));
       const material = this.#material();
       this.#handshakes = new HandshakeQueue((socket) => {
-        // Before the handshake, so that it uses the current TLS files.
+        // The files are checked before the handshake, so that it uses the current certificates.
         material.refresh();
         server.emit('connection', socket);
       });
@@ -155,8 +155,8 @@ export class Listener {
   }
 
   /**
-   * Stops accepting connections, asks the open ones to end, and closes those that remain after `graceMs`. The HTTP/2
-   * server must ask the connections that it serves, at the same time.
+   * Stops accepting connections, asks the open connections to end, and closes any that remain after `graceMs`. The
+   * caller must close the HTTP/2 server at the same time, so that it sends GOAWAY on its connections.
    */
   async close(): Promise<void> {
     const { graceMs, lingerMs } = this.#limits;
@@ -245,7 +245,7 @@ export class Listener {
       this.#settle(socket, refusal);
       return;
     }
-    // Names are resolved within the handshake's time limit.
+    // The decision waits for DNS lookups, which get the same time limit as the handshake.
     const timer = setTimeout(() => socket.destroy(), this.#limits.handshakeMs);
     void refusal.then((late) => {
       clearTimeout(timer);
@@ -347,7 +347,8 @@ const admissionOf = (
 
 const hostPortOf = (socket: Socket): string => `${socket.remoteAddress} ${socket.remotePort}`;
 
-// A closed TLS socket has no remote address any more; the TCP socket below it does. Node offers no other access to it.
+// A closed TLS socket has no remote address any more; the TCP socket below it does. Node exposes that socket only as
+// `_parent`.
 function remoteOfClosed(socket: TLSSocket & { readonly _parent?: Socket }): string {
   const known = socket.remoteAddress === undefined ? socket._parent : socket;
   return known?.remoteAddress === undefined ? 'unknown' : remoteHostPort(known);

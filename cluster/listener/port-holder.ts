@@ -12,10 +12,10 @@ export async function findPortOwner(port: number): Promise<string | undefined> {
   return holderOf(inodesOf(tables, port));
 }
 
-/** The same for a socket name in the abstract namespace, without its leading zero byte. */
+/** Like `findPortOwner`, for a socket name in the abstract namespace, without its leading zero byte. */
 export async function findAbstractSocketOwner(name: string): Promise<string | undefined> {
   const rows = (await textOf('/proc/net/unix')).split('\n').map((line) => line.trim().split(/\s+/));
-  // The kernel shows zero bytes as @, also those that pad the name.
+  // The kernel shows zero bytes as @, including the bytes that pad the name.
   const named = rows.filter((fields) => fields[7]?.replace(/@+$/, '') === `@${name}`);
   return holderOf(named.map((fields) => fields[6] ?? ''));
 }
@@ -31,7 +31,7 @@ async function holderOf(inodes: readonly string[]): Promise<string | undefined> 
   return undefined;
 }
 
-/** Prefers listening sockets; otherwise an outgoing connection may occupy the port. */
+/** The inodes of the sockets on a port. Without a listening socket, an outgoing connection may occupy the port. */
 function inodesOf(tables: readonly string[], port: number): readonly string[] {
   const suffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   const rows = tables
@@ -52,7 +52,7 @@ async function holdsOneOf(pid: string, sockets: ReadonlySet<string>): Promise<bo
 const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
 const namesIn = (path: string): Promise<string[]> => readdir(path).catch(() => []);
 
-/** Uses the executable's name, because processes can choose any other: Node 24 calls itself MainThread. */
+/** The name of a process's executable. A process can give itself any other name: Node 24 calls itself MainThread. */
 const programOf = (pid: string): Promise<string> =>
   readlink(`/proc/${pid}/exe`).then(
     (file) => basename(file),
