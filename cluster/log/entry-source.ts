@@ -23,7 +23,8 @@ export function readEntries(table: EntryTable, cache: EntryCache, from: number, 
 /** Reads until the next entry is in another segment or in the cache. Returns the last index read. */
 function readRun(table: EntryTable, cache: EntryCache, from: number, to: number, entries: Entry[]): number {
   const segment = table.segment(from);
-  // Includes the other records between the entries. A window without them would end early, and be read twice.
+  // The size includes the other records between the entries. Without them, the window would end early, and the file
+  // would be read twice.
   const bytesThrough = (last: number): number =>
     table.offset(last) + entryRecordBytes(table.length(last)) - table.offset(from);
   let end = from + 1;
@@ -47,7 +48,9 @@ function readRun(table: EntryTable, cache: EntryCache, from: number, to: number,
   return end - 1;
 }
 
-/** Keeps the latest entries with their data, without gaps; removes the oldest first. */
+/**
+ * Caches the latest entries with their data. The cached indexes have no gaps, and the oldest entries are evicted first.
+ */
 export class EntryCache {
   readonly #maxBytes: number;
   #entries: (Entry | undefined)[] = [];

@@ -4,7 +4,7 @@ import type { Segment } from './segment.js';
 
 const initialCapacity = 1024;
 
-/** Position and size of each entry: eight bytes per entry; terms and segments are stored as runs. */
+/** The position and size of each log entry, in eight bytes per entry. Terms and segments are stored as runs. */
 export class EntryTable {
   #first: Index;
   #count = 0;

@@ -3,7 +3,7 @@ import { ClusterError } from '../errors.js';
 const rebuildHint =
   'do not repair the file; if the cluster has a quorum without this member, remove its data and let it be rebuilt from the others, otherwise restore the cluster from a snapshot';
 
-/** The log contains invalid data, or lacks data that was written to it. */
+/** The error for a log that contains invalid data, or lacks data that was written to it. */
 export const logDamagedError = (
   path: string,
   message: string,
@@ -13,7 +13,7 @@ export const logDamagedError = (
 const errnoOf = (cause: unknown): string | undefined =>
   cause instanceof Error && 'code' in cause && typeof cause.code === 'string' ? cause.code : undefined;
 
-/** A file that the log depends on cannot be opened, or its content is invalid. */
+/** The error for a file that the log depends on, if it cannot be opened or its content is invalid. */
 export function unreadableFileError(path: string, cause: unknown): ClusterError {
   const errno = errnoOf(cause);
   if (errno === undefined) return logDamagedError(path, 'the file is damaged', { cause });

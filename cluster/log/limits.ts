@@ -7,8 +7,8 @@ export const defaultSegmentBytes = 64 * mebibyte;
 export const defaultMaxLogBytes = 4 * defaultSegmentBytes;
 
 /**
- * How large the log may grow for a follower that is catching up. Once more than a data file has been written meanwhile,
- * another snapshot is the shorter way.
+ * How large the log may grow for a follower that is catching up. Once the entries that it lacks are larger than the
+ * data file, sending another snapshot is faster.
  */
 export const maxHeldLogBytes = (maxLogBytes: number, dataFileBytes: number): number =>
   maxLogBytes + Math.max(maxLogBytes, dataFileBytes);

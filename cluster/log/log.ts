@@ -241,7 +241,7 @@ export class Log implements LogView {
   }
 
   async #close(): Promise<void> {
-    // An earlier failure was reported by the promise that failed; a missing `closed` record does no harm.
+    // An earlier failure was already reported by the write that failed. A missing `closed` record does no harm.
     if (this.failure === undefined) {
       this.#writer.add(recordKinds.closed, new Uint8Array());
       await this.#writer.durable().catch(() => {});

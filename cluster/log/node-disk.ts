@@ -28,7 +28,9 @@ const inlineSync = { maxBytes: 4096, maxAverageMs: 1.5, weightOfLast: 1 / 16 };
 class NodeFile implements DiskFile {
   readonly #fd: number;
   #unsyncedBytes = 0;
-  /** Moving average over small writes. Starts high, so that a disk counts as slow until measured. */
+  /**
+   * A moving average of the sync time of small writes. It starts high, so that a disk counts as slow until measured.
+   */
   #averageSyncMs = 10;
 
   constructor(fd: number) {
@@ -78,7 +80,7 @@ class NodeFile implements DiskFile {
   }
 }
 
-/** Makes every created folder durable. */
+/** Creates a folder and its parents, and makes each new folder durable. */
 async function makeFolder(folder: string): Promise<void> {
   const top = await mkdir(folder, { recursive: true, mode: 0o700 });
   if (top === undefined) return;

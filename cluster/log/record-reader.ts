@@ -51,7 +51,10 @@ export class RecordReader {
     };
   }
 
-  /** Searches `from` … `to` for a complete record whose batch starts after `from`, and returns its offset. */
+  /**
+   * Searches `from` … `to` for a complete record whose batch starts after `from`, and returns its offset. Such a record
+   * proves that the data at `from` had been durable.
+   */
   witness(from: number, to: number): number | undefined {
     for (let offset = from + 8; offset + recordHeaderBytes <= to; offset += 8) {
       const header = this.#buffered(offset, recordHeaderBytes);

@@ -50,11 +50,11 @@ export const entryRecordBytes = (dataBytes: number): number =>
 
 export const hardStateRecordBytes = alignTo8(recordHeaderBytes + 24);
 
-/** `covered`: the record from its length field to the end of its body. */
+/** @param covered - the record, from its length field to the end of its body */
 export const recordChecksum = (covered: Uint8Array, salt: number, offset: number): number =>
   crc32c(covered, (salt + offset) >>> 0);
 
-/** Each segment repeats the log's state, so that earlier segments can be removed. */
+/** The first record of a segment. It repeats the log's state, so that earlier segments can be removed. */
 export interface SegmentHeader {
   readonly sequence: number;
   /** The offset where the previous segment's records end; 0 when there is none. */

@@ -48,7 +48,9 @@ export async function recoverLog(disk: Disk, folder: string, ahead: Preallocatio
   }
 }
 
-/** Reads from the newest segment back to the one that the log starts with, or to the oldest one left by compaction. */
+/**
+ * Reads the segments' headers, from the newest back to the start of the log, or to the oldest that compaction has left.
+ */
 async function readHeads(disk: Disk, paths: readonly string[], files: DiskFile[]): Promise<Piece[]> {
   const pieces: Piece[] = [];
   for (const path of paths.toReversed()) {
@@ -121,8 +123,8 @@ export class LogReplay {
 
   /**
    * The last hard state written. A crash during an append may leave entries without the hard state that was written
-   * with them. Then the entries' term applies, without a vote: a vote in that term would have been made durable before
-   * it was sent.
+   * with them. In that case the entries' term applies, without a vote. That is safe, because a vote in that term would
+   * have been made durable before it was sent.
    */
   get hardState(): HardState {
     const term = this.#table.term(this.#table.last) ?? this.#mark.term;
@@ -134,7 +136,7 @@ export class LogReplay {
     return this.#lastBatch;
   }
 
-  /** Whether the last segment read says that another one follows. */
+  /** Whether the last segment read says that another segment follows. */
   get continued(): boolean {
     return this.#continued;
   }
@@ -144,7 +146,9 @@ export class LogReplay {
     return this.#closed;
   }
 
-  /** Reads the segment's records up to the first incomplete one, or up to `until`, where the segment has to end. */
+  /**
+   * Reads the segment's records up to the first incomplete record. If `until` is given, they have to end exactly there.
+   */
   run(segment: Segment, head: SegmentHeader, until: number | undefined): void {
     if (head.last !== this.#table.last)
       throw logDamagedError(
@@ -198,8 +202,7 @@ export class LogReplay {
     const { index, term, data } = entry;
     if (index <= this.#mark.index || index > this.#table.last + 1)
       throw refused(segment, `entry ${index}, which cannot follow ${this.#table.last}`);
-    // Entries before this one were in segments removed by compaction; the snapshot mark that allowed it comes later in
-    // the log.
+    // The earlier entries were in segments that a compaction removed. That compaction's mark comes later in the log.
     if (index < this.#table.first) this.#table.clear(index);
     this.#table.add(index, term, segment, segment.end, data.length);
   }
@@ -214,7 +217,7 @@ export interface LogContents {
   readonly hardState: HardState;
   readonly mark: SnapshotMetadata;
   readonly table: EntryTable;
-  /** In order; `current` is the last one. */
+  /** The segments in order; `current` is the last. */
   readonly segments: readonly Segment[];
   readonly current: Segment;
 }

@@ -102,8 +102,8 @@ export class Segment {
   /** Writes a batch, and more zeros ahead of it when few are left and `ahead` is given. Durable after `sync`. */
   async write(bytes: Uint8Array, offset: number, ahead?: Preallocation): Promise<void> {
     const end = offset + bytes.length;
-    // Preallocated zeros spare a small batch the file size update. For large batches they would nearly double the bytes
-    // written.
+    // Preallocated zeros save a small batch the update of the file's size. For large batches they would nearly double
+    // the bytes written.
     const isSmall = ahead !== undefined && bytes.length < smallBatchBytes;
     if (!isSmall) this.#zeroed = Math.max(this.#zeroed, end);
     await runDiskOperation(this.path, 'writing', bytes.length, async () => {
@@ -133,7 +133,10 @@ export class Segment {
 }
 
 const smallBatchBytes = 32 << 10;
-/** Linux caches a larger write as one large page, and charges all of it to each later write, as `iotop` shows. */
+/**
+ * Zeros are written in pieces of this size. Linux caches a larger write as one large page, and then accounts the whole
+ * page to each later write into it, as `iotop` shows.
+ */
 const zeroWriteBytes = 16 << 10;
 const initialHeadBytes = 1024;
 let zeroBytes = new Uint8Array(0);

@@ -6,22 +6,21 @@ import { type Preallocation, type Segment, zeros } from './segment.js';
 
 // Distinguishes a torn tail from damage, by what follows the last complete record.
 //
-// Batches are written one at a time: a batch is written only once the previous one is durable, and before that no
-// caller gets a response. Each record stores where its batch starts. So a complete record whose batch starts after a
-// bad place is a
-// witness: the bad place was durable once, and may have been acknowledged. Without a witness the bad place belongs to the
-// last batch written.
+// Batches are written one at a time. A batch is written only once the previous batch is durable, and no caller gets a
+// response before its own batch is durable. Each record stores where its batch starts. So a complete record whose batch
+// starts after an invalid record is a witness: it proves that the invalid record was durable once, and may have been
+// acknowledged. Without a witness, the invalid record belongs to the last batch that was written.
 //
 //     batch 1: a b    batch 2: c d    batch 3: e         on disk after a crash while batch 3 was written
 //     a b c d ?                                          torn: e was never acknowledged, and is removed
 //     a b ? d e                                          damage: e is a witness that c was durable; refused
-//     a b ? d                                            torn, although d is complete: its own batch starts before the bad place
+//     a b ? d                                            torn: d is complete, but in the same batch as c
 //
-// A bit flip can therefore go unnoticed only in the last batch before a crash, which looks like an unfinished write.
-// A closed log ends with its own witness, and the next segment's head is the witness for a full one: there
-// every bit flip is detected. A segment that does not end where the next one's head says is damaged in any case.
+// A bit flip can therefore go unnoticed only in the last batch before a crash, where it looks like an unfinished write.
+// A closed log ends with its own witness, and a full segment has the next segment's head as its witness. In both, every
+// bit flip is detected. A segment that does not end where the next segment's head says is always damaged.
 //
-// A truncated file also looks torn, but is too short. At least half a chunk of zeros is written ahead of the records
+// A truncated file also looks torn, but it is too short. At least half a chunk of zeros is written ahead of the records
 // before a batch is durable. Crashes and a full disk leave most of these zeros after the last batch; a truncated file
 // has almost none.
 
@@ -53,7 +52,7 @@ export async function repairTail(
       },
     );
   await runDiskOperation(path, 'settling', dirtyEnd - lastBatch, async () => {
-    // Written again because after a failed sync the page cache may hold data that the disk does not.
+    // The last batch is written again, because after a failed sync the page cache may hold data that the disk does not.
     await file.write(file.readSync(lastBatch, end - lastBatch), lastBatch);
     for (let from = end; from < dirtyEnd; from += scanBytes)
       await file.write(zeros(Math.min(scanBytes, dirtyEnd - from)), from);
