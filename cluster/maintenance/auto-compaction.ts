@@ -26,9 +26,9 @@ const notesPerPeriod = 10;
 const revisionCheckMs = 300_000;
 
 /**
- * Compacts the store automatically, by etcd's rules. Periodic: the period is the retention, but at most an hour.
- * Revisions are recorded ten times per period, and once per period everything older than the retention is compacted. By
- * revisions: every five minutes.
+ * Compacts the store automatically, by etcd's rules. In revision mode, it compacts every five minutes. In periodic
+ * mode, the period is the retention, but at most an hour. The revision is recorded ten times per period, and once per
+ * period everything older than the retention is compacted.
  *
  *     retention 1h:   record r0   6m: r1   …   54m: r9   60m: compact(r0), record r10   …   120m: compact(r10)
  */

@@ -61,8 +61,8 @@ export function toEtcdBuckets(view: ReadView, term: Term, signal?: AbortSignal):
 const text = (value: string): Buffer => Buffer.from(value);
 
 /**
- * Compactions count as finished in a snapshot, so only what they keep is included, with the deletions at the compacted
- * revision.
+ * The rows of the bucket `key`. A snapshot treats a running compaction as finished, so it has only the rows that the
+ * compaction keeps. These include the deletions at the compacted revision.
  */
 async function* keyLots(view: ReadView, signal: AbortSignal | undefined): AsyncGenerator<readonly Row[]> {
   const revisions = new Revisions(view.table);
@@ -75,7 +75,7 @@ async function* keyLots(view: ReadView, signal: AbortSignal | undefined): AsyncG
   }
 }
 
-/** Omits the `bootstrapped` mark, which etcd does not know. */
+/** The rows of the bucket `auth`, without the `bootstrapped` mark, which etcd does not know. */
 function authRows(table: Table): readonly Row[] {
   const own = ['authEnabled', 'authRevision'].map(text);
   return own.flatMap((key) => {
@@ -126,7 +126,7 @@ function metaRows(view: ReadView, term: Term): readonly Row[] {
   ].sort(byKey);
 }
 
-/** etcd treats 0 as unknown. */
+/** The index is at least 1, because etcd treats 0 as unknown. */
 const indexOf = (index: Index): number => Math.max(1, index);
 
 export const byKey = ([a]: Row, [b]: Row): number => Buffer.compare(a, b);

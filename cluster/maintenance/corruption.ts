@@ -11,7 +11,7 @@ interface CorruptionOptions {
   readonly hashKeys: (at: Revision) => Promise<KvHash>;
   readonly ask: AskPeer;
   /**
-   * Has a member check its data file, and stop if that is damaged.
+   * Asks a member to check its data file. The member stops if the file is damaged.
    * @throws {@link ClusterError} `store-damaged`, `timeout`
    */
   readonly verify: (member: MemberId) => Promise<unknown>;
@@ -34,7 +34,8 @@ export class CorruptionChecker {
   }
 
   /**
-   * Compares this member's data before it serves clients. The majority is right; peers that do not answer are ignored.
+   * Compares this member's data before it serves clients. The majority's data counts as correct, and peers that do not
+   * answer are ignored.
    * @throws {@link ClusterError} `corrupt`
    */
   async atStart(): Promise<void> {
@@ -62,7 +63,8 @@ export class CorruptionChecker {
   }
 
   /**
-   * Raises the alarm where data differs, unless a damaged file explains it: the alarm would block healthy members too.
+   * Compares the members' data, and raises the alarm where it differs. No alarm is raised if a damaged file explains
+   * the difference, because the alarm would block the healthy members too.
    */
   async now(): Promise<void> {
     const { self, linearize, hashKeys, logger, raise } = this.#options;
@@ -102,7 +104,9 @@ export class CorruptionChecker {
     return (await Promise.all(checks)).includes(true);
   }
 
-  /** The hashes at this member's revision, or at the latest one that its peers have too. */
+  /**
+   * The hashes of all members at this member's revision. If a peer is behind, they are taken at that peer's revision.
+   */
   async #commonHashes(): Promise<{ readonly own: KvHash; readonly peers: readonly PeerHash[] }> {
     const { hashKeys } = this.#options;
     const own = await hashKeys(revision(0));
@@ -116,7 +120,7 @@ export class CorruptionChecker {
     return { own: await hashKeys(common), peers: (await this.#peerHashes(common)).filter(isAt(common)) };
   }
 
-  /** A peer that does not have the revision yet answers for its latest one. */
+  /** Asks each peer for its hash. A peer that does not have the revision yet answers for its latest revision. */
   async #peerHashes(at: Revision): Promise<readonly PeerHash[]> {
     const { peers, ask, logger } = this.#options;
     const answers = peers().map(async (id) => {
@@ -160,8 +164,8 @@ function grouped(all: readonly PeerHash[]): ReadonlyMap<number, readonly MemberI
 type AskPeer = (to: MemberId, request: Uint8Array) => Promise<Uint8Array>;
 
 /**
- * Answers peers. Computes one hash at a time; a peer that repeats its request after a timeout gets the hash that is
- * being computed.
+ * Answers the peers' requests for hashes. Computes one hash at a time; a peer that repeats its request after a timeout
+ * gets the hash that is being computed.
  */
 export class HashKvResponder {
   readonly #hashKeys: (at: Revision) => Promise<KvHash>;
@@ -203,7 +207,7 @@ export class HashKvResponder {
  */
 const maxAsks = 12;
 
-/** @throws {@link ClusterError} the peer's own error, connection-failed, timeout */
+/** @throws {@link ClusterError} the peer's own error, `connection-failed`, `timeout` */
 async function askForHash(ask: AskPeer, peer: MemberId, at: Revision): Promise<KvHash> {
   const request = etcdserverpb.HashKVRequest.encode({ revision: at }).finish();
   return hashOf(await retryOnTimeout(() => ask(peer, request)));

@@ -5,7 +5,7 @@ import { checkRevision } from '../store/keys/view.js';
 import { historyRows } from './key-value.js';
 import { type ReadView, yieldToEventLoop } from './view.js';
 
-/** The hash that members compare. It must be equal when `revision` and `compacted` are. */
+/** The hash that members compare. Two members with the same `revision` and `compacted` must have the same hash. */
 export interface KvHash {
   /** CRC-32C */
   readonly hash: number;
@@ -26,10 +26,10 @@ const keysAtOnce = 500;
  *     "key"  5_0 /a=1   9_0 /a=2   9_1 /b=1   11_0t /b        compacted at 9
  *             omitted             included at 10, omitted at 11
  *
- * Compacted changes only count if they are still current at the given revision; later ones always count. So the hash
+ * Compacted changes only count if they are still current at the given revision; later changes always count. So the hash
  * does not depend on how far a member has progressed with removing compacted rows. If no key exists at that revision,
  * etcd omits nothing, and everything that the compaction kept is included. If a restore has raised the revision, etcd's
- * row without a key counts as one.
+ * row without a key counts as an existing key.
  * @throws {@link ClusterError} `compacted`, `future-revision`, `cancelled`, `stopped`
  */
 export async function hashKeys(view: ReadView, at: Revision, signal?: AbortSignal): Promise<KvHash> {

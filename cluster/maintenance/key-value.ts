@@ -30,7 +30,7 @@ export function encodeRevision({ main, sub }: ChangeId, tombstone: boolean): Buf
   return key;
 }
 
-/** Undefined when the bytes are not such a key. */
+/** Decodes a key of etcd's bucket `key`. Undefined if the bytes have another form. */
 export function decodeRevision(
   key: Uint8Array,
 ): { readonly changeId: ChangeId; readonly tombstone: boolean } | undefined {
@@ -39,7 +39,7 @@ export function decodeRevision(
   if ((bytes.length !== revisionBytes && !tombstone) || bytes[8] !== separator) return undefined;
   const main = Number(bytes.readBigUInt64BE(0));
   const sub = Number(bytes.readBigUInt64BE(9));
-  // Our change numbers have 32 bits, which exceeds any transaction.
+  // This store numbers the changes of a revision with 32 bits, which is more than any transaction needs.
   if (!Number.isSafeInteger(main) || sub >= two32 - 1) return undefined;
   return { changeId: { main: revision(main), sub }, tombstone };
 }
@@ -57,8 +57,8 @@ function encodeKeyValue({ key, value, create, version, lease, tombstone }: Recor
 }
 
 /**
- * Key and value are views into the bytes.
- * @throws Error when they are not a KeyValue message
+ * Decodes a KeyValue message. Its key and value are views into `bytes`.
+ * @throws Error if the bytes are not such a message
  */
 export function decodeKeyValue(bytes: Uint8Array): Pick<Record, 'key' | 'value' | 'create' | 'version' | 'lease'> {
   const message = mvccpb.KeyValue.decode(bytes);

@@ -22,7 +22,10 @@ interface MaintenanceOptions {
   readonly onDamage?: (error: ClusterError) => void;
 }
 
-/** Each snapshot takes disk space, and prevents the data file from reusing free pages while it is written. */
+/**
+ * Concurrent snapshots are limited, because each takes disk space, and prevents the data file from reusing free pages
+ * while it is written.
+ */
 const maxSnapshots = 4;
 /** Pause after each millisecond of background verification. */
 const verifyPauseMs = 5;
@@ -66,8 +69,8 @@ export class Maintenance {
   }
 
   /**
-   * Checks the data file in the background, after an error that may also come from a copy, a connection or a peer.
-   * Only damage to the file itself reaches `onDamage`.
+   * Checks the data file in the background, after an error that could have other causes, such as a copy, a connection
+   * or a peer. Only damage to the file itself reaches `onDamage`.
    */
   suspectDamage(): void {
     this.verifyNow().catch(() => {});
@@ -87,7 +90,7 @@ export class Maintenance {
       return await this.#viewed(async (view) => {
         const file = await SnapshotFile.write(folder, toEtcdBuckets(view, term(), signal));
         try {
-          // Verified after it was read.
+          // The data is verified after it was read, so the check covers everything that the snapshot contains.
           await view.verify(() => yieldToEventLoop(signal));
           return file;
         } catch (error) {
@@ -114,7 +117,7 @@ export class Maintenance {
       return await work(view);
     } catch (error) {
       if (hasCode(error, 'store-damaged')) this.#options.onDamage?.(error);
-      // LMDB and the decoders of rows throw errors of their own.
+      // LMDB and the row decoders throw errors of their own when they read damaged data.
       else if (!(error instanceof ClusterError)) this.suspectDamage();
       throw error;
     } finally {

@@ -1,11 +1,11 @@
-// Reads the keys with a prefix from a snapshot, in two passes, so that their values are never in memory together.
+// Reads the keys with a prefix from a snapshot, in two passes, so that their values need not all be in memory at once.
 
 import { ClusterError } from '../errors.js';
 import { SnapshotReader } from './snapshot-reader.js';
 import { yieldToEventLoop } from './view.js';
 
 export interface SnapshotKey {
-  /** The position of its last change in the snapshot's history. */
+  /** The position of the key's last change in the snapshot's history. */
   readonly position: number;
   readonly hasLease: boolean;
 }
@@ -18,7 +18,7 @@ export interface SnapshotEntry {
 const maxKeys = 1_000_000;
 
 /**
- * Does not verify the file's checksum.
+ * Lists the keys with a prefix, without verifying the file's checksum.
  * @returns the keys that exist at the snapshot's revision, as Latin-1 strings
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`, `cancelled`
  */
@@ -49,7 +49,7 @@ export async function listSnapshotKeys(
 }
 
 /**
- * Yields batches of about a megabyte at most.
+ * Reads the given keys with their values, in batches of up to about a megabyte.
  * @param keys - from `listSnapshotKeys`
  */
 export async function* readSnapshotEntries(

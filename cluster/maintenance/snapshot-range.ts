@@ -24,7 +24,8 @@ export async function readSnapshotRange(
     const { missing } = await snapshot.digest(options);
     const wanted = Buffer.from(prefix);
     const values = new Map<string, string>();
-    // A compaction can remove the last change, if that was a deletion.
+    // The revision is at least the compacted revision, because a compaction can remove the last change if it is a
+    // deletion.
     let revision = Math.max(1, snapshot.compaction.compacted ?? 0);
     await snapshot.scanChanges(({ changeId, key, value, tombstone }) => {
       revision = Math.max(revision, changeId.main);

@@ -53,8 +53,8 @@ export class SnapshotReader {
   }
 
   /**
-   * Computes the SHA-256 of the database and compares it with the digest at the end of the file. `missing`: the file
-   * has no digest, because it comes from a data folder.
+   * Computes the SHA-256 of the database and compares it with the digest at the end of the file. `missing` is true if
+   * the file has no digest, as is the case for a file from a data folder.
    * @throws {@link ClusterError} `snapshot-damaged`, `cancelled`
    */
   async digest({
@@ -84,7 +84,7 @@ export class SnapshotReader {
     return Buffer.from(this.#meta(metaKeys.version) ?? '').toString();
   }
 
-  /** An interrupted compaction counts as completed. */
+  /** The snapshot's compaction state. An interrupted compaction counts as completed. */
   get compaction(): CompactionState {
     const finished = this.#revisionOf(metaKeys.finished);
     const scheduled = this.#revisionOf(metaKeys.scheduled);
@@ -94,13 +94,13 @@ export class SnapshotReader {
     return { compacted, swept };
   }
 
-  /** In batches, in the order of the changes. */
+  /** The snapshot's changes in their order, in batches. */
   *changes(): Generator<readonly SnapshotChange[]> {
     for (const portion of batchRows(this.file.rows('key'))) yield portion.map((row) => this.#change(row));
   }
 
   /**
-   * Visits each row without allocating its bytes, which `visit` must not keep.
+   * Visits each row of a bucket. The rows share one buffer, so `visit` must not keep their bytes.
    * @throws {@link ClusterError} `cancelled`
    */
   async scan(bucket: string, visit: (row: Row) => void, signal?: AbortSignal): Promise<void> {
@@ -202,7 +202,7 @@ export interface SnapshotStatus {
 }
 
 /**
- * Reads the whole file.
+ * Reads the whole file, and computes its status.
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`, `cancelled`
  */
 export async function snapshotStatus(path: string, reading: SnapshotReadOptions = {}): Promise<SnapshotStatus> {

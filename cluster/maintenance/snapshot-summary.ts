@@ -10,7 +10,7 @@ export interface SnapshotSummary {
 }
 
 /**
- * Reads the whole file.
+ * Reads the whole file, and summarizes it.
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`, `cancelled`
  */
 export async function summarizeSnapshot(
