@@ -35,7 +35,8 @@ export async function serveClients(ports: ClientPorts): Promise<readonly Address
     slowLimits: { readMs: config.slowApplyMs, requestMs: config.slowRequestMs },
   });
   const listeners: Listener[] = [];
-  // Together: a listener waits for its connections, which end only after the server has told their clients to leave.
+  // These are closed concurrently: a listener waits for its connections, and those end only after the server has told
+  // their clients to leave.
   closing.add(async () => {
     await Promise.all([...listeners, front].map((part) => part.close()));
   });
@@ -59,8 +60,8 @@ export async function serveClients(ports: ClientPorts): Promise<readonly Address
 }
 
 /**
- * Opens the ports for metrics and health checks, with the TLS settings of the client URLs: etcd once ignored its
- * revocation list here (GHSA-3wh4-j44w-pg92).
+ * Opens the ports for metrics and health checks, with the TLS settings of the client URLs. That includes the revocation
+ * list, which etcd once ignored on these ports (GHSA-3wh4-j44w-pg92).
  */
 export async function serveProbes({ config, logger, state, tls, closing }: ClientPorts): Promise<void> {
   for (const address of config.listenMetricsUrls) {
@@ -75,7 +76,7 @@ export async function serveProbes({ config, logger, state, tls, closing }: Clien
   }
 }
 
-// Each port has its own share of the connection limit, so that clients of one cannot starve the others.
+// Each port has its own share of the connection limit, so that the clients of one port cannot starve the others.
 function connectionLimits({ config, logger }: ClientPorts): Pick<ListenerLimits, 'maxConnections'> {
   const { listenClientUrls, listenClientHttpUrls } = config;
   const { maxConnections, warning } = fileDescriptorBudget();
@@ -87,12 +88,15 @@ const notHere: RequestListener = (_, response) => {
   response.writeHead(404, { 'content-type': 'text/plain' }).end('HTTP is served at --listen-client-http-urls\n');
 };
 
-/** Connection limits that fit the file descriptors reserved for the member itself, like those of the peer port. */
+/**
+ * The limits of a metrics port. As with the peer port, its connections use the file descriptors reserved for the
+ * member.
+ */
 const probeLimits = { maxConnections: 64, maxPending: 32 };
 
 /** File descriptors reserved for the member itself: store, log, connections to peers. */
 const ownFiles = 256;
-/** Below this limit, larger clusters may run out of connections. */
+/** With a lower limit for open files, the member warns that it may run out of connections. */
 const wantedFiles = 8192;
 
 interface OpenFiles {

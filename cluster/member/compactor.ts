@@ -3,7 +3,7 @@ import { ClusterError } from '../errors.js';
 import { WriteDebt } from '../write-debt.js';
 
 export interface CompactionPace {
-  /** Per step. */
+  /** The number of changes that one step visits. */
   readonly changes: number;
   /** The shortest pause before each step. */
   readonly pauseMs: number;
@@ -14,7 +14,7 @@ export const defaultCompactionPace: CompactionPace = { changes: 100, pauseMs: 0 
 
 /** With more uncommitted changes than this, steps are slowed down so that commits keep up. */
 const maxPendingBytes = 8 * 1024 ** 2;
-/** Leaves about four fifths of the time to requests. */
+/** The pause between steps. It leaves about four fifths of the time to requests. */
 const backgroundPauseMs = 4;
 
 interface CompactorParts {
@@ -54,7 +54,7 @@ export class Compactor {
     else this.#cancelPause = clock.after(pauseMs, schedule);
   }
 
-  /** See WriteDebt. */
+  /** Adds work to the debt that writes pay off with compaction steps; see `WriteDebt`. */
   charge(work: number): void {
     if (this.#parts.state.keys.compactionPending) this.#debt.charge(work);
   }
@@ -80,8 +80,9 @@ export class Compactor {
   }
 
   /**
-   * All members compact at the same time, and without pauses a write would wait for a step at each of its hops. So only
-   * a member on which a caller waits for the end leaves them out.
+   * Whether to skip the pauses between steps. All members compact at the same time, so without pauses a write would
+   * wait for a step on each member that it passes through. A member therefore skips them only while one of its own
+   * callers waits for the compaction to finish.
    */
   get #mayHurry(): boolean {
     return this.#afterStep.length > 0 && this.#parts.state.pendingBytes <= maxPendingBytes;
@@ -91,7 +92,7 @@ export class Compactor {
     this.#isScheduled = false;
     this.#remove(this.#pace.changes);
     this.#debt.credit(this.#pace.changes);
-    // In this order, because notified callers no longer count as waiting.
+    // `wake` comes first, because callers that were notified no longer count as waiting.
     this.wake();
     this.#notify();
   }

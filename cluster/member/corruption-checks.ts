@@ -49,8 +49,8 @@ export class CorruptionMonitor {
     const answers = new HashKvResponder((at) => maintenance.hashKeys(at));
     network.onRequest(hashTopic, (_, request) => answers.answer(request));
     network.onRequest(verifyTopic, () => maintenance.verifyNow().then(() => noBytes));
-    // Unlike etcd's, our hash does not depend on how far a compaction has progressed, so both flags use the same
-    // comparison.
+    // Unlike etcd's hash, this store's hash does not depend on how far a compaction has progressed, so
+    // --corrupt-check-time and CompactHashCheck use the same comparison.
     const periods = [
       ...(config.corruptCheckMs > 0 ? [config.corruptCheckMs] : []),
       ...(config.featureGates.CompactHashCheck ? [config.compactHashCheckMs] : []),
@@ -80,7 +80,7 @@ export class CorruptionMonitor {
     for (const cancel of this.#cancels) cancel();
   }
 
-  /** When the state is damaged, the member stops (Maintenance.onDamage). */
+  /** Verifies the data file. If it is damaged, `Maintenance` stops the member through `onDamage`. */
   async #verify(): Promise<void> {
     const { replica, logger } = this.#parts;
     const began = performance.now();

@@ -36,17 +36,18 @@ interface DataIdCheckOptions {
  *     m2 (new)      data 5f..  ->  m1, m3: accepted and stored               m2 takes part
  *     m2 (emptied)  data c1..  ->  m1 or m3: refused, m2 started with 5f..   m2 stops
  *
- * A member of a new cluster needs the acceptance of all others: otherwise members that lost their data could found a
- * new cluster while the one that still has it is down. Once one member has it, the others need only that member's
- * acceptance. A joining member needs a majority of the others: any two majorities have a member in common.
+ * A member of a new cluster needs the acceptance of all others. Otherwise, members that lost their data could found a
+ * new cluster while the member that still has its data is down. Once one member was accepted by all, the others need
+ * only that member's acceptance. A joining member needs a majority of the others, because any two majorities have a
+ * member in common.
  *
- * A founding member that is not participating yet has acknowledged nothing, and accepts any id from the others.
- * It may hear that one of them has lost its data in the meantime; so an acceptance counts only while the ids that this
- * member knows are those it knew when it asked.
+ * A founding member that is not participating yet has acknowledged nothing, and accepts any id from the others. It may
+ * later learn that one of them has lost its data and has a new id. So an acceptance counts only if the ids that this
+ * member knows have not changed since it asked.
  */
 export class DataIdCheck {
   readonly #options: DataIdCheckOptions;
-  /** For each member that accepted this one: the data ids known here when the request was sent. */
+  /** For each member that has accepted this member: the data ids that were known here when the request was sent. */
   readonly #acceptedWith = new Map<MemberId, DataIdMap>();
   readonly #asking = new Set<MemberId>();
   /** The last error for each member that has not answered. */
@@ -73,8 +74,8 @@ export class DataIdCheck {
       const missing = others.filter(({ id }) => this.#acceptedWith.get(id) !== dataIds.members);
       const isAccepted = this.#isFounder ? missing.length === 0 : 2 * missing.length < others.length;
       if (isAccepted || dataIds.isConfirmed) return dataIds.confirm();
-      // A founder that has accepted this one may have started since. Its answer then suffices, even if a missing one is
-      // gone.
+      // Founders that have already accepted this member are asked again, because one may have started since. Its answer
+      // then suffices, even if a missing founder is gone.
       for (const member of isLate && this.#isBeginning ? others : missing) void this.#askMember(member);
       await new Promise<void>((resolve) => void clock.after(againMs, resolve));
       if (this.#refusal !== undefined) throw this.#refusal;
@@ -120,8 +121,9 @@ export class DataIdCheck {
   }
 
   /**
-   * After a restore or a change of members, --initial-cluster no longer yields the cluster's id. A member that lost its
-   * data then acts as a founding member of another cluster, and only its name and address show who it was.
+   * Recognizes a member that lost its data, although its peers report another cluster. After a restore or a change of
+   * members, --initial-cluster no longer yields the cluster's id. A member that lost its data then acts as a founder of
+   * another cluster, and only its name and address show who it was.
    */
   async #refusalOfOtherCluster(member: Member): Promise<ClusterError | undefined> {
     const { self, state, lookUpAnyCluster } = this.#options;
@@ -168,15 +170,17 @@ export class DataIdCheck {
   }
 
   /**
-   * `hasBegun` in the response: true when all others accepted this member, so that it knows the founding members' data
-   * ids; false when it is not participating yet; absent when its data is from an early version without this check.
+   * Answers another member's introduction. The response's `hasBegun` has three states:
+   * - true: all others have accepted this member, so it knows the founders' data ids
+   * - false: this member is not participating yet
+   * - absent: its data is from an early version without this check
    */
   async #answer(from: MemberId, request: Uint8Array): Promise<Uint8Array> {
     const { dataIds, data: own, self, state, logger } = this.#options;
     const { data } = parse(request);
     if (typeof data !== 'string' || data.length > 64) throw new ClusterError('invalid-argument', 'invalid data id');
     const isBeginning = this.#isBeginning;
-    // Only a running member can tell whether a joining one has lost its data. The joining member retries.
+    // Only a running member can tell whether a joining member has lost its data. The joining member retries.
     if (isBeginning && !state.members.membership.voters.includes(from))
       throw new ClusterError('member-not-found', `${formatHexId(from)} is not known here yet`);
     const hasBegun = dataIds.isConfirmed || (isBeginning ? false : undefined);

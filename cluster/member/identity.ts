@@ -16,7 +16,7 @@ interface Origin {
   readonly identity: MemberIdentity;
   /** The initial member list, used until this member has replicated state. */
   readonly members: readonly Member[];
-  /** Whether it joins an existing cluster and needs that cluster's state. */
+  /** Whether the member joins an existing cluster, and needs that cluster's state. */
   readonly isJoining: boolean;
 }
 
@@ -63,15 +63,15 @@ export async function resolveMemberIdentity(
   return { identity: { ...identity, token: config.initialClusterToken }, members, isJoining: true };
 }
 
-/** How long to retry, because the members asked may not know of this one yet. */
+/** How long a joining member retries, because the members that it asks may not know of it yet. */
 const patienceMs = 5000;
 const againMs = 250;
 
 /**
  * Finds this member's entry in a running cluster (--initial-cluster-state=existing), by the peer URLs that it was added
  * with.
- * @throws {@link ClusterError} `flag-refused` when the flags do not match the cluster; connection-failed when no member
- * answers
+ * @throws {@link ClusterError} `flag-refused` when the flags do not match the cluster; `connection-failed` when no
+ *   member answers
  */
 export async function joinCluster(
   config: MemberConfig,
@@ -121,7 +121,8 @@ const noAnswer = (urls: readonly string[], cause: ClusterError | undefined): Clu
 const urlsOf = (urls: readonly string[]): string => [...urls].sort().join();
 
 /**
- * As in etcd, the flags must list all members, including this one, with their peer URLs. The cluster provides the ids.
+ * Finds this member in the cluster's list, which provides the ids. As in etcd, the flags must list all members,
+ * including this one, with their peer URLs.
  */
 function identityIn(config: MemberConfig, { clusterId, members }: KnownCluster) {
   const named = config.initialCluster.map(({ name, urls }) => ({ name, urls: urlsOf(urls.map(({ text }) => text)) }));
@@ -147,7 +148,7 @@ const mismatch = (members: readonly Member[], why: string): ClusterError => {
   });
 };
 
-/** The member has data somewhere, and may have acknowledged entries that are missing here. */
+/** The error for a member that has started before. It may have acknowledged entries that this empty folder lacks. */
 const alreadyStarted = ({ id, name }: Member): ClusterError =>
   new ClusterError('flag-refused', `member ${formatHexId(id)} has already been bootstrapped, as ${name}`, {
     id: formatHexId(id),

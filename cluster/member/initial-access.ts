@@ -5,7 +5,7 @@ import { ClusterError } from '../errors.js';
 import { fileProblem, readErrorMessages } from '../given-files.js';
 import type { AccessDeclaration } from '../operations/action.js';
 
-/** Enough for a million users. */
+/** The largest access file, which is enough for a million users. */
 const maxBytes = 256 * 1024 ** 2;
 
 /** Keys are strings, or base64 when they are not valid UTF-8. */

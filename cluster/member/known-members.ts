@@ -18,9 +18,9 @@ export interface MembersState {
 }
 
 /**
- * Decides which members the network accepts: those in the replicated state, and those reported by one of them. After
- * downtime a member may not know newer members, and one of them may lead. If it refused their connections, it would
- * never receive the log entries that add them.
+ * Decides which members the network accepts: the members in the replicated state, and any others that those report.
+ * After downtime, this member may not know a newer member that now leads. If it refused that leader's connection, it
+ * would never receive the log entries that add that leader.
  */
 export class KnownMembers {
   readonly #self: MemberId;
@@ -45,8 +45,9 @@ export class KnownMembers {
   /**
    * Call at start and whenever the members have changed.
    *
-   * A removed member stays a peer until its removal is durable here. It stops once it is told. If a crash then undid
-   * the removal on this member, it would need the removed member's vote, or its report that the removal is committed.
+   * A removed member stays a peer until its removal is durable here. Only then is it told of its removal, because it
+   * stops once it is told. If a crash undid the removal here after that, this member would still need the removed
+   * member's vote, or its report that the removal is committed.
    */
   update(): void {
     const { members, appliedIndex, durableIndex } = this.#state;
@@ -70,7 +71,7 @@ export class KnownMembers {
 
   /**
    * Handles a rejected connection from an unknown member. That member is asked for the member list as well, because all
-   * members that this one knows may have been replaced while it was down.
+   * known members may have been replaced while this member was down.
    */
   async stranger({ id, urls: peerUrls }: Peer): Promise<void> {
     if (this.#isAsking) return;
@@ -81,14 +82,14 @@ export class KnownMembers {
     });
   }
 
-  /** The member list as this one member knows it; [] when it does not answer. */
+  /** The member list as the given member knows it; [] if that member does not answer. */
   membersOf(member: Member): Promise<readonly Member[]> {
     return this.#lookUp([member]);
   }
 
-  /** The remaining members after this one was removed; [] when no member that knows of the removal responds. */
+  /** The members that remain after this member's removal; [] if no member that knows of the removal responds. */
   async findRemaining(informed: ReadonlySet<MemberId>): Promise<readonly Member[]> {
-    // Other removed members may still list this one.
+    // Members that know of the removal are asked first, because other removed members may still list this member.
     const found = await this.#adopt([...this.#peers.filter(({ id }) => informed.has(id)), ...this.#others]);
     return found.some(({ id }) => id === this.#self) ? [] : found;
   }
@@ -102,7 +103,7 @@ export class KnownMembers {
     return this.#state.members.list().filter(({ id }) => id !== this.#self);
   }
 
-  /** Takes the list of the first of these members that answers. */
+  /** Asks these members in turn, and adopts the member list of the first that answers. */
   async #adopt(asked: readonly Member[]): Promise<readonly Member[]> {
     const found = await this.#lookUp(asked);
     this.#reportedMembers = found;

@@ -15,9 +15,9 @@ interface OpenedLog {
 }
 
 /**
- * Opens the member's log, or creates it. The log is created last during a first start. So a state without log and
- * entries belongs to an interrupted first start; a state with entries has lost its log, and the member must not vote
- * again.
+ * Opens the member's log, or creates it. The log is created last during a first start. So if there is no log, a state
+ * without applied entries belongs to an interrupted first start. A state with applied entries has lost its log, and the
+ * member must not vote again.
  * @throws {@link ClusterError} `data-dir-refused`, `log-damaged`, `disk-full`
  */
 export async function openLog(
@@ -114,7 +114,7 @@ export async function forceNewCluster(log: Log, state: MemberState, self: Member
   }
   const before = log.hardState();
   const at = index(Math.max(log.lastIndex(), state.appliedIndex, log.mark().index) + 1);
-  // A new term, so that the entry differs from one that another member may have appended at this index.
+  // The entry gets a new term, so that it differs from any entry that another member has appended at this index.
   const forced = term(before.term + 1);
   const proposal = { proposer: self, sequence: 0 };
   const data = encodeCommand({ proposal, caller: undefined, action: { kind: 'member-keep', id: self } });

@@ -40,7 +40,7 @@ export interface MemberOptions {
   readonly logger: Logger;
   /** Quorate's own version, reported to clients. */
   readonly version: string;
-  /** The flags that `config` was read from, which root can request. */
+  /** The flags that `config` was read from, which a user with the role root can request. */
   readonly flags?: ApiState['flags'];
 }
 
@@ -55,10 +55,10 @@ export class Member implements AsyncDisposable {
   #failure: ClusterError | undefined;
 
   /**
-   * Resolves once clients are served, after the cluster's initial users and roles are in force. When it rejects, also
-   * after `signal` is aborted, everything is closed again.
+   * Starts a member. Resolves once clients are served, which is after the cluster's initial users and roles are in
+   * force. If it rejects, for example because `signal` is aborted, everything has been closed again.
    * @throws {@link ClusterError} `flag-refused`, `certificate-refused`, `address-in-use`, `data-dir-refused`,
-   * `log-damaged`, `store-damaged`, `disk-full`, `stopped`
+   *   `log-damaged`, `store-damaged`, `disk-full`, `stopped`
    */
   static async start(options: MemberOptions, signal: AbortSignal): Promise<Member> {
     const member = new Member(options);
@@ -209,7 +209,10 @@ export class Member implements AsyncDisposable {
     await proposeUntilApplied({ consensus, clock: systemClock, logger }, attributes);
   }
 
-  /** Logged after clients are served, because scripts connect as soon as they read one of these lines. */
+  /**
+   * Logs that the member is ready. Call it only once clients are served: scripts connect as soon as they read these
+   * lines.
+   */
   #announce({ memberId: id, name }: MemberIdentity, serving: readonly Address[]): void {
     const { config, logger } = this.#options;
     const clientUrls = config.advertiseClientUrls.map(({ text }) => text);
@@ -236,7 +239,7 @@ export class Member implements AsyncDisposable {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /** Imported on demand, because zod takes time and memory to load. */
+  /** Reads the initial access file. Its parser is imported on demand, because zod takes time and memory to load. */
   async #initialAccess(): Promise<AccessDeclaration | undefined> {
     const { initialAccessFile } = this.#options.config;
     if (initialAccessFile === undefined) return undefined;
@@ -244,7 +247,7 @@ export class Member implements AsyncDisposable {
     return readInitialAccess(initialAccessFile);
   }
 
-  /** Imported on demand, because jose takes time to load. */
+  /** Sets up JSON Web Tokens. Their code is imported on demand, because jose takes time to load. */
   async #jwtTokens(): Promise<SignedTokenProvider | undefined> {
     const { authToken } = this.#options.config;
     if (authToken.kind === 'simple') return undefined;
@@ -252,7 +255,7 @@ export class Member implements AsyncDisposable {
     return JwtTokens.open(authToken, Date.now);
   }
 
-  /** Closed after everything that writes to it. */
+  /** Opens the audit log. It is closed after everything that writes to it. */
   #auditLog(): AuditLog | undefined {
     const { auditLog } = this.#options.config;
     if (auditLog === undefined) return undefined;

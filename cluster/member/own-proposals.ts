@@ -20,7 +20,7 @@ const transientErrors: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>
   'too-many-requests',
 ]);
 
-/** Proposes an action until it is applied, refused by apply, or no longer possible on this member. */
+/** Proposes an action repeatedly, until it is applied or fails with an error that is not transient. */
 export async function proposeUntilApplied(
   { consensus, clock, logger }: OwnProposalParts,
   action: Action,

@@ -12,7 +12,7 @@ import type { TlsMaterial } from '../tls/material.js';
 // HTTP/1.1 endpoints for other members, on the peer port, which requires a member certificate.
 
 const membersPath = '/members';
-/** Returns etcd's versions; quorate's own is only for clients. */
+/** This path returns etcd's versions. Quorate's own version is reported only on the client port. */
 const versionPath = '/version';
 const learnerPath = (id: MemberId): string => `/members/${formatHexId(id)}/ready`;
 const learnerPattern = /^\/members\/([0-9a-f]{1,16})\/ready$/;
@@ -82,7 +82,7 @@ async function text(url: URL, material: TlsMaterial | undefined): Promise<string
   const signal = AbortSignal.timeout(timeoutMs);
   const { pathname: path, host } = url;
   const request = get({ path, headers: { host }, signal, createConnection: () => connection(url, material) });
-  // Errors after the response also end the response.
+  // An error after the response has begun also ends the response, where it is handled.
   request.on('error', () => {});
   const [response] = (await once(request, 'response')) as [IncomingMessage];
   let body = '';
@@ -135,7 +135,7 @@ export async function fetchLeader(
 ): Promise<Member | undefined> {
   const asked = members.flatMap((member) =>
     member.peerUrls.map(async (url) => {
-      // Only a leader knows the progress of members.
+      // Only a leader knows the members' progress, so any answer but `not-leader` identifies it.
       const [cluster, said] = await Promise.all([
         fetchMembers(url, material),
         fetchLearnerReadiness(url, member.id, material),

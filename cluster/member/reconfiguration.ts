@@ -35,7 +35,7 @@ export function createReconfigurationPolicy(options: ReconfigurationOptions): Re
   return { strict, maxLearners, now, connectedMs, checkLearnerIsReady, voterAdded };
 }
 
-/** Asks the leader, because only it knows the followers' progress. */
+/** Whether a learner is ready for promotion. This asks the leader, because only it knows the followers' progress. */
 async function readiness({ replica, material }: ReconfigurationOptions, id: MemberId): Promise<LearnerReadiness> {
   const own = replica.learner(id);
   if (own !== 'not-leader') return own;

@@ -15,7 +15,7 @@ const pollMs = 50;
 /** Minimum time before the member stops, so that its clients get their responses. */
 const lingerMsMin = 1000;
 /**
- * After this multiple of the minimum wait, one confirmation by any voter suffices, because the known members may be
+ * After this multiple of the minimum wait, a confirmation by a single voter suffices, because the known members may be
  * gone.
  */
 const maxLingerTimes = 30;
@@ -24,7 +24,7 @@ interface RemovalOptions {
   readonly clock: Clock;
   readonly electionMs: number;
   isLeader(): boolean;
-  /** The other members, as far as this one knows. */
+  /** The other members, as far as this member knows. */
   others(): readonly Member[];
   /** Fetches the remaining members, first from those that know of the removal; [] when none responds. */
   findRemaining(informed: ReadonlySet<MemberId>): Promise<readonly Member[]>;
@@ -35,7 +35,7 @@ interface RemovalOptions {
  * Stops a removed member once it no longer leads and most of the remaining voters have confirmed its removal.
  *
  * Until the removal is durable on a voter, that voter may need the removed member's vote, or its report that the
- * removal is committed: without it, a cluster that shrinks from two members to one could remain without a leader.
+ * removal is committed. Without that, a cluster that shrinks from two members to one could remain without a leader.
  * Learners' confirmations do not count, because learners cannot vote.
  */
 export class RemovalDetector {
@@ -43,7 +43,7 @@ export class RemovalDetector {
   readonly #confirmedBy = new Set<MemberId>();
   #began: number | undefined;
   #askedAt = Number.NEGATIVE_INFINITY;
-  /** The latest result of findRemaining. This member's own member list is no longer updated. */
+  /** The latest result of `findRemaining`. A removed member's own member list is no longer updated. */
   #remaining: readonly Member[] = [];
   #cancel: Cancel = () => {};
 
@@ -57,7 +57,7 @@ export class RemovalDetector {
     this.#confirmedBy.add(by);
   }
 
-  /** Returns false when it was already started. */
+  /** Starts waiting for the confirmations. Returns false if the wait had already begun. */
   begin(): boolean {
     if (this.#began !== undefined) return false;
     this.#began = this.#options.clock.now();

@@ -4,9 +4,9 @@ import { ClusterError, type ClusterErrorCode } from '../errors.js';
 const damages: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>(['store-damaged', 'log-damaged', 'corrupt']);
 
 /**
- * Adds a hint to errors about damaged data, if there are other members: the command that replaces this member, which
- * then gets its data from them. Not added to errors of the disk itself (`errno`), because replacing the member would
- * fail as well. Programs read the detail `needsReplacement` instead of the hint.
+ * Adds a hint to errors about damaged data, if the cluster has other members. The hint names the command that replaces
+ * this member, which then gets its data from the others. Errors of the disk itself (`errno`) get no hint, because a
+ * replacement would fail as well. Programs read the detail `needsReplacement` instead of the hint.
  */
 export function withReplaceHint<Failure>(
   error: Failure,

@@ -41,7 +41,7 @@ export interface ReplicaOptions {
   readonly snapshotEntries: number;
   /** See DriverOptions. Default: 5000, as in etcd. */
   readonly catchUpEntries?: number;
-  /** Simulations lower these two, so that small entries reach them. */
+  /** Simulations lower `windowBytes` and `maxLogBytes`, so that small entries reach these limits. */
   readonly windowBytes?: number;
   readonly maxLogBytes?: number;
   readonly compaction?: CompactionPace;
@@ -61,7 +61,10 @@ export interface ReplicaOptions {
   readonly onFailure: (error: ClusterError) => void;
 }
 
-/** A leader accepts this much from its own clients, and as much again from followers: a window from each of eight. */
+/**
+ * The uncommitted data that a leader accepts from its own clients. It accepts as much again from its followers, which
+ * is a full window from each of eight.
+ */
 const maxUncommittedBytes = 8 * defaultWindowBytes;
 
 export const consensusLimits = (electionMs: number): ConsensusLimits => ({

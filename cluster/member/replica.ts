@@ -266,7 +266,7 @@ export class Replica {
     try {
       await this.state.defragment();
     } catch (error) {
-      // The caller may be gone by now.
+      // The failure is logged, because the caller may have disconnected by now.
       logger.warn('failed to defragment', { error });
       if (!hasCode(error, 'disk-full')) this.maintenance.suspectDamage();
       throw error;
@@ -296,7 +296,7 @@ export class Replica {
   }
 
   #introduce(): void {
-    // Answers requests, but drops raft's messages, as if they were lost.
+    // Until it is admitted, the member answers requests, but drops raft's messages as if they were lost.
     this.#options.network.onMessages(() => {});
     this.membersChanged();
     this.#dataIdCheck.admitted().then(
@@ -315,7 +315,7 @@ export class Replica {
   }
 
   async close(): Promise<void> {
-    // First, because the last entries that it applies may start timers of the other parts.
+    // The driver stops first, because the last entries that it applies may start timers in the other parts.
     const stopping = this.#driver.stop();
     this.#halt(new ClusterError('stopped', 'this member is stopping'));
     try {
@@ -337,7 +337,7 @@ export class Replica {
     this.#dataIdCheck.stop();
   }
 
-  /** Makes a write pay for the jobs that work in steps of a fixed size; see WriteDebt. */
+  /** Charges a write's work to the background jobs that must keep pace with writes; see `WriteDebt`. */
   charge(work: number): void {
     this.state.watches.charge(work);
     this.compactor.charge(work);
@@ -375,8 +375,8 @@ export class Replica {
   }
 
   /**
-   * Whether this member is the one that campaigns at once in a new cluster, without an election timeout. If all did,
-   * they would split the vote.
+   * Whether this member campaigns at once in a new cluster, without an election timeout. Only the member with the
+   * lowest id does, because otherwise they would split the vote.
    */
   get #isFirst(): boolean {
     const { identity, initialMembers } = this.#options;
@@ -406,8 +406,7 @@ export class Replica {
   }
 
   #failed(error: ClusterError): void {
-    // Pending writes may or may not be durable, so clients are told that this member stopped instead of the disk's
-    // error.
+    // Pending writes may or may not be durable. So clients are told that this member stopped, and not the disk's error.
     this.#halt(new ClusterError('stopped', 'this member is stopping after an error', { cause: error }));
     this.#options.onFailure(error);
   }

@@ -59,10 +59,10 @@ export class MemberState implements StateMachine {
   readonly #options: StateOptions;
   readonly #metrics: Metrics;
   #backend: Backend;
-  /** The last operation on the whole file. Such operations run one after another. */
+  /** The last operation on the whole file. Such operations run one at a time. */
   #fileWork: Promise<unknown> = Promise.resolve();
   #membersSeen = 0;
-  /** The work that the current entry has added. */
+  /** The background work that the current entry has added; see `WriteDebt`. */
   #work = 0;
 
   /** @throws {@link ClusterError} `store-damaged`, `disk-full` */
@@ -201,7 +201,10 @@ export class MemberState implements StateMachine {
     }
   }
 
-  /** Existing reads continue on the old file, which is unlinked but still open. */
+  /**
+   * Replaces the state with a snapshot's file. Existing reads continue on the old file, which is unlinked but still
+   * open.
+   */
   replaceBy(file: string, mark: SnapshotMetadata): Promise<void> {
     return this.#inTurn(() => this.#replaceBy(file, mark));
   }

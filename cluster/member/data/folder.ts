@@ -7,7 +7,7 @@ import type { Logger } from '../../logger.js';
 import { type ClusterId, clusterId, formatHexId, type MemberId, memberId } from '../../numbers.js';
 import { shellWord } from '../../shell-word.js';
 
-/** Records the cluster token of data whose identity lacks it, see token.ts. */
+/** The file that records the cluster token if the log's identity lacks it; see token.ts. */
 export const clusterTokenPath = (root: string): string => join(root, 'cluster-token.json');
 
 export const encodeClusterToken = (found: MemberIdentity, token: string | undefined): string =>
@@ -98,7 +98,7 @@ export function decodeIdentity(bytes: Uint8Array): MemberIdentity {
 /**
  * Checks that the data belongs to this member: its name and cluster token must equal those in the flags. Ids are not
  * compared, because flags only determine them when the cluster is created.
- * @param found - without a token if it has none that could be proven, see `recoverClusterToken`
+ * @param found - the identity in the data. It has no token if none could be proven; see `recoverClusterToken`
  * @throws {@link ClusterError} `data-dir-refused` when the data belongs to another member or cluster
  */
 export function checkDataDirMember(found: MemberIdentity, mine: MemberIdentity, root: string): void {

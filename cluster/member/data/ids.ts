@@ -24,8 +24,8 @@ export const newDataId = (random: () => number): string =>
     .join('');
 
 /**
- * The id of the data that each member started with, as far as this member knows; stored in a file next to the log. A
- * member that returns with another id has lost data that it had acknowledged.
+ * The data id with which each member started, as far as this member knows. The ids are stored in a file next to the
+ * log. A member that returns with another id has lost data that it had acknowledged.
  */
 export class DataIdStore {
   readonly #disk: Disk;
@@ -55,20 +55,17 @@ export class DataIdStore {
     return this.#content.members;
   }
 
-  /** Adds ids of unknown members; known ones are kept. Durable when it resolves. */
+  /** Adds the ids of unknown members, and keeps the ids of known members. Resolves once that is durable. */
   add(ids: DataIdMap): Promise<void> {
     return this.#set([...ids, ...this.members], this.isConfirmed);
   }
 
-  /** Adds ids, replacing known ones. Durable when it resolves. */
+  /** Adds ids, and replaces those of known members. Resolves once that is durable. */
   replace(ids: DataIdMap): Promise<void> {
     return this.#set([...this.members, ...ids], this.isConfirmed);
   }
 
-  /**
-   * Records that the other members accepted this member's data. Adds ids, replacing known ones. Durable when it
-   * resolves.
-   */
+  /** Like `replace`, and also records that the other members have accepted this member's data. */
   confirm(ids: DataIdMap = new Map()): Promise<void> {
     return this.#set([...this.members, ...ids], true);
   }
@@ -97,7 +94,7 @@ const encode = ({ confirmed, members }: Content): Uint8Array =>
 export const dataIdsToJson = (ids: DataIdMap): Readonly<Record<string, string>> =>
   Object.fromEntries([...ids].map(([id, data]) => [formatHexId(id), data]));
 
-/** Ignores invalid ids. */
+/** Parses what `dataIdsToJson` returns. Invalid ids are ignored. */
 export const dataIdsFromJson = (json: unknown): DataIdMap =>
   new Map(
     Object.entries(typeof json === 'object' && json !== null ? json : {}).flatMap(([text, data]) => {

@@ -49,9 +49,9 @@ async function lastEntry(dir: DataDir): Promise<LastEntry> {
 }
 
 /**
- * A snapshot of the store, followed by its SHA-256. It lacks the last writes of a member that crashed, which only its
- * log has.
- * @param scratch - a folder for a temporary file of that size
+ * A snapshot of the store, followed by its SHA-256. If the member crashed, the snapshot lacks its last writes, which
+ * are only in the log.
+ * @param scratch - a folder for a temporary file as large as the snapshot
  * @throws {@link ClusterError} `data-dir-refused` when another process uses the data; `store-damaged`
  */
 export async function* snapshotDataDir(root: string, scratch: string): AsyncGenerator<Uint8Array> {

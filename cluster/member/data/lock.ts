@@ -16,12 +16,12 @@ export class FolderLock {
   }
 
   /**
-   * @throws {@link ClusterError} `data-dir-refused` when another process has locked the folder, with its name if
-   * possible
+   * @throws {@link ClusterError} `data-dir-refused` when another process has locked the folder, naming that process if
+   *   possible
    */
   static async take(folder: string): Promise<FolderLock> {
     if (process.platform !== 'linux') return new FolderLock();
-    // Kept open: if the folder is deleted, no new folder can get its inode, and with it this lock.
+    // The folder stays open, so that if it is deleted, no new folder can get its inode and appear to be locked.
     const descriptor = openSync(folder, 'r');
     const { dev, ino } = fstatSync(descriptor, { bigint: true });
     const name = `quorate-${dev}-${ino}`;

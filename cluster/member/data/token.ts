@@ -17,7 +17,7 @@ interface Configured {
 
 /**
  * Adds the token to an identity that lacks it, if it was recorded or can be proven.
- * @throws {@link ClusterError} `data-dir-refused` when the record is damaged; log-damaged
+ * @throws {@link ClusterError} `data-dir-refused` when the record is damaged; `log-damaged`
  */
 export async function recoverClusterToken(
   found: MemberIdentity,

@@ -8,7 +8,7 @@ interface AuditLogOptions {
   readonly level: AuditLevel;
   readonly rotation: FileRotationOptions;
   readonly logger: Logger;
-  /** Limit for waiting records while the disk fails or hangs. More are dropped and counted. */
+  /** Limit for waiting records while the disk fails or hangs. Further records are dropped and counted. */
   readonly maxWaiting?: number;
 }
 
@@ -20,8 +20,8 @@ const stallMs = 1000;
 
 /**
  * The audit log, a file of JSON lines. Requests do not wait for it, so the last records before a crash may be missing.
- * Each write takes all waiting records, however many. Only when the disk fails or hangs do they have a limit; further
- * ones are dropped, counted, and reported in the member's log.
+ * Each write takes all waiting records. Their number is limited only while the disk fails or hangs; further records are
+ * then dropped, counted, and reported in the member's log.
  */
 export class AuditLog implements AuditSink {
   readonly level: AuditLevel;
@@ -108,7 +108,7 @@ export class AuditLog implements AuditSink {
     }
   }
 
-  /** Keeps the records for another attempt. The latest ones that exceed the limit are dropped. */
+  /** Keeps the records for another attempt. If they exceed the limit, the latest are dropped. */
   #keep(records: readonly AuditRecord[], reason: string): void {
     const all = [...records, ...this.#waiting];
     this.#waiting = all.slice(0, this.#maxWaiting);

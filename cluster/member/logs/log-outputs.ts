@@ -35,7 +35,8 @@ export function openLogger({ logLevel, logFormat, logOutputs, logRotation }: Log
   return {
     logger: jsonLogger(write, logLevel, () => new Date(), format),
     close: async () => {
-      // Aborted work may still log. The error that a member exits with must stay last, where `quorate status` finds it.
+      // The outputs are removed, because aborted work may still log. The error that a member exits with must stay last,
+      // where `quorate status` finds it.
       for (const output of outputs.splice(0)) await output.close?.();
     },
   };

@@ -58,7 +58,7 @@ export class RotatingFile {
 
   /**
    * @param lines - complete lines.
-   * @throws the system's error; then none of them is in the file
+   * @throws the system's error; none of the lines is in the file then
    */
   append(lines: Buffer): void {
     this.#makeRoom(lines.length);
@@ -71,7 +71,7 @@ export class RotatingFile {
     }
   }
 
-  /** Like `append`, but asynchronous. Only one call at a time. */
+  /** Like `append`, but asynchronous. Calls must not overlap. */
   async appendLater(lines: Buffer): Promise<void> {
     this.#makeRoom(lines.length);
     try {
@@ -92,7 +92,7 @@ export class RotatingFile {
     await this.#tidying;
   }
 
-  /** Pipes and terminals cannot be truncated. */
+  /** Removes a partial write from the file. Pipes and terminals cannot be truncated. */
   #takeBack(): void {
     if (fstatSync(this.#file).isFile()) ftruncateSync(this.#file, this.#size);
   }
@@ -109,7 +109,7 @@ export class RotatingFile {
     this.#file = openSync(this.#path, 'a+', 0o600);
     this.#size = 0;
     closeSync(before);
-    // Only affects rotated files; errors are ignored, because the next rotation tries again.
+    // Tidying affects only rotated files. Its errors are ignored, because the next rotation tries again.
     this.#tidying = this.#tidying.then(() => this.#tidy(aside)).catch(() => {});
   }
 
@@ -142,7 +142,7 @@ export class RotatingFile {
 
 const newline = 0x0a;
 
-/** Returns the resulting size. */
+/** Removes an incomplete last line, and returns the resulting size of the file. */
 function cutTornLine(file: number): number {
   const stat = fstatSync(file);
   if (!stat.isFile()) return 0;

@@ -9,18 +9,18 @@ import { crc32c } from '@node-rs/crc32';
 import { encodeEtcdHardState, recordTypes } from './etcd-raft-files.js';
 import { numberIn, readLastWalEntry, type WalRecord, walFiles, walRecords } from './etcd-wal.js';
 
-/** Replaces the end of a file in a member's data folder. */
+/** A change that replaces the end of a file in a member's data folder. */
 export interface LogPatch {
   readonly path: string;
-  /** Of the file before the change. */
+  /** The SHA-256 of the file before the change. */
   readonly sha256: string;
   readonly offset: number;
   readonly bytes: Uint8Array;
 }
 
 /**
- * Without a last record that a crash has torn.
- * @throws if an earlier one is damaged
+ * The records of a WAL file, without a last record that a crash has torn.
+ * @throws if an earlier record is damaged
  */
 function intactRecords(file: Buffer, path: string): readonly WalRecord[] {
   const records = [...walRecords(file)];
@@ -33,7 +33,7 @@ function intactRecords(file: Buffer, path: string): readonly WalRecord[] {
   return records.slice(0, -1);
 }
 
-/** The record that commits the whole log; undefined if it is committed already. */
+/** Returns the patch that appends a record to commit the whole log; undefined if the log is committed already. */
 export async function commitWholeLog(data: string): Promise<LogPatch | undefined> {
   const path = (await walFiles(data)).at(-1);
   if (path === undefined) return undefined;

@@ -1,5 +1,5 @@
-// Encodes the write-ahead log and the Raft snapshot of a restored etcd member. Pure.
-// The field numbers are those of etcd's walpb, snappb and raftpb.
+// Encodes the write-ahead log and the Raft snapshot of a restored etcd member. The functions are pure. The field
+// numbers are those of etcd's walpb, snappb and raftpb.
 
 import { crc32c } from '@node-rs/crc32';
 import { Writer } from 'protobufjs/minimal.js';
@@ -23,7 +23,7 @@ function message(...fields: readonly (number | bigint | Uint8Array)[]): Uint8Arr
   return writer.finish();
 }
 
-/** The voters are a repeated field 1. It ends with field 5, `auto_leave: false`. */
+/** Encodes raftpb.ConfState: the voters as the repeated field 1, followed by field 5, `auto_leave: false`. */
 const confState = ({ members }: EtcdRaftState): Uint8Array =>
   Buffer.concat([...members.map(({ id }) => message(id)), Uint8Array.of(5 << 3, 0)]);
 
@@ -55,14 +55,14 @@ export function encodeEtcdWal(state: EtcdRaftState, self: MemberId): Buffer {
   }
   const [vote = self] = ids;
   append(recordTypes.hardState, message(term, vote, index));
-  // etcd 3.7 reads the voters only from here. 3.4 ignores the field.
+  // etcd 3.7 reads the voters only from this record. etcd 3.4 ignores the field.
   append(recordTypes.snapshot, message(index, term, confState(state)));
   return Buffer.concat(frames);
 }
 
 /**
- * A frame that continues a log.
- * @param checksum - of its last record
+ * Encodes a hard state as a frame that continues an existing log.
+ * @param checksum - the checksum of the log's last record
  */
 export function encodeEtcdHardState(
   { term, vote, commit }: { readonly term: number; readonly vote: bigint; readonly commit: number },

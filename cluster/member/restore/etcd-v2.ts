@@ -1,4 +1,4 @@
-// Finds what the v2 API has left in an etcd member's data. etcd 3.6 and later refuse to start with most of it.
+// Finds what the v2 API has left in an etcd member's data. etcd 3.6 and later refuse to start with most such data.
 
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,7 +11,10 @@ export interface V2Request {
   readonly path: string;
 }
 
-/** Undefined for other entries. Field 2 is the method of a v2 request, and is absent from a v3 request. */
+/**
+ * The v2 request in a log entry, or undefined for other entries. Field 2 is the method of a v2 request, and is absent
+ * from a v3 request.
+ */
 function v2RequestIn(entry: Buffer): V2Request | undefined {
   const isNormal = numberIn(entry, 1) === 0n;
   const request = bytesIn(entry, 4);

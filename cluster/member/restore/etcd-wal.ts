@@ -38,8 +38,8 @@ export async function readWalClusterId(data: string): Promise<string | undefined
 }
 
 /**
- * Undefined if there is none.
- * @param until - ignores the files from this position on
+ * The last entry of the log, or undefined if it has none.
+ * @param until - ignores the WAL files from this position in their list on
  */
 export async function readLastWalEntry(data: string, until?: number): Promise<LastEntry | undefined> {
   let [entry, snapshot]: (LastEntry | undefined)[] = [];
@@ -74,7 +74,7 @@ export async function readWalLearners(data: string): Promise<ReadonlySet<string>
 
 export interface WalRecord {
   readonly type: number;
-  /** Of all contents up to this one. */
+  /** The running checksum of all contents, up to and including this record's. */
   readonly checksum: number;
   readonly content: Buffer;
   /** The offset of the next frame. */

@@ -16,7 +16,7 @@ import { encodeEtcdRaftSnapshot, encodeEtcdWal } from './etcd-raft-files.js';
 import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.js';
 import { missingDigestError, type SnapshotRestoreOptions } from './restore.js';
 
-/** etcd recognizes a torn write by the zeros of a preallocated segment. */
+/** The WAL file is padded to this size, because etcd recognizes a torn write by the zeros that follow it. */
 const walSegmentBytes = 64_000_000;
 
 const databasePath = (dataDir: string): string => join(dataDir, 'member', 'snap', 'db');
@@ -26,9 +26,9 @@ const epochMs = Date.UTC(2026, 0);
 const entriesPerSecond = 100_000;
 
 /**
- * A log position that grows faster than that of any cluster. Clients remember the old one: etcd holds a request until
- * its log reaches the index in the auth token, and Patroni rejects a lower term. The snapshot does not show how far the
- * cluster got afterwards, and may be restored twice, so the position comes from the clock.
+ * A log position that is beyond any that a cluster has reached at this time. Clients remember the old position: etcd
+ * holds a request until its log reaches the index in the auth token, and Patroni rejects a lower term. The snapshot
+ * does not show how far the cluster got afterwards, and may be restored twice, so the position comes from the clock.
  */
 function positionAt(time: Date): Pick<EtcdRaftState, 'index' | 'term'> {
   const seconds = Math.max(1, Math.floor((time.getTime() - epochMs) / 1000));
@@ -36,8 +36,9 @@ function positionAt(time: Date): Pick<EtcdRaftState, 'index' | 'term'> {
 }
 
 /**
- * Members get the same IDs as from `etcdutl snapshot restore`, so either can restore any member of one cluster.
- * @param summary - of `order.file`
+ * Creates the data folders of etcd members. They get the same IDs as from `etcdutl snapshot restore`, so the two tools
+ * can restore different members of one cluster.
+ * @param summary - the summary of `order.file`
  * @throws The errors of `restoreSnapshot`
  */
 export async function restoreEtcdSnapshot(
@@ -80,7 +81,7 @@ async function writeRaftFiles({ name, dataDir, walDir }: RestoreTarget, state: E
 }
 
 /**
- * '' for data of etcd 3.5 and earlier.
+ * The storage version of an etcd data folder; '' for etcd 3.5 and earlier.
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`
  */
 export function readEtcdStorageVersion(dataDir: string): string {

@@ -4,7 +4,7 @@ import { ClusterError, hasCode, isDiskFull } from '../../errors.js';
 import { nodeDisk } from '../../log/node-disk.js';
 import { shellWord } from '../../shell-word.js';
 
-// Folders of restored data. They are filled under temporary names, and get their final ones at the end.
+// Folders of restored data. They are filled under temporary names, and renamed when they are complete.
 
 /** A member with the folders for its data. */
 export interface RestoreTarget {
@@ -51,7 +51,10 @@ interface Made {
   discard(): Promise<void>;
 }
 
-/** A mount point can't be replaced by another folder, so the temporary folder is in it and not beside it. */
+/**
+ * Creates the temporary folder beside the target. If the target is a mount point, which can't be replaced by another
+ * folder, the temporary folder is created inside it.
+ */
 async function temporaryFor(target: string): Promise<string> {
   if (await isMountPoint(target)) return mkdtemp(join(target, '.restoring-'));
   await mkdir(dirname(target), { recursive: true, mode: 0o700 });
@@ -106,8 +109,8 @@ async function settle(made: readonly Made[]): Promise<void> {
 }
 
 /**
- * For a mount point, moves each entry of the temporary folder. The log is last, because a member does not start without
- * it.
+ * The renames that put a temporary folder in place. For a mount point, each entry is moved separately. The log is moved
+ * last, because a member does not start without it.
  */
 async function stepsOf([from, to]: Move): Promise<readonly Move[]> {
   await giveToOwnerOf(to, from);
@@ -118,7 +121,10 @@ async function stepsOf([from, to]: Move): Promise<readonly Move[]> {
     .map((name) => [join(from, name), join(to, name)]);
 }
 
-/** Root can restore into the folder of another user, who then has to be able to use the data. */
+/**
+ * Gives the restored files to the target folder's owner. Root can restore into the folder of another user, who then has
+ * to be able to use the data.
+ */
 async function giveToOwnerOf(owned: string, folder: string): Promise<void> {
   const owner = process.getuid?.() === 0 ? await stat(owned).catch(() => undefined) : undefined;
   if (owner === undefined) return;

@@ -9,7 +9,7 @@ import { ClusterError } from '../../errors.js';
 
 const fileName = 'restored.json';
 
-/** Equal for all members restored from the same snapshot with the same options. */
+/** The restored mark. It is equal for all members that are restored from the same snapshot with the same options. */
 export const computeRestoreId = (sha256: string, bumped: number): string =>
   createHash('sha256').update(`${sha256} ${bumped}`).digest('hex');
 

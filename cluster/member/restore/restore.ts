@@ -25,8 +25,8 @@ export interface SnapshotRestoreOptions {
   /** Increases the revision by this amount and compacts everything before; 0 leaves it. */
   readonly bump: number;
   /**
-   * Starts etcd's log beyond any that the cluster had at this time. Only for a restore that replaces the data of all
-   * members, because one member with this log would overwrite the others.
+   * Starts etcd's log beyond any position that the cluster had reached at this time. Use it only for a restore that
+   * replaces the data of all members, because one member with this log would overwrite the others.
    */
   readonly supersedesAt?: Date;
 }
@@ -39,8 +39,8 @@ export interface SnapshotRestoreResult extends RestoredState {
 /**
  * Creates the data of a new cluster's members from a snapshot of either engine: keys with their history, leases, users
  * and roles. The folders are created under temporary names and moved at the end; after a failure nothing remains.
- * @throws {@link ClusterError} `data-dir-refused` (a folder is not empty), snapshot-refused, snapshot-damaged,
- * disk-full, cancelled
+ * @throws {@link ClusterError} `data-dir-refused` (a folder is not empty), `snapshot-refused`, `snapshot-damaged`,
+ *   `disk-full`, `cancelled`
  */
 export async function restoreSnapshot(
   order: SnapshotRestoreOptions,
@@ -88,7 +88,10 @@ interface Whose {
   readonly clusterId: ClusterId;
 }
 
-/** Creates a log that continues after the single entry that the state stands for. */
+/**
+ * Writes a member's restored mark and its log. The log continues after `restoredIndex`, the index of the restored
+ * state.
+ */
 async function finish(dir: DataDir, { name, token, mark, members, clusterId }: Whose): Promise<void> {
   const self = members.find((member) => member.name === name);
   if (self === undefined) throw new ClusterError('flag-refused', `--initial-cluster has no member named ${name}`);
@@ -103,8 +106,8 @@ async function finish(dir: DataDir, { name, token, mark, members, clusterId }: W
 }
 
 /**
- * etcd ignores files that it does not know, and would start here as an empty store. It exits if member/snap is not a
- * folder.
+ * Keeps etcd from starting in this folder. etcd ignores files that it does not know, so it would start as an empty
+ * store. But it exits if member/snap is not a folder.
  */
 async function blockEtcd(root: string): Promise<void> {
   await mkdir(join(root, 'member'), { mode: 0o700 });

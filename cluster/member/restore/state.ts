@@ -27,7 +27,7 @@ export interface RestoredState {
 /** The applied index of a new restored cluster: the state counts as the result of its first entry. */
 export const restoredIndex = index(1);
 
-/** A commit takes several times as much memory. */
+/** Changes are committed once they reach this size, because a commit takes several times as much memory. */
 const maxPendingBytes = 4 << 20;
 const sweepBudget = 500;
 
@@ -88,8 +88,8 @@ async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: n
 }
 
 /**
- * `marked`: the revision to which an earlier restore bumped the store. Snapshots record it as a change without a key,
- * like etcdutl.
+ * Scans the snapshot's history. `marked` is the revision to which an earlier restore bumped the store. As with etcdutl,
+ * snapshots record that as a change without a key.
  */
 async function latestOf(snapshot: SnapshotReader, { signal }: SnapshotReadOptions) {
   let latest = 1;
