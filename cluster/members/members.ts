@@ -38,7 +38,7 @@ export class Members {
     this.#read();
   }
 
-  /** Changes with every change of the members. */
+  /** A counter that increases with every change of the members. */
   get version(): number {
     return this.#version;
   }
@@ -86,7 +86,10 @@ export class Members {
     this.#setMembership(index(0), membershipOf([]));
   }
 
-  /** A member has started and announces its name and client URLs. Throws ClusterError: member-not-found. */
+  /**
+   * Records the name and client URLs that a member announces when it starts.
+   * @throws {@link ClusterError} `member-not-found`
+   */
   apply({ id, name, clientUrls }: MemberAttributes): void {
     this.#save({ ...requireMember(this.list(), id), name, clientUrls });
   }
@@ -136,7 +139,7 @@ export class Members {
   }
 
   #setMembership(from: Index, membership: Membership): void {
-    // The state was written before this table existed: the current membership applies from the start of the log.
+    // If the state was written before the history table existed, the current membership applies from the log's start.
     if (this.#memberships.at(from) === undefined && from > 0) this.#memberships.note(index(0), this.#membership);
     this.#memberships.note(from, membership);
     this.#membership = membership;
@@ -147,7 +150,7 @@ export class Members {
   }
 }
 
-// Computes ids like etcd, so that all members of a new cluster derive the same ones independently.
+// Computes ids like etcd, so that all members of a new cluster derive the same ids independently.
 
 const firstEightBytes = (data: Uint8Array): bigint => createHash('sha1').update(data).digest().readBigUInt64BE();
 

@@ -26,7 +26,7 @@ export class MembershipHistory {
     this.#table = tables('memberships');
   }
 
-  /** Undefined when the members never changed and the state was written before this table existed. */
+  /** The membership at an index. Undefined if the state predates this table, and the members have not changed since. */
   at(index: Index): Membership | undefined {
     for (const [, row] of this.#table.range({ to: encodeUint64(index + 1), reverse: true }))
       return decodeMembership(row);

@@ -46,7 +46,7 @@ export function checkMayRemoveVoter(members: readonly Member[], id: MemberId): v
   assertMajority(rest.filter(isStarted).length, rest.length);
 }
 
-/** Always checked: without a voter, no member could be added any more. */
+/** Checked even without `strict`: a cluster without a voter could never add a member again. */
 function checkVoterRemains(members: readonly Member[], id: MemberId): void {
   if (members.some((member) => isVoter(member) && member.id !== id)) return;
   throw new ClusterError('not-enough-started', `${formatHexId(id)} is the last voting member`, { id: formatHexId(id) });
