@@ -19,7 +19,7 @@ export type Action =
       readonly name: string;
       readonly clientUrls: readonly string[];
     }
-  /** Takes effect once per cluster; later ones change nothing. */
+  /** Takes effect once per cluster; later bootstraps change nothing. */
   | { readonly kind: 'bootstrap'; readonly access: AccessDeclaration | undefined };
 
 /** The authenticated user of a request; undefined when auth is off or there were no credentials. */
@@ -78,9 +78,9 @@ export type AuthOperation =
   | { readonly kind: 'role-grant-permission'; readonly role: string; readonly permission: Permission }
   | ({ readonly kind: 'role-revoke-permission'; readonly role: string } & KeyRange)
   /**
-   * The password was checked at the caller's auth revision. If users or roles have changed since, apply refuses it with
-   * auth-old-revision, and it must be checked again. `token` contains the random letters; the entry's index completes
-   * it, and all members accept it.
+   * A sign-in, whose password was checked at the caller's auth revision. If users or roles have changed since, it is
+   * refused with `auth-old-revision`, and the password must be checked again. `token` has only the random letters. The
+   * entry's index completes the token, which all members then accept.
    */
   | { readonly kind: 'authenticate'; readonly user: string; readonly token: string };
 
@@ -109,9 +109,9 @@ export interface LeaseCheckpoint {
 }
 
 export type LeaseAction =
-  /** @throws lease-exists when applied */
+  /** Fails with `lease-exists` if the id is taken. */
   | { readonly kind: 'lease-grant'; readonly id: LeaseId; readonly seconds: number }
-  /** @throws lease-not-found when applied */
+  /** Fails with `lease-not-found` if the lease does not exist. */
   | { readonly kind: 'lease-revoke'; readonly id: LeaseId }
   /**
    * Proposed only by a leader, and ignored in an entry of any other term than `term`: a new leader starts its own
@@ -146,7 +146,7 @@ export interface Member {
 
 /**
  * Membership changes. With `strict` (--strict-reconfig-check), a change is refused when it would leave fewer started
- * members than a majority. Ids are generated before proposing, because etcd's depend on the time.
+ * members than a majority. Ids are generated before proposing, because they depend on the time, as in etcd.
  */
 export type MemberChange =
   | {

@@ -64,7 +64,7 @@ export function describeAction(action: Action): string {
     case 'compact':
       return `compaction:<revision:${action.revision} >`;
     default: {
-      // Only names of users and roles; other fields may be secret.
+      // Only the names of users and roles are shown, because other fields may be secret.
       const { user, role } = action as { readonly user?: string; readonly role?: string };
       const named = [user && `user:${JSON.stringify(user)}`, role && `role:${JSON.stringify(role)}`].filter(Boolean);
       return `${action.kind}:<${named.join(' ')}>`;

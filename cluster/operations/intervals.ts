@@ -9,7 +9,7 @@ export interface Interval {
   readonly to: string | undefined;
 }
 
-/** Sorted, neither empty nor adjacent. So equal sets are equal lists. */
+/** The intervals are sorted, and neither empty nor adjacent. So equal sets are equal lists. */
 export type IntervalSet = readonly Interval[];
 
 /** Converts a key and range_end by etcd's conventions. Empty if the end is not after the key. */
@@ -44,7 +44,7 @@ export const containsKey = (set: IntervalSet, key: string): boolean => {
   return interval !== undefined && interval.from <= key;
 };
 
-/** Whether the set has all keys of the interval. For an empty one, as in etcd, whether it has the key `from`. */
+/** Whether the set has all keys of the interval. As in etcd, an empty interval only needs the key `from`. */
 export function containsInterval(set: IntervalSet, { from, to }: Interval): boolean {
   const candidate = set[firstEndingAfter(set, from)];
   return candidate !== undefined && candidate.from <= from && !before(candidate.to, to);

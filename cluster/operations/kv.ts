@@ -1,6 +1,6 @@
 // Requests and results of the key-value store as plain values: api/ decodes them, apply/ checks permissions, store/
-// executes them. They follow etcd's v3 KV service and its conventions for ranges: without `end` a single key; `end` =
-// [0] all keys >= `key`; otherwise key <= k < end.
+// executes them. They follow etcd's v3 KV service and its conventions for ranges. A range without `end` is a single
+// key, and `end` = [0] selects all keys >= `key`. Any other range has the keys with key <= k < end.
 
 import {
   type ClusterId,
@@ -128,7 +128,7 @@ export interface WatchEvent {
 }
 
 export interface WatchRange extends KeyRange {
-  /** The first revision whose changes are wanted; by default the next one. */
+  /** The first revision whose changes are wanted; by default, the revision after the current one. */
   readonly from?: Revision;
 }
 

@@ -1,11 +1,15 @@
 import { ClusterError } from '../errors.js';
 
-/** The signal is only read if the caller has to wait, because calls create theirs on demand. */
+/**
+ * A caller that can be cancelled. Its signal is read only if it has to wait, because calls create signals on demand.
+ */
 export interface Cancellable {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Limits concurrent operations by weight, first come, first served. Its owner limits the number of waiting ones. */
+/**
+ * Limits concurrent operations by weight, first come, first served. Its owner limits the number of waiting operations.
+ */
 export class Semaphore {
   /** The weight of each waiting operation, by the function that starts it. */
   readonly #waiting = new Map<() => void, number>();
