@@ -1,7 +1,10 @@
 import type { Message } from '../raft/types.js';
 import { encodeBatch } from './codec.js';
 
-/** Encodes appends once for all followers that get the same ones. The bytes name neither sender nor receiver. */
+/**
+ * Encodes appends once for all followers that get the same appends. This works because the bytes name neither sender
+ * nor receiver.
+ */
 export class BatchEncoder {
   #last: { readonly messages: readonly Message[]; readonly bytes: Uint8Array } | undefined;
 

@@ -10,7 +10,7 @@ import { encodeWithSharedWriter } from '../wire/shared-writer.js';
 
 type Fields = quorate.PeerMessage.$Properties;
 
-/** The index is the number in peer.proto. */
+/** A kind's position in this list is its number in peer.proto. */
 const kinds: readonly Message['kind'][] = [
   'append',
   'append-reply',

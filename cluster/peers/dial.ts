@@ -30,8 +30,8 @@ export interface DialOptions {
 
 /**
  * Connects to a peer and opens a stream that the peer accepts. The stream ends at the latest when `stop` fires.
- * @throws {@link ClusterError} `connection-failed`; certificate-refused when the other side is not `peer`; the peer's
- * reason when it refuses the stream
+ * @throws {@link ClusterError} `connection-failed`; `certificate-refused` when the other side is not `peer`; the peer's
+ *   reason when it refuses the stream
  */
 export async function dial(
   dialing: DialOptions,
@@ -93,8 +93,8 @@ function connectSecurely({ material }: DialOptions, address: Address): TLSSocket
   return material.connect(address);
 }
 
-// Node has verified the chain and that the certificate matches the host. Members may share a host, so the member is
-// checked here.
+// Node has verified the chain, and that the certificate matches the host. Several members may share a host, so this
+// checks that the certificate belongs to the expected member.
 async function assertServer({ identity, peers, admission }: DialOptions, peer: Peer, socket: TLSSocket): Promise<void> {
   const refusal = await admission?.decide(socket);
   if (refusal !== undefined) {

@@ -40,7 +40,7 @@ const refuseCluster = (message: string, details: Readonly<Record<string, unknown
 
 /**
  * Checks whether a stream comes from the member that it claims, and returns that member. `certificate` is the
- * connection's verified one; undefined in a cluster without TLS, where senders cannot be verified.
+ * connection's verified certificate. It is undefined in a cluster without TLS, where senders cannot be verified.
  * @throws {@link ClusterError} `wrong-cluster`, `member-removed`, `member-not-found`, `certificate-refused`
  */
 export function authenticatePeer(
@@ -109,8 +109,8 @@ export const isUpgrade = ({ upgrade }: IncomingHttpHeaders): boolean => upgrade 
 
 /**
  * Sends the upgrade request. Resolves once the other side has accepted.
- * @throws {@link ClusterError} the reason for a refusal; wrong-cluster when the other side is not a member of this
- * version; Error when it does not answer in time
+ * @throws {@link ClusterError} the reason for a refusal; `wrong-cluster` when the other side is not a member of this
+ *   version; Error when it does not answer in time
  */
 export function requestUpgrade(
   socket: Socket,
@@ -197,7 +197,7 @@ function decodeText(text: string): string {
 const hostsOf = (peer: Peer): readonly string[] => peer.urls.map((url) => parseAddress(url).host);
 
 /**
- * Whether a certificate, whose chain is verified, belongs to the member `peer` and to no other one in `all`.
+ * Whether a certificate, whose chain is verified, belongs to the member `peer` and to no other member in `all`.
  *
  * 1. Its CN is a member's name: it belongs to that member, whatever its SANs are.
  * 2. A DNS SAN is the peer's name (except `localhost`, which all members have, and hosts of other members).

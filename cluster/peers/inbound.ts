@@ -81,7 +81,10 @@ export class InboundStreams {
     if (previous !== undefined && previous !== fingerprint) this.#options.onNewCertificate(peer);
   }
 
-  /** Detects two processes with the same member id. After a normal reconnect, the old stream would time out. */
+  /**
+   * Detects two processes with the same member id. After a normal reconnect the old stream times out, so two streams
+   * that stay open mean two processes.
+   */
   #watchForClone(socket: Socket, { id, name }: Peer): void {
     const previous = this.#messageSockets.get(id);
     this.#messageSockets.set(id, socket);

@@ -2,7 +2,7 @@ import type { Message } from '../raft/types.js';
 import { bytesOfMessage } from './codec.js';
 
 export interface PeerLimits {
-  /** For connecting, the TLS handshake and opening a stream. */
+  /** The time limit for connecting, the TLS handshake and opening a stream. */
   readonly connectMs: number;
   readonly answerMs: number;
   /** A peer that misses this many pings in a row is disconnected, after about `pingMs * (maxPingsMissed + 1)`. */
@@ -12,8 +12,8 @@ export interface PeerLimits {
   readonly retryMinMs: number;
   readonly retryMaxMs: number;
   /**
-   * Limits for messages waiting for a connected peer, and for a disconnected one, where only the newest are worth
-   * sending later.
+   * Limits for the messages that wait for a peer. A disconnected peer has a small queue, because only the newest
+   * messages are worth sending later.
    */
   readonly queue: SendQueueLimits;
   readonly queueDisconnected: SendQueueLimits;
@@ -28,8 +28,8 @@ export interface PeerLimits {
 const mebibyte = 1024 ** 2;
 
 /**
- * The unacknowledged data that a member sends to a peer: a leader's entries, or a follower's proposals. The queues on
- * their way are multiples of it, so that a sender waits before anything has to be dropped.
+ * How much unacknowledged data a member may send to a peer, as a leader's entries or a follower's proposals. Every
+ * queue that the data passes holds several windows, so a sender waits before anything has to be dropped.
  */
 export const defaultWindowBytes = 8 * mebibyte;
 
@@ -40,7 +40,8 @@ export const defaultLimits: PeerLimits = {
   maxPingsMissed: 3,
   retryMinMs: 20,
   retryMaxMs: 1000,
-  // A window of tiny entries takes almost twice its size, and the last message may exceed the window.
+  // Four windows, because tiny entries take almost twice their size in the queue, and the last message may exceed a
+  // window.
   queue: { maxMessages: 65_536, maxBytes: 4 * defaultWindowBytes },
   queueDisconnected: { maxMessages: 64, maxBytes: mebibyte },
   maxStreamBytes: mebibyte,

@@ -27,11 +27,12 @@ export interface PeerNetwork {
    * entries' bytes are encoded later and must not change.
    */
   send(messages: readonly Message[]): void;
-  /** False while messages to a peer would wait for a connection, in a small queue that drops the oldest. */
+  /** Whether a peer is connected. Messages to a disconnected peer wait in a small queue, which drops the oldest. */
   canSend(to: MemberId): boolean;
   /**
-   * Calls back with each batch from a peer; `from` is verified, `to` is this member. Only one callback. Until it is
-   * set, this member neither connects to peers nor accepts their connections; they keep their messages and retry soon.
+   * Calls back with each batch from a peer; `from` is verified, `to` is this member. There can be only one callback.
+   * Until it is set, this member neither connects to peers nor accepts their connections; the peers keep their messages
+   * and retry soon.
    */
   onMessages(callback: (messages: readonly Message[]) => void): void;
   /**
@@ -42,9 +43,10 @@ export interface PeerNetwork {
   /** Calls back when a peer's connection has broken and a new one is refused: its process has probably ended. */
   onStopped(callback: (id: MemberId) => void): void;
   /**
-   * Sends a file over its own connection. Resolves once the receiver has verified it and its `onSnapshot` callback has
-   * resolved. Rejects with ClusterError: connection-failed, snapshot-damaged, stopped, cancelled (the peer was
-   * removed). The source must stay open until then. The caller reports the result to raft.
+   * Sends a snapshot over its own connection. Resolves once the receiver has verified it, and the receiver's
+   * `onSnapshot` callback has resolved. The source must stay open until then. The caller reports the result to raft.
+   * @throws {@link ClusterError} `connection-failed`, `snapshot-damaged`, `stopped`; `cancelled` if the peer was
+   *   removed
    */
   sendSnapshot(
     to: MemberId,
@@ -59,19 +61,19 @@ export interface PeerNetwork {
    */
   onSnapshot(callback: (from: MemberId, mark: SnapshotMetadata, file: string) => Promise<void>): void;
   /**
-   * Sends an RPC outside of raft to a peer. The peer may have received it even if this
-   * rejects, with ClusterError: connection-failed, timeout, too-many-requests, cancelled, or the error thrown by the
-   * peer's callback.
+   * Sends an RPC outside of raft to a peer. The peer may have received it even if this rejects.
+   * @throws {@link ClusterError} `connection-failed`, `timeout`, `too-many-requests`, `cancelled`, or the error that
+   *   the peer's callback threw
    */
   ask(to: MemberId, topic: string, request: Uint8Array): Promise<Uint8Array>;
   /** Answers peers' requests on a topic; `from` is verified. One callback per topic. */
   onRequest(topic: string, answer: RpcHandler): void;
   /**
-   * Replaces the list of the other members: connects to new ones, disconnects removed ones, and keeps unchanged ones.
-   * Members in `removed` are told of their removal when they connect.
+   * Replaces the list of the other members: connects to new members, disconnects from those that are no longer listed,
+   * and keeps all other connections. Members in `removed` are told of their removal when they connect.
    */
   setPeers(peers: readonly Peer[], removed?: ReadonlySet<MemberId>): void;
-  /** Calls back whenever a member reports that this one was removed from the cluster. */
+  /** Calls back whenever a member reports that this member was removed from the cluster. */
   onRemoved(callback: (by: MemberId) => void): void;
   /** Calls back when an unknown member was rejected, with the URLs that it claims to have. */
   onStranger(callback: (stranger: Peer) => void): void;

@@ -24,7 +24,7 @@ const isRefusedByHost = (error: unknown): boolean =>
 interface PeerEvents {
   /** Called at most once until a message gets through again. */
   unreachable(): void;
-  /** Called for the first refused connection after one that worked. */
+  /** Called when a connection attempt is refused for the first time after a connection that worked. */
   stopped(): void;
   /** The peer reports that this member was removed from the cluster. */
   removed(): void;
@@ -88,8 +88,9 @@ export class PeerLink {
   }
 
   /**
-   * Replaces the connection after a certificate has changed. The old one would be closed when its certificate expires,
-   * is revoked or loses its CA, and the proposals in transit would be lost. It stays in use until the new one works.
+   * Replaces the connection after a certificate has changed. The old connection would be closed when its certificate
+   * expires, is revoked or loses its CA, and the proposals in transit would be lost. The old connection stays in use
+   * until its replacement works.
    */
   async renew(): Promise<void> {
     if (this.#stream === undefined) return;
@@ -127,7 +128,7 @@ export class PeerLink {
     }
   }
 
-  /** Resolves when the stream has ended, with the ms that it lasted. */
+  /** Connects, and resolves when the stream has ended. Returns how long the stream lasted, in milliseconds. */
   async #connect(url: string): Promise<number> {
     const stream = await dial(this.#dialing, this.peer, url, messagesPath, this.#stop);
     const began = performance.now();

@@ -32,9 +32,9 @@ export interface PeerNetworkOptions extends PeerIdentity {
   readonly listen: readonly Address[];
   /** This member's certificate. The caller closes it. Undefined in a cluster without TLS. */
   readonly material?: TlsMaterial;
-  /** The certificate for outgoing connections, if it is a different one. */
+  /** The certificate for outgoing connections, if it differs from `material`. */
   readonly dialMaterial?: TlsMaterial;
-  /** Folder for received snapshots. Unfinished ones in it are removed. */
+  /** Folder for received snapshots. Unfinished files in it are removed at the start. */
   readonly snapshotFolder: string;
   readonly logger: Logger;
   /** Handles other HTTP/1.1 requests on the peer port. Default: 404. */
@@ -263,7 +263,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     return known?.name === peer.name && known.urls.join() === peer.urls.join() ? known : undefined;
   }
 
-  // Does not connect before this member accepts messages, because peers connect back as soon as it does.
+  // Connects to a peer, but not before this member accepts messages, because the peer connects back at once.
   #meet(peer: Peer): void {
     if (this.#onMessages === undefined || this.#closed) return;
     const events = {
@@ -340,7 +340,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   }
 }
 
-/** For outgoing connections. The address need not be checked, because this member chose it. */
+/** The certificate checks for outgoing connections. They skip the peer's address, because this member chose it. */
 function admissionOf({ material, rules = {}, logger }: PeerNetworkOptions): TlsAdmissionControl | undefined {
   const { allowed } = rules;
   const asked = allowed === undefined ? {} : { allowed };

@@ -66,7 +66,7 @@ export class PeerStream {
     return writeFrame(this.#socket, message);
   }
 
-  /** Calls back whenever the write buffer has drained, and at the end. Only one callback. */
+  /** Calls back whenever the write buffer has drained, and at the end. There can be only one callback. */
   onRoom(callback: () => void): void {
     this.#onRoom = callback;
   }
@@ -143,8 +143,8 @@ export class PeerStream {
   }
 
   /**
-   * Counts missed pings instead of measuring time, so that a peer is not blamed when this process was busy. Nor does it
-   * count while this side is not reading.
+   * Checks that the peer is alive. It counts missed pings instead of measuring time, so that a peer is not blamed when
+   * this process was busy. No ping counts as missed while this side is not reading.
    */
   #look(): void {
     if (this.#socket.isPaused() || this.#hasMoved()) this.#missed = 0;
@@ -156,8 +156,8 @@ export class PeerStream {
   }
 
   /**
-   * Whether buffered data was sent since the last check: the peer is then alive, and sees the ping only after that
-   * data.
+   * Whether buffered data was sent since the last check. That shows that the peer is alive, although the ping still
+   * waits behind the data.
    */
   #hasMoved(): boolean {
     const before = this.#goneBytes;

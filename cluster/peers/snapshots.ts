@@ -49,7 +49,7 @@ async function write(stream: PeerStream, { mark, source, onProgress }: OutgoingS
   await part(stream, { head: { mark: snapshotMetadataToProto(mark), size } });
   let sent = 0;
   while (sent < size) {
-    // A fast connection never makes the sender wait.
+    // Yield after each chunk, because a fast connection would never make the sender wait.
     await nextTurn();
     const chunk = source.read(sent, chunkBytes);
     hash.update(chunk);
@@ -94,7 +94,7 @@ export interface ReceivedSnapshot {
   readonly file: string;
 }
 
-/** Removes unfinished files of a member that stopped while receiving. */
+/** Removes the unfinished files that remain if this member stopped while it received a snapshot. */
 export async function removeStaleSnapshots(folder: string): Promise<void> {
   const names = await readdir(folder).catch(() => []);
   await Promise.all(
