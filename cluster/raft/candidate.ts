@@ -35,7 +35,7 @@ export class Candidate implements RoleBehaviour {
 
   /**
    * After the leader has stopped, all followers campaign at nearly the same time. To keep them from splitting the vote,
-   * the one with the longer log, or else the lower id, continues, and the other one gives up.
+   * the candidate with the more up-to-date log, or else the lower id, continues, and its rival gives up.
    * @returns true if this member continues; it then asks again, since the rival may have ignored its first request
    */
   contests({ from, lastIndex, lastTerm }: Extract<Message, { kind: 'vote' | 'pre-vote' }>): boolean {

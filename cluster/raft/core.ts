@@ -21,7 +21,7 @@ export interface RaftOptions {
   readonly maxAppendBytes: number;
   /** Limit for unacknowledged appends to one follower. */
   readonly maxInFlight: number;
-  /** Limit for the data in them; the last append may exceed it. Default: none. */
+  /** Limit for the data in those unacknowledged appends; the last append may exceed it. Default: none. */
   readonly maxInFlightBytes?: number;
   /**
    * Limit for the data that a leader accepts beyond the commit index; the first batch may exceed it. Default 64 MiB.
@@ -33,12 +33,12 @@ export interface RaftOptions {
 }
 
 /**
- * `full`: the leader holds too many uncommitted bytes. `forwarded`: sent to the leader, which may refuse it; the
- * message may also be lost.
+ * `full` means that the leader holds too many uncommitted bytes. `forwarded` means that the proposal was sent to the
+ * leader, which may refuse it or never receive it.
  */
 export type ProposeResult = 'accepted' | 'forwarded' | 'no-leader' | 'transferring' | 'full';
 
-/** `transfer` overrides the leader's lease. */
+/** Why a member campaigns. In a `transfer`, voters grant their votes although they still hear from the leader. */
 export type CampaignCause = 'timeout' | 'transfer' | 'leader-stopped';
 
 /** Transitions that the current role can trigger. */
@@ -62,9 +62,9 @@ export interface RoleBehaviour {
 }
 
 /**
- * The last entry that must be committed because of rule 3 in README.md: a leader appends a membership change only after
- * the previous one is committed, so all changes in the log but the last are. Covers a commit index that was lost in a
- * crash.
+ * The last entry that is known to be committed by rule 3 in README.md. A leader appends a membership change only after
+ * the previous change is committed, so all changes in the log but the last are committed. This recovers a commit index
+ * that was lost in a crash.
  */
 const impliedCommit = ({ log, applied }: RaftOptions): Index =>
   findMembershipChanges(log, applied + 1, log.lastIndex()).at(-2) ?? index(0);
@@ -161,8 +161,8 @@ export class RaftCore {
   }
 
   /**
-   * A changed commit index alone causes no write, because it is recovered after a restart (Raft figure 2); it is
-   * written along with other changes.
+   * Returns the hard state if it has to be written. A changed commit index alone causes no write, because it is
+   * recovered after a restart (Raft figure 2). It is written along with other changes.
    */
   takeHardState(isWriting: boolean): HardState | undefined {
     if (!this.termOrVoteChanged && (!isWriting || this.#taken.commit === this.#commit)) return undefined;
@@ -185,8 +185,8 @@ export class RaftCore {
   }
 
   /**
-   * Whether this member has joined and has no state yet. It cannot accept any entry, not even the first, before a
-   * snapshot.
+   * Whether this member has joined and has no state yet. It cannot accept any entry, not even the first, until it has
+   * received a snapshot.
    */
   get hasNoState(): boolean {
     return this.#membership.voters.length === 0;
@@ -215,7 +215,9 @@ export function findMembershipChanges(
   return found;
 }
 
-/** In election timeouts. It bounds how much later a leader that has really failed is replaced. */
+/**
+ * The longest suspension of the timer, in election timeouts. It bounds the extra delay in replacing a failed leader.
+ */
 const maxSuspension = 10;
 
 /** Counts ticks since this member last heard from a leader, voted or campaigned. */
@@ -237,7 +239,10 @@ export class ElectionTimer {
     else this.#elapsed += 1;
   }
 
-  /** Ignores the next ticks. A restart does not end that, because its message may have waited in a socket. */
+  /**
+   * Ignores the next ticks. `restart` does not end the suspension, because the message that causes it may have been
+   * waiting in a socket.
+   */
   suspend(ticks: number): void {
     this.#suspendedTicks = Math.max(this.#suspendedTicks, Math.min(ticks, maxSuspension * this.#ticks));
   }

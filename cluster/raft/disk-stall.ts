@@ -1,7 +1,10 @@
 import { type Index, index } from '../numbers.js';
 import type { RaftCore } from './core.js';
 
-/** An entry takes one or two syncs to become durable, so equal disks already differ by a factor of two. */
+/**
+ * How many times slower than the followers the leader's disk must be. An entry takes one or two syncs to become
+ * durable, so equal disks already differ by a factor of two.
+ */
 const minSlowdown = 4;
 
 /** `probe`: append an empty entry, which measures the followers' disks. `transfer`: hand over leadership. */

@@ -59,7 +59,7 @@ export class Follower implements RoleBehaviour {
         this.transferLeadership(message.transferee);
         break;
       default:
-      // Replies to an earlier role, or requests to a leader that we no longer are; senders retry.
+      // Replies to an earlier role, and requests to this member as a former leader, are ignored. Their senders retry.
     }
   }
 
@@ -115,7 +115,7 @@ export class Follower implements RoleBehaviour {
     this.#acknowledge(from, last);
   }
 
-  /** Having the same last entry means having the same log up to it (Raft §5.3, log matching). */
+  /** Commits the leader's last entry if this log has it, because the logs then match up to that entry (Raft §5.3). */
   #commit({ lastIndex, lastTerm }: Commit): void {
     if (this.#core.log.term(lastIndex) === lastTerm) this.#core.commitTo(lastIndex);
   }
@@ -153,7 +153,8 @@ export class Follower implements RoleBehaviour {
   }
 
   /**
-   * Sent at once, since it promises nothing about the log. A new term still leaves this member only once it is durable.
+   * The reply is sent at once, since it promises nothing about the log. After a change of term, it is still held until
+   * the new term is durable.
    */
   #heartbeat({ from: to, commit, context }: Heartbeat): void {
     this.#core.commitTo(commit);

@@ -13,8 +13,8 @@ const noData = new Uint8Array();
 const bytesOf = (data: readonly Uint8Array[]): number => data.reduce((sum, { length }) => sum + length, 0);
 
 /**
- * Takes proposals and reads. Output is collected until `flush`, which runs when a Ready is taken, so that the
- * proposals, commit updates and reads of one turn share messages.
+ * The leader's role, which takes proposals and reads. Output is collected until `flush`, which runs when a Ready is
+ * taken, so that the proposals, commit updates and reads of one turn share messages.
  */
 export class Leader implements RoleBehaviour {
   readonly role = 'leader';
@@ -31,7 +31,10 @@ export class Leader implements RoleBehaviour {
   readonly #roundOf = (id: MemberId): number =>
     id === this.#core.id ? this.#reads.round : (this.#replication.progress.get(id)?.readRound ?? 0);
   #heartbeatElapsed = 0;
-  /** Forwarded during a transfer, and appended if it fails. If it succeeds, their followers propose them again. */
+  /**
+   * Proposals that followers forwarded during a transfer. They are appended if the transfer fails. If it succeeds, the
+   * followers propose them again.
+   */
   readonly #held: (readonly Uint8Array[])[] = [];
   #heldBytes = 0;
 
@@ -90,7 +93,7 @@ export class Leader implements RoleBehaviour {
         this.#reply(message);
         break;
       default:
-      // Late replies to the election campaign.
+      // Late replies to the election campaign are ignored.
     }
   }
 
@@ -141,7 +144,7 @@ export class Leader implements RoleBehaviour {
     if (this.#isTimeoutNowDue) this.#sendTimeoutNow();
   }
 
-  /** Fails local reads. Other members time out on their own. */
+  /** Fails this member's own waiting reads. The reads of other members time out there. */
   leave(): void {
     for (const { from, context } of this.#reads.waiting()) {
       if (from === this.#core.id) this.#core.outbox.loseRead(context);
@@ -153,7 +156,10 @@ export class Leader implements RoleBehaviour {
     return this.#reads.hasOpen && this.#core.log.term(this.#core.commit) === this.#core.term;
   }
 
-  /** A follower would not learn of a refusal, so its proposals have room that the leader's own cannot take. */
+  /**
+   * Accepts proposals from a follower. The follower would not learn of a refusal, so forwarded proposals have extra
+   * room that the leader's own proposals cannot take.
+   */
   #acceptForwarded(data: readonly Uint8Array[]): void {
     if (this.#uncommitted.bytes + this.#heldBytes >= 2 * this.#maxUncommittedBytes) return;
     const bytes = bytesOf(data);
@@ -193,7 +199,7 @@ export class Leader implements RoleBehaviour {
 
   /**
    * Transfers leadership when this leader was removed. It keeps leading, without counting itself, until a voter has
-   * taken over: voters that do not know yet that the removal is committed still ask it for its vote, and without it
+   * taken over. Voters that do not know yet that the removal is committed still ask it for its vote, and without it
    * they may be too few to elect a leader.
    */
   #transferIfRemoved(): void {

@@ -1,7 +1,7 @@
 import { type Index, index } from '../numbers.js';
 import type { FollowerProgress } from './types.js';
 
-/** Probes repeat the same entries, so they get only a small part of the window. */
+/** The share of the in-flight window that probes may use. It is small, because probes repeat the same entries. */
 const probeShare = 1 / 16;
 
 /**
@@ -24,7 +24,7 @@ export class Progress {
   readonly #inFlight = new Inflights();
   readonly #maxInFlight: number;
   readonly #maxInFlightBytes: number;
-  /** The data in unanswered probes. */
+  /** Bytes of entry data in unanswered probes. */
   #probedBytes = 0;
   #match = index(0);
   #next: Index;
@@ -59,7 +59,10 @@ export class Progress {
     return this.#state === 'replicate' && (this.needsProbe || !this.isFull);
   }
 
-  /** While the window is full, appends are empty. Their replies show whether earlier ones were lost. */
+  /**
+   * Whether the in-flight window is full. Appends are then empty, and their replies show whether earlier appends were
+   * lost.
+   */
   get isFull(): boolean {
     if (this.#state === 'probe') return this.#probedBytes >= probeShare * this.#maxInFlightBytes;
     return this.#inFlight.count >= this.#maxInFlight || this.#inFlight.bytes >= this.#maxInFlightBytes;
@@ -70,14 +73,14 @@ export class Progress {
     return { match: this.#match, next: this.#next, state: this.#state, inFlight: this.#inFlight.count, recentlyActive };
   }
 
-  /** An append up to `last`, with `bytes` of data, was sent. */
+  /** Records that entries up to `last` were sent, with `bytes` of data. */
   appended(last: Index, bytes: number): void {
     this.needsProbe = false;
     if (this.#state === 'probe') this.#probe(bytes);
     else if (last >= this.#next) this.#replicate(last, bytes);
   }
 
-  /** The follower has all entries up to `last`. Stale replies change nothing. */
+  /** Records that the follower has all entries up to `last`. Stale replies change nothing. */
   accepted(last: Index, firstIndex: Index): void {
     if (last < this.#match) return;
     this.#match = last;
@@ -88,8 +91,8 @@ export class Progress {
   }
 
   /**
-   * The follower refused the entries after `refused`; `hint` is the last index where the logs may agree. Returns false
-   * for stale replies.
+   * Records that the follower refused the entries after `refused`; `hint` is the last index where the logs may agree.
+   * Returns false for stale replies.
    */
   rejected(refused: Index, hint: Index): boolean {
     if (this.#state === 'replicate') return this.#rejectedAhead(refused);
@@ -100,7 +103,7 @@ export class Progress {
     return true;
   }
 
-  /** After a heartbeat reply, any earlier message has either arrived or is lost. */
+  /** Records a heartbeat reply. Every message sent before the heartbeat has now either arrived or been lost. */
   answeredHeartbeat(last: Index): void {
     this.recentlyActive = true;
     this.#paused = false;
@@ -153,8 +156,9 @@ export class Progress {
 }
 
 /**
- * Counts and sizes work in flight, each item ending at a log index: appends to a follower, uncommitted proposals, or
- * entries handed out and not yet applied. Items are added in index order and released from the front.
+ * Tracks the number and size of items in flight. Each item ends at a log index. Items are appends to a follower,
+ * uncommitted proposals, or entries handed out and not yet applied. Items are added in index order and released from
+ * the front.
  */
 export class Inflights {
   #last: Index[] = [];

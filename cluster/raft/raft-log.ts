@@ -66,7 +66,8 @@ export class RaftLog {
   }
 
   /**
-   * from <= index < to, limited to `maxBytes` and ending before the tail starts. Undefined when `from` is compacted.
+   * Returns the entries with from <= index < to, limited to `maxBytes`. A result that starts in the stored entries ends
+   * before the tail. Returns undefined if `from` is compacted.
    */
   entries(from: Index, to: Index, maxBytes: number): readonly Entry[] | undefined {
     if (from >= to) return nothing;
@@ -83,8 +84,8 @@ export class RaftLog {
   }
 
   /**
-   * The last entry, at or before `from`, whose term is at most `atTerm`: logs cannot agree after it when the other one
-   * has `atTerm` at `from` (thesis 5.3).
+   * Returns the index of the last entry at or before `from` whose term is at most `atTerm`. If another log has `atTerm`
+   * at `from`, the two logs cannot agree after that index (thesis 5.3).
    */
   lastNotAfter(from: Index, atTerm: Term): Index {
     let at = from;
@@ -156,7 +157,7 @@ function cut(entries: Entry[], from: number, to: number, maxBytes: number): read
     if (bytes > maxBytes && end > from) break;
     end += 1;
   }
-  // A whole tail is returned without a copy: takeTail() replaces the array and never changes a taken one.
+  // A whole tail is returned without a copy: `takeTail` replaces the array and never modifies it afterwards.
   return from === 0 && end === entries.length ? entries : entries.slice(from, end);
 }
 

@@ -21,7 +21,10 @@ export type { ProposeResult, RaftOptions } from './core.js';
 const unappliedBytesMaxDefault = 8 * 1024 * 1024;
 const noProgress: ReadonlyMap<MemberId, FollowerProgress> = new Map();
 
-/** Members that are up to four times as slow as this one finish an entry in time. */
+/**
+ * After a slow entry, the election timer is suspended for this multiple of the time that the entry took. Members that
+ * are up to four times as slow as this member then finish the entry in time.
+ */
 const slowEntryPatience = 3;
 
 /**
@@ -69,7 +72,7 @@ export class Raft {
     return this.#core.term;
   }
 
-  /** 0: unknown. */
+  /** 0 if no leader is known. */
   get leader(): MemberId {
     return this.#core.leader;
   }
@@ -167,7 +170,8 @@ export class Raft {
   }
 
   /**
-   * Reports that the entries of a Ready, whose last one is given here, are durable, and all entries taken before them.
+   * Reports that the entries of a Ready, and all entries taken before them, are durable. `index` and `term` identify
+   * the Ready's last entry.
    */
   durable(index: Index, term: Term): void {
     this.#core.log.durable(index, term);
@@ -301,9 +305,12 @@ export class Raft {
   }
 }
 
-/** These never change the receiver's term. */
+/** Requests to the leader never change the receiver's term. */
 const isRequestToLeader = ({ kind }: Message): boolean =>
   kind === 'propose' || kind === 'propose-membership' || kind === 'read-index' || kind === 'transfer-leader';
 
-/** Excludes `snapshot`: it contains only committed state, whoever sends it, and may arrive long after its term. */
+/**
+ * A `snapshot` message does not count. It contains only committed state, regardless of its sender, and may arrive long
+ * after its term.
+ */
 const isFromLeader = ({ kind }: Message): boolean => kind === 'append' || kind === 'commit' || kind === 'heartbeat';

@@ -1,6 +1,6 @@
 import { type Index, index, type MemberId } from '../numbers.js';
 
-/** More waiting reads than this are refused. */
+/** Further reads are refused while this many are waiting. */
 const maxWaiting = 16_384;
 
 export interface ReadIndexRequest {
@@ -30,7 +30,7 @@ export class ReadIndexQueue {
   #started: Round[] = [];
   #waiting = 0;
 
-  /** The round that heartbeats carry; 0 when no read waits. */
+  /** The number of the round to send in heartbeats, or 0 if no read is waiting. */
   get round(): number {
     return this.#started.length === 0 ? 0 : this.#open.number - 1;
   }

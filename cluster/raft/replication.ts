@@ -16,8 +16,9 @@ export class Replication {
     id === this.#core.id ? this.#core.log.durableIndex : (this.progress.get(id)?.match ?? 0);
 
   /**
-   * A leader elected by its own vote alone (`electedAlone`) has told no member of its term. If its appends left before
-   * the vote is durable, it could lead the same term again after a crash, with other entries.
+   * @param electedAlone - whether the leader was elected by its own vote alone, so that no other member knows its term.
+   *   Its messages are then held until the vote is durable. Otherwise it could lead the same term again after a crash,
+   *   with different entries.
    */
   constructor(core: RaftCore, electedAlone: boolean) {
     this.#core = core;
@@ -49,7 +50,10 @@ export class Replication {
     }
   }
 
-  /** `round` 0: no read waits. The commit index sent is limited to what the follower is known to have. */
+  /**
+   * The commit index in each heartbeat is limited to what the follower is known to have.
+   * @param round - the read round, or 0 if no read is waiting
+   */
   sendHeartbeats(round: number): void {
     const { id: from, term, commit } = this.#core;
     for (const [to, progress] of this.progress) {
@@ -76,8 +80,8 @@ export class Replication {
   }
 
   /**
-   * Only entries of the current term are committed by counting; earlier ones are committed with them (Raft §5.4.2,
-   * figure 8).
+   * Only entries of the current term are committed by counting replicas. Earlier entries are committed with them (Raft
+   * §5.4.2, figure 8).
    */
   advanceCommit(): boolean {
     const reached = index(this.#core.quorum.reached(this.#matchOf));
@@ -124,7 +128,8 @@ export class Replication {
     const lastIndex = index(Math.min(commit, progress.next - 1));
     const lastTerm = log.term(lastIndex);
     progress.commitSent = lastIndex;
-    // Undefined when the follower lags behind our compacted log: a heartbeat or a snapshot tells it.
+    // The term is undefined if the follower lags behind the compacted log. It then learns the commit index from a
+    // heartbeat or a snapshot.
     if (lastTerm !== undefined) this.#send({ kind: 'commit', from, to, term, lastIndex, lastTerm });
   }
 

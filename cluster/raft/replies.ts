@@ -4,7 +4,10 @@ import type { Message } from './types.js';
 
 type VoteRequest = Extract<Message, { kind: 'vote' | 'pre-vote' }>;
 
-/** Sends our term to a sender of an older one: a deposed leader, or a member that was disconnected (thesis 9.6). */
+/**
+ * Replies to a message from an older term with the current term. The sender is a deposed leader, or a member that was
+ * disconnected (thesis 9.6).
+ */
 export function respondToStaleTerm(core: RaftCore, { kind, from: to }: Message): void {
   const { id: from, term, outbox } = core;
   if (kind === 'vote' || kind === 'pre-vote') {
@@ -29,8 +32,8 @@ function mayVoteFor(core: RaftCore, { from, term }: VoteRequest): boolean {
 }
 
 /**
- * A granted pre-vote carries the candidate's future term; a refused one carries ours, from which a pre-candidate that
- * fell behind learns the current term (thesis 9.6).
+ * A granted pre-vote carries the candidate's future term. A refusal carries this member's term, so that a pre-candidate
+ * that fell behind learns the current term (thesis 9.6).
  */
 function answerPreVote(core: RaftCore, { from, term }: VoteRequest, granted: boolean): void {
   const answerTerm = granted ? term : core.term;

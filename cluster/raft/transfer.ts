@@ -28,7 +28,7 @@ export class LeadershipTransfer {
     this.#maySend = true;
   }
 
-  /** The transferee has replied to a message: `timeout-now` may be sent again, in case it was lost. */
+  /** Records a reply from the transferee. `timeout-now` may then be sent again, in case it was lost. */
   replied(): void {
     this.#maySend = true;
   }
@@ -52,7 +52,7 @@ export class LeadershipTransfer {
   }
 }
 
-/** More queued changes than this are refused. */
+/** Further membership changes are refused while this many are queued. */
 const maxWaiting = 64;
 
 /**
@@ -63,7 +63,7 @@ export class MembershipChangeQueue {
   readonly #waiting: Uint8Array[] = [];
   #appliedFirst: Index;
 
-  /** `beginning`: the index of the first entry of the leader's term. */
+  /** @param beginning - the index of the first entry of the leader's term */
   constructor(beginning: Index) {
     this.#appliedFirst = beginning;
   }

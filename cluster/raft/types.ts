@@ -15,7 +15,10 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** Must be durable before any message that depends on it is sent (Raft figure 2). `vote` 0: not voted. */
+/**
+ * Must be durable before any message that depends on it is sent (Raft figure 2). `vote` is 0 if the member has not
+ * voted in this term.
+ */
 export interface HardState {
   readonly term: Term;
   readonly vote: MemberId;
@@ -54,7 +57,7 @@ export type Message = Envelope &
         readonly prevTerm: Term;
         readonly entries: readonly Entry[];
         readonly commit: Index;
-        /** Whether the leader accepts fenced proposals. Those up to version 0.6.0 do not. */
+        /** Whether the leader accepts fenced proposals. Leaders up to version 0.6.0 do not. */
         readonly fencing?: boolean;
       }
     /**
@@ -73,7 +76,7 @@ export type Message = Envelope &
      * repeat the commit index, and the follower acknowledged the entry when it was appended.
      */
     | { readonly kind: 'commit'; readonly lastIndex: Index; readonly lastTerm: Term }
-    /** `context` 0: no read waits for the reply. */
+    /** `context` is the read round, or 0 if no read is waiting for the reply. */
     | { readonly kind: 'heartbeat'; readonly commit: Index; readonly context: number; readonly fencing?: boolean }
     | { readonly kind: 'heartbeat-reply'; readonly context: number }
     | {
@@ -90,10 +93,10 @@ export type Message = Envelope &
         readonly commitTerm: Term;
       }
     /**
-     * Into raft: the state up to `mark` has arrived completely and can be installed; the sender may have stopped
-     * leading since.
-     * Out of raft: send the snapshot to the member. Its data travels outside raft, and each such message must end in
-     * reportSnapshot.
+     * As input to raft: the state up to `mark` has arrived completely and can be installed. The sender may no longer be
+     * the leader.
+     * As output: the driver must send the snapshot to the member. The data travels outside raft, and the driver must
+     * report each outcome with `reportSnapshot`.
      */
     | { readonly kind: 'snapshot'; readonly mark: SnapshotMetadata }
     | { readonly kind: 'timeout-now' }
@@ -107,8 +110,9 @@ export type Message = Envelope &
   );
 
 /**
- * Read access to the log. Synchronous; appended entries are visible at once, durable or not. Entries up to
- * `mark().index` are compacted: `term(mark.index)` is known, earlier ones are undefined.
+ * Read access to the log. All calls are synchronous, and appended entries are visible even before they are durable.
+ * Entries up to `mark().index` are compacted: `term(mark.index)` is known, and the terms of earlier entries are
+ * undefined.
  */
 export interface LogView {
   /** The snapshot that the log continues from; index 0, term 0 when nothing was compacted. */
@@ -117,8 +121,8 @@ export interface LogView {
   lastIndex(): Index;
   term(index: Index): Term | undefined;
   /**
-   * from <= index < to, limited to `maxBytes` of data, but at least one entry if there is any. Undefined when `from` is
-   * compacted.
+   * Returns the entries with from <= index < to, limited to `maxBytes` of data, but at least one if there is any.
+   * Returns undefined if `from` is compacted.
    */
   entries(from: Index, to: Index, maxBytes: number): readonly Entry[] | undefined;
 }
@@ -137,13 +141,13 @@ export interface Ready {
   readonly hardState: HardState | undefined;
   /** Must be installed before anything below; it replaces the log and the state. */
   readonly snapshot: SnapshotMetadata | undefined;
-  /** To append; they replace the log from entries[0].index on. */
+  /** The entries to append. They replace the log from `entries[0].index` on. */
   readonly entries: readonly Entry[];
-  /** May be sent at once: a leader's own write runs in parallel (thesis 10.2.1). */
+  /** May be sent at once, while the leader's own write is still in progress (thesis 10.2.1). */
   readonly messages: readonly Message[];
   /** May be sent only once hardState, snapshot and entries are durable here. */
   readonly afterDurable: readonly Message[];
-  /** To apply in order; committed and durable here. */
+  /** The entries to apply, in order. They are committed, and durable on this member. */
   readonly committed: readonly Entry[];
   readonly reads: readonly ReadState[];
   /** Contexts of reads that failed (no leader, or leader lost); the driver retries them. */
@@ -163,7 +167,7 @@ export interface FollowerProgress {
 export interface RaftStatus {
   readonly role: Role;
   readonly term: Term;
-  /** 0: unknown. */
+  /** 0 if no leader is known. */
   readonly leader: MemberId;
   readonly commit: Index;
   readonly applied: Index;
