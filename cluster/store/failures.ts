@@ -13,8 +13,8 @@ export const storeDamagedError = (path: string, why: string, cause?: unknown): C
 
 const systemCodes = { ioError: 5, noSpace: 28, overQuota: 122, mapFull: -30792 };
 /**
- * LMDB reports a write cut short by a full disk as an I/O error; with less free space than this, the disk counts as
- * full.
+ * LMDB reports a write that a full disk cut short as an I/O error. An I/O error counts as a full disk if less than this
+ * is free.
  */
 const spareBytesMin = 1 << 20;
 

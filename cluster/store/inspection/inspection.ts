@@ -47,7 +47,7 @@ export async function verifyStoreFile(path: string): Promise<StoreChecksums> {
   }
 }
 
-/** Treats an out-of-bounds offset in a page as corruption, too. */
+/** Runs the next step. An out-of-bounds offset in a page is reported as corruption. */
 function nextOf(steps: Generator<void, StoreChecksums>, { path }: PageFile): IteratorResult<void, StoreChecksums> {
   try {
     return steps.next();
@@ -100,7 +100,9 @@ function* freePagesIn(list: Buffer): Generator<number> {
   }
 }
 
-/** `said`: the stored checksums; undefined for a file last written by the first release, which stored none. */
+/**
+ * @param said - the stored checksums. Undefined if the file was last written by the first release, which stored none.
+ */
 function checkSums(path: string, found: TableChecksums, said: TableChecksums | undefined): void {
   if (said === undefined) return;
   for (const name of new Set([...found.keys(), ...said.keys()])) {

@@ -136,7 +136,7 @@ export class LeafReader {
     tally.onRow?.(this.#window.subarray(keyAt, valueAt), this.#window.subarray(valueAt, valueEnd));
   }
 
-  /** Compares a key with that of the node whose offset is stored at `position`. */
+  /** Compares a key with the key of the node whose offset is stored at `position`. */
   #compare(key: Buffer, nodes: number, position: number): number {
     const node = nodes + this.#view.getUint16(position, true);
     const keyAt = node + nodeOffsets.key;

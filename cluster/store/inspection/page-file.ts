@@ -2,8 +2,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { storeDamagedError } from '../failures.js';
 
 // Reads LMDB's data file (mdb.c of LMDB 0.9.90, little-endian) without LMDB. LMDB maps the file into memory and does
-// not verify
-// it: a damaged file ends the process (SIGSEGV, SIGBUS), or is served as if it were intact.
+// not verify it, so a damaged file crashes the process (SIGSEGV, SIGBUS) or is served as if it were intact.
 //
 //     pages 0 and 1   the two meta pages; the one with the higher transaction number is valid
 //     others          branch and leaf pages of trees, values too big for a leaf, free pages

@@ -1,9 +1,9 @@
-// A data file stores for each table the sum (mod 2^32) of its rows' hashes, so that damage is detected. Adding a row
+// For each table, a data file stores the sum (mod 2^32) of its rows' hashes, so that damage is detected. Adding a row
 // adds its hash, removing it subtracts the hash, in any order and without reading other rows.
 //
 // The hash is MurmurHash3 (32 bits). All of its steps are reversible, so a change within one four-byte word is always
-// detected; of other changes, one in 2^32 is missed. Implemented here because rows are short, and calling a native
-// checksum takes longer.
+// detected. One in 2^32 other changes is missed. The hash is implemented here because rows are short, and calling a
+// native checksum takes longer.
 
 import { type Index, index } from '../../numbers.js';
 import { storeDamagedError } from '../failures.js';
@@ -42,7 +42,7 @@ function mix(hash: number, word: number): number {
   return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
 }
 
-/** `mix` for every word, written out: with calls in the loop, it takes more than twice as long. */
+/** Applies `mix` to every word. It is inlined by hand, because the loop takes more than twice as long with calls. */
 function mixAll(seed: number, words: DataView): number {
   let hash = seed | 0;
   for (let at = 0, end = words.byteLength; at < end; at += 4) {

@@ -23,18 +23,18 @@ const never = -1;
 const lastSub = 0xfffffffe;
 
 /**
- * Removes revisions that can no longer be read: of each key, everything before its last change up to the compacted
- * revision, and that change too when it is an older tombstone. The compacted revision is set at once; the rows are
- * removed later, in slices, by walking over the changes since the last compaction. Each record points to the one that
- * it replaced.
+ * Removes revisions that can no longer be read. For each key, it keeps the last change up to the compacted revision and
+ * removes all earlier changes. If that last change is a tombstone from before the compacted revision, it is removed
+ * too. The compacted revision is set at once. The rows are removed later, in slices, by walking over the changes since
+ * the last compaction. Each record points to the record that it replaced.
  *
  *     compact(12):   9,0 /a=1    10,0 /a=2 (before 9,0)    11,0 /a deleted (before 10,0)    12,0 /b deleted    13,0 /b=1
  *     the walk       -           removes 9,0               removes 10,0, 11,0 and the head  removes the head   ends before it
  *
  * A watch may start at the compacted revision and must get all of its events, so tombstones there are kept until the
  * next compaction, whose walk starts with them (as etcd 3.6 does; earlier versions lost such a deletion). Their heads
- * are removed at once: a full store accepts no write that would allow another compaction. Members progress at different
- * speeds; answers and later records do not depend on it.
+ * are removed at once, because a full store accepts no write that would allow another compaction. Members progress at
+ * different speeds, but responses and later records do not depend on that progress.
  */
 export class Compaction {
   readonly #meta: Table;
@@ -100,7 +100,7 @@ export class Compaction {
     this.#compacted = to;
   }
 
-  /** Processes up to `budget` changes, or fewer large ones (see `workOf`). Returns whether rows are left. */
+  /** Processes up to `budget` changes, or fewer if they are large (see `workOf`). Returns whether rows are left. */
   step(budget: number): boolean {
     if (!this.pending) return false;
     const began = performance.now();
@@ -148,7 +148,7 @@ export class Compaction {
   }
 }
 
-/** For a store filled with another store's history: the walk starts with the changes of revision `swept`. */
+/** Marks an imported history as compacted. The walk will start with the changes of revision `swept`. */
 export function markCompacted(meta: Table, compacted: Revision, swept: Revision): void {
   putCompacted(meta, compacted);
   meta.put(sweptKey, changeIdKey(beforeAll(swept)));
@@ -163,6 +163,6 @@ function putCompacted(meta: Table, to: Revision): void {
   meta.put(compactedKey, value);
 }
 
-/** The latest revision's record can only be missing when it was a deletion and is compacted. */
+/** The store's current revision. Its record is missing from the history only if it was a deletion and is compacted. */
 export const latestRevision = (history: History, compaction: Compaction): Revision =>
   revision(Math.max(1, history.latest(), compaction.revision));

@@ -36,7 +36,7 @@ const lookupKey = Buffer.alloc(changeIdBytes);
  * revision 41 of a key with 60 changes, the last one at revision 90:
  *
  *     milestones of the chain   … 30   45   62   78        first one after 41: 45
- *     records                   45 -> 44 -> 43 -> 40       the response
+ *     records                   45 -> 44 -> 43 -> 40       the result
  */
 export class History {
   readonly #records: Table;
@@ -93,7 +93,8 @@ export class History {
     let changeId: ChangeId | undefined = this.#startOf(head, at);
     while (changeId !== undefined) {
       const record = this.record(changeId);
-      // A missing record was a compacted tombstone; of other records the compaction keeps the newest.
+      // A missing record was a compacted tombstone. Otherwise the compaction would have kept it as the key's newest
+      // record.
       if (record === undefined) return undefined;
       if (changeId.main <= at) return record.tombstone ? undefined : { mod: changeId, ...record };
       changeId = record.before;
@@ -131,7 +132,7 @@ type Attached = Pick<KeyVersion, 'lease' | 'mod'>;
 
 /**
  * The keys attached to each lease. A row is named by the lease and the id of the key's latest record, and contains the
- * key: so the length of the key does not matter, and the key's head determines its row.
+ * key. The length of the key therefore does not matter, and the key's head determines its row.
  *
  *     put a (lease 5) at 9,0   put b (lease 5) at 10,0   put a (lease 5) at 11,0
  *     5·9,0 = a                5·9,0 = a  5·10,0 = b     5·10,0 = b  5·11,0 = a
@@ -144,7 +145,7 @@ export class LeasedKeys {
   }
 
   attach({ lease, mod }: Attached, key: Uint8Array): void {
-    // Copied: a view would keep the whole log entry in memory until the row is committed.
+    // The key is copied, because a view would keep the whole log entry in memory until the row is committed.
     if (lease !== noLease) this.#rows.put(rowKey(lease, mod), Buffer.from(key), null);
   }
 

@@ -14,13 +14,14 @@ import {
 } from './segments.js';
 
 // Stores keys of any length in tables that only accept short keys. A key is split into segments of `keySegmentBytes`.
-// All but the last name directories; the last one (1 to keySegmentBytes long) is a leaf in the deepest directory:
+// Every segment but the last names a directory. The last segment (1 to `keySegmentBytes` long) is a leaf in the deepest
+// directory:
 //
 //     short key        keys[root + key]
 //     A·B·tail         directories[root + A] = 1   directories[1 + B] = 2   keys[2 + tail]
 //
 // Keys with a long common prefix share its directories. Order within a directory: a leaf, then the directory with the
-// same bytes (its keys are longer), then all greater ones.
+// same bytes (its keys are longer), then all greater entries.
 
 export type KeyEntry = readonly [key: Uint8Array, head: Uint8Array];
 type Row = readonly [key: Uint8Array, value: Uint8Array];
@@ -44,8 +45,8 @@ export function boundsOf({ key, end }: KeyRange): Bounds {
 }
 
 /**
- * Heads by key, live or deleted. Deleted ones are also listed in a second table, so that live keys can be counted
- * without reading each head.
+ * Stores the head of every key, live or deleted. Deleted keys are also listed in a second table, so that live keys can
+ * be counted without reading each head.
  */
 export class KeyTree {
   readonly #keys: Table;

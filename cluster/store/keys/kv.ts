@@ -91,9 +91,9 @@ export class Kv {
   }
 
   /**
-   * Throws ClusterError compacted, future-revision.
-   * @param maxBytes - ends the result, like a limit, after the key with which it reaches this size
-   * @param knownCount - the number of keys in the range, if the previous page at the same revision has shown it
+   * @param maxBytes - like a limit, ends the result after the key that brings it to this size
+   * @param knownCount - the number of keys in the range, if known from the previous page at the same revision
+   * @throws {@link ClusterError} `compacted`, `future-revision`
    */
   range(op: Range, maxBytes?: number, knownCount?: number): RangeResult {
     checkRevision(op.revision, this.#revision, this.compactedRevision);
@@ -103,7 +103,8 @@ export class Kv {
 
   /**
    * Filters and sorts the first `op.limit` keys of a range at `op.revision`, or fewer if they exceed `maxBytes`. Values
-   * are read only to sort by them. Throws ClusterError compacted.
+   * are read only to sort by them.
+   * @throws {@link ClusterError} `compacted`
    */
   scan(op: Range, maxBytes: number): ScannedPage {
     checkRevision(op.revision, this.#revision, this.compactedRevision);
@@ -111,21 +112,26 @@ export class Kv {
   }
 
   /**
-   * Reads the values of keys that `scan` found at `op.revision`, within the same limits. Throws ClusterError compacted.
+   * Reads the values of keys that `scan` found at `op.revision`, within the same limits.
+   * @throws {@link ClusterError} `compacted`
    */
   load(found: Iterable<FoundKey>, op: Range, maxBytes: number): KeyValue[] {
     checkRevision(op.revision, this.#revision, this.compactedRevision);
     return this.#view.load(found, op, maxBytes);
   }
 
-  /** Evaluates a compare for up to `maxKeys` keys at a revision. Throws ClusterError compacted. */
+  /**
+   * Evaluates a compare for up to `maxKeys` keys at a revision.
+   * @throws {@link ClusterError} `compacted`
+   */
   compare(compare: Compare, at: Revision, maxKeys: number): ComparedPage {
     checkRevision(at, this.#revision, this.compactedRevision);
     return this.#view.compare(compare, at, this.#revision, maxKeys);
   }
 
   /**
-   * Number of keys in the range. `at` <= 0 means the latest revision. Throws ClusterError compacted, future-revision.
+   * Counts the keys in the range. `at` <= 0 means the latest revision.
+   * @throws {@link ClusterError} `compacted`, `future-revision`
    */
   count(range: KeyRange, at: Revision = this.#revision): number {
     checkRevision(at, this.#revision, this.compactedRevision);
@@ -134,7 +140,7 @@ export class Kv {
 
   /**
    * Applies an operation. All of its changes get the same new revision. Everything is checked before the first write.
-   * Throws ClusterError key-not-found, lease-not-found, compacted, future-revision.
+   * @throws {@link ClusterError} `key-not-found`, `lease-not-found`, `compacted`, `future-revision`
    */
   apply(op: Put): PutResult;
   apply(op: DeleteRange): DeleteRangeResult;
@@ -170,8 +176,8 @@ export class Kv {
   }
 
   /**
-   * Compacts up to a revision: reads below it fail from now on; `compactStep` removes the rows later. Throws
-   * ClusterError compacted (already done), future-revision.
+   * Compacts up to a revision. Reads below it fail from now on, and `compactStep` removes the rows later.
+   * @throws {@link ClusterError} `compacted` if the store is already compacted that far, `future-revision`
    */
   compact(to: Revision): void {
     this.#compaction.mark(to, this.#revision);
@@ -287,8 +293,9 @@ export class Kv {
   }
 
   /**
-   * The caller may delete each key that it gets. The keys are read in batches, because no range of a table may be open
-   * during a write, and a list of all keys would keep the garbage collector busy.
+   * Yields the live keys of a range with their heads. The caller may delete each key. The keys are read in batches,
+   * because no range of a table may be open during a write, and a list of all keys would keep the garbage collector
+   * busy.
    */
   *#liveHeads(range: KeyRange): Generator<KeyEntry> {
     if (!range.end?.length) {
@@ -327,7 +334,10 @@ export class Kv {
     return row && decodeKeyHead(row);
   }
 
-  /** A compacted deletion ends the chain, whether or not its rows are removed yet: that differs between members. */
+  /**
+   * Returns the head whose chain a new change continues. A compacted deletion ends the chain even if its rows still
+   * exist, because members remove rows at different times.
+   */
   #chained(old: KeyHead | undefined): KeyHead | undefined {
     return old !== undefined && (old.live || old.mod.main > this.compactedRevision) ? old : undefined;
   }

@@ -1,4 +1,4 @@
-// Filters and sorts the result of a range. The count ignores both.
+// Filters and sorts the result of a range. Filters and sorting do not affect the range's count.
 
 import type { Range } from '../../operations/kv.js';
 import type { FoundKey } from './history.js';

@@ -10,10 +10,11 @@ interface Footprint {
 }
 
 /**
- * Checks that no branch writes a key twice, to the same extent and in the same order as etcd: a nested txn's puts
- * against the puts and deletions of earlier nested txns and the branch's own deletions; then the branch's own puts
- * against all of them. Of a nested txn's two branches only one runs, so they are not compared. Deletions may overlap.
- * Needs no state, so it runs before a txn is proposed. Throws ClusterError duplicate-key.
+ * Checks that no branch writes a key twice, to the same extent and in the same order as etcd. First a nested txn's puts
+ * are checked against the puts and deletions of earlier nested txns and the branch's own deletions. Then the branch's
+ * own puts are checked against all of them. The two branches of a nested txn are not compared with each other, because
+ * only one runs. Deletions may overlap. The check needs no state, so it runs before a txn is proposed.
+ * @throws {@link ClusterError} `duplicate-key`
  */
 export function checkOverlaps({ success, failure }: Txn): void {
   footprintOf(success);

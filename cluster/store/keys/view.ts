@@ -13,7 +13,7 @@ const none = new Uint8Array(0);
 
 /** Consecutive keys of a range. */
 export interface ScannedPage {
-  /** Those that pass the range's filters, in its sort order. */
+  /** The keys that pass the range's filters, in its sort order. */
   readonly run: readonly FoundKey[];
   readonly scanned: number;
   readonly lastKey: Uint8Array | undefined;
@@ -39,7 +39,7 @@ export class KvReader {
     this.#deleted = deleted;
   }
 
-  /** `settled`: whether all changes of revision `latest` are made. */
+  /** @param settled - whether all changes of revision `latest` have been applied */
   range(
     op: Range,
     latest: Revision,
@@ -164,7 +164,8 @@ export class KvReader {
   }
 
   #countPage(op: Range, kvs: readonly KeyValue[], at: Revision, latest: Revision, knownCount?: number): number {
-    // No client asks for this page, so its entry would only displace those of other clients.
+    // With `knownCount`, no client asks for this page. Its cached count would only displace the counts of other
+    // clients.
     if (knownCount !== undefined) this.#pageCounts.delete(op, at);
     const count = knownCount ?? this.#pageCounts.get(op, at) ?? this.count(op, at, latest);
     const last = kvs.at(-1);
@@ -188,7 +189,7 @@ export class KvReader {
   }
 }
 
-/** Throws ClusterError future-revision, compacted. */
+/** @throws {@link ClusterError} `future-revision`, `compacted` */
 export function checkRevision(at: Revision, latest: Revision, compacted: Revision): void {
   if (at <= 0) return;
   const details = { revision: at, latest, compacted };

@@ -22,7 +22,7 @@ export interface BackendOptions {
   readonly inline?: boolean;
 }
 
-/** A smaller data file is quick to copy. */
+/** A data file below this size is copied for a snapshot instead of being read in place, because the copy is quick. */
 const liveSnapshotBytesMin = 32 << 20;
 
 const nothing: StoreChecksums = { index: index(0), sums: new Map() };
@@ -71,8 +71,9 @@ export class Backend {
   }
 
   /**
-   * Opens or creates the file. Throws ClusterError: store-damaged, disk-full.
+   * Opens or creates the file.
    * @param verified - the result of `install`, if it has just checked this file
+   * @throws {@link ClusterError} `store-damaged`, `disk-full`
    */
   static async open(options: BackendOptions, verified?: StoreChecksums): Promise<Backend> {
     const fresh = !existsSync(options.path) || statSync(options.path).size === 0;
@@ -93,7 +94,8 @@ export class Backend {
 
   /**
    * Replaces the data file by a snapshot atomically, even if power is lost. The backend must be closed, and both files
-   * must be in the same file system. Returns the snapshot's index and checksums. Throws ClusterError store-damaged.
+   * must be in the same file system. Returns the snapshot's index and checksums.
+   * @throws {@link ClusterError} `store-damaged`
    */
   static async install(path: string, snapshotFile: string): Promise<StoreChecksums> {
     const verified = await verifyStoreFile(snapshotFile);
@@ -158,8 +160,9 @@ export class Backend {
   }
 
   /**
-   * Resolves when everything applied before the call is durable. Writes may continue meanwhile. Rejects with
-   * ClusterError disk-full and others; then nothing is lost, and a later commit retries.
+   * Resolves when everything applied before the call is durable. Writes may continue meanwhile. If the commit fails,
+   * nothing is lost and a later commit retries.
+   * @throws {@link ClusterError} `disk-full`, among others
    */
   async commit(): Promise<void> {
     this.#assertSound();
@@ -242,8 +245,9 @@ export class Backend {
 
   /**
    * Returns free pages to the file system by replacing the file with a compact copy, atomically even if power is lost.
-   * Reads and writes continue; writes stay in memory until the copy is in place. Rejects with ClusterError disk-full
-   * and others; the old file then stays in use.
+   * Reads and writes continue; writes stay in memory until the copy is in place. If the copy fails, the old file stays
+   * in use.
+   * @throws {@link ClusterError} `disk-full`, among others
    */
   async defragment(): Promise<void> {
     await this.commit();

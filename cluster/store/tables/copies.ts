@@ -37,7 +37,7 @@ export class PinnedState {
   readonly #original: string;
   #transaction: Transaction | undefined;
 
-  /** No commit may be in progress. */
+  /** Must not be called during a commit. */
   constructor(root: file.LmdbRoot, original: string) {
     const source = PageFile.open(original);
     try {
@@ -65,7 +65,7 @@ export class PinnedState {
   }
 }
 
-/** No commit may be in progress when this is called; later ones do no harm. */
+/** Must not be called during a commit. Commits that start later do no harm. */
 export async function copyPages(root: file.LmdbRoot, original: string, path: string): Promise<Index> {
   const pinned = new PinnedState(root, original);
   return makeVerifiedCopy(path, () => pinned.copyTo(path)).finally(() => pinned.release());
@@ -104,8 +104,8 @@ export class DefragCopy {
   }
 
   /**
-   * Makes the replacement durable. Removes both lock files, which LMDB keeps open, so that a file of the same name gets
-   * a new one.
+   * Makes the replacement durable. Also removes both lock files, which LMDB keeps open, so that a later data file of
+   * the same name gets a new lock file.
    */
   async settle(): Promise<void> {
     await rm(`${compactFile(this.#path)}-lock`, { force: true });

@@ -87,7 +87,7 @@ export function openLmdb(
 
 /**
  * Commits once after opening a compact copy, which has no list of free pages. If the first commit frees many pages,
- * LMDB takes its own unfinished list for a usable one and the process ends (lmdb 3.5.6: an assertion, or SIGSEGV). A
+ * LMDB treats its own unfinished list as usable and the process crashes (lmdb 3.5.6: an assertion, or SIGSEGV). A
  * commit that frees few pages creates the list.
  */
 function beginFreeList(root: LmdbRoot): void {

@@ -111,13 +111,13 @@ export class LayeredTable implements Table {
     this.#rows = rows;
   }
 
-  /** The commit succeeded. */
+  /** Call after a successful commit. */
   settle(): void {
     this.#committing = undefined;
     this.#before = undefined;
   }
 
-  /** The commit failed: merges the layer back, to be committed again together with later writes. */
+  /** Call after a failed commit. Merges the layer back, to be committed again together with later writes. */
   restore(): void {
     const kept = new Overlay();
     if (this.#committing !== undefined) kept.absorb(this.#committing);

@@ -2,12 +2,12 @@ import { type ByteSource, FileSource } from '../../byte-source.js';
 import { PinnedState } from './copies.js';
 import type { LmdbRoot } from './data-file.js';
 
-/** The share by which the data file may grow before a snapshot moves to a copy. */
+/** The fraction by which the data file may grow before the snapshot switches to a copy. */
 const maxGrowth = 1 / 32;
 
 /**
  * A snapshot that is read from the data file itself, which saves copying it. LMDB reuses no page meanwhile, so the file
- * grows with every commit. If the reader is too slow for that, the snapshot moves to a copy after all.
+ * grows with every commit. If the file grows too much before the reader has finished, the snapshot switches to a copy.
  */
 export class LiveSnapshot implements ByteSource {
   readonly size: number;
@@ -17,7 +17,7 @@ export class LiveSnapshot implements ByteSource {
   #leaving: Promise<void> | undefined;
   #failure: unknown;
 
-  /** No commit may be in progress. */
+  /** Must not be called during a commit. */
   constructor(root: LmdbRoot, original: string, copyPath: string) {
     this.#file = new FileSource(original);
     this.size = this.#file.size;
@@ -42,7 +42,10 @@ export class LiveSnapshot implements ByteSource {
     if (bytes > this.size * (1 + maxGrowth)) void this.moveToCopy();
   }
 
-  /** Resolves when the data file is no longer used. Reading continues meanwhile, and reports a failed copy. */
+  /**
+   * Switches to a copy, and resolves when the data file is no longer used. Reading continues meanwhile. If the copy
+   * fails, `read` throws the error.
+   */
   moveToCopy(): Promise<void> {
     this.#leaving ??= this.#move();
     return this.#leaving;

@@ -8,7 +8,7 @@ const writeBytes = 160;
 
 /** The last write to a key. */
 export interface Write {
-  /** As latin1. */
+  /** The key's bytes as a latin1 string. */
   readonly key: string;
   /** `null` marks a deletion. */
   value: Uint8Array | null;
@@ -20,7 +20,7 @@ export class Overlay {
   /** One for each key, in order of arrival. */
   readonly writes: Write[] = [];
   readonly #index = new WriteIndex();
-  /** The writes that had arrived at the last `range`. */
+  /** In key order. Contains the writes that had arrived by the last call of `range`. */
   readonly #sorted: Write[] = [];
   #minKey: string | undefined;
   #bytes = 0;
@@ -73,7 +73,10 @@ export class Overlay {
     return write;
   }
 
-  /** Merges from the back, so that each sorted write moves at most once, and those before the new ones stay. */
+  /**
+   * Merges new writes into `#sorted` from the back. Each sorted write moves at most once, and writes that sort before
+   * all new keys do not move.
+   */
   #sort(): void {
     const sorted = this.#sorted;
     const added = this.writes.slice(sorted.length).sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -88,7 +91,7 @@ export class Overlay {
   }
 }
 
-/** A shorter ascending run gives way to a new one. */
+/** An ascending run of fewer writes is replaced by a new run when a smaller key arrives. */
 const minRunWrites = 16;
 
 /**
