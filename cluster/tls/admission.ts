@@ -22,7 +22,10 @@ interface AdmissionOptions {
   readonly logger: Logger;
   /** Whether only members are accepted. Certificates that quorate issued for another purpose are then refused. */
   readonly forMembers?: boolean;
-  /** Called when a certificate chain was lost (see certificate-id.ts), so that later ones are kept. */
+  /**
+   * Called when a certificate chain was lost (see certificate-id.ts), so that the chains of later connections are
+   * cached.
+   */
   readonly onLostChain?: () => void;
 }
 
@@ -121,7 +124,10 @@ export class TlsAdmissionControl {
     return { reason: `${whose} revoked`, hint, subject: revoked.subject, serial: revoked.serial };
   }
 
-  /** A chain with a decoy could hide a revoked CA. Without revocations, the cost of verifying it again is saved. */
+  /**
+   * Verifies the chain's signatures, because a decoy certificate in the chain could hide a revoked CA. The check is
+   * skipped if nothing is revoked, to save its cost.
+   */
   #unsigned(chain: readonly CertificateId[]): CertificateRejection | undefined {
     const { revocation, authorities } = this.#material.pair;
     const [own] = chain;

@@ -98,7 +98,8 @@ const keeping = new WeakSet<TlsServer>();
 const kept = new WeakMap<TLSSocket, readonly CertificateId[]>();
 
 /**
- * Keeps the chains of all later connections. The `keylog` event is the first one with the socket; its keys are ignored.
+ * Caches the chains of all later connections. `keylog` is used because it is the first event that provides the socket.
+ * The logged keys are ignored.
  */
 export function cachePeerChains(server: TlsServer): void {
   if (keeping.has(server)) return;
@@ -138,9 +139,9 @@ const serverAuth = '1.3.6.1.5.5.7.3.1';
 const clientAuth = '1.3.6.1.5.5.7.3.2';
 
 /**
- * Whether a member may use this certificate, by its profile. Without a profile it comes from another tool, where like
- * in etcd only the CA matters, or from an earlier quorate. So if this member's own certificate has a profile,
- * certificates for client use only are refused.
+ * Whether a member may use this certificate, judged by its profile. A certificate without a profile comes from another
+ * tool, where only the CA matters as in etcd, or from an earlier version of quorate. It is refused only if it is for
+ * client use alone and this member's own certificate has a profile.
  */
 export function mayBeMemberCertificate(certificate: X509Certificate, own: X509Certificate): boolean {
   const profile = profileOf(certificate);
@@ -182,8 +183,8 @@ export function isSignedChain(chain: readonly CertificateId[], authorities: read
 export const replacedCaPrefix = '51756F72';
 
 /**
- * The number under which a revocation list names a CA that its issuer has replaced. Only the root could revoke the real
- * serial number, which may also be too short to be unique.
+ * The serial number under which a revocation list names a CA that its issuer has replaced. The CA's real serial number
+ * can't be used: only the root could revoke it, and it may be too short to be unique.
  */
 export const replacedCaSerial = ({ holder }: CertificateId): string =>
   replacedCaPrefix + Buffer.from(holder, 'base64').toString('hex', 0, 16).toUpperCase();

@@ -2,7 +2,7 @@ import type { X509Certificate } from 'node:crypto';
 import { lookup, reverse } from 'node:dns/promises';
 import { isIP } from 'node:net';
 
-/** Names of which a certificate must contain one, besides being issued by a trusted CA. */
+/** A certificate must contain one of these names, besides being issued by a trusted CA. */
 export type AllowedNames =
   | { readonly kind: 'common-names'; readonly names: readonly string[] }
   | { readonly kind: 'hostnames'; readonly names: readonly string[] };
@@ -26,7 +26,7 @@ export const systemResolver: Resolver = {
   lookup: async (name) => (await lookup(name, { all: true })).map(({ address }) => address),
 };
 
-/** With several CNs, as in Active Directory certificates, the last one applies, as in etcd. */
+/** If there are several CNs, as in Active Directory certificates, the last applies. etcd does the same. */
 export function lastCommonName(names: unknown): string | undefined {
   const name: unknown = Array.isArray(names) ? names.at(-1) : names;
   return typeof name === 'string' ? name : undefined;
@@ -60,9 +60,12 @@ function namesIn({ subjectAltName = '' }: X509Certificate): Names {
 }
 
 /**
- * Whether a member at `address` may use this certificate, by etcd's rule: an IP SAN equals the address; or a name of
- * the address, or an address of a name, matches a DNS SAN; or there are no such SANs. Synchronous unless names must be
- * resolved.
+ * Whether a member at `address` may use this certificate. As in etcd, one of the following must hold:
+ * - An IP SAN equals the address.
+ * - A reverse lookup of the address matches a DNS SAN, or a DNS SAN resolves to the address.
+ * - The certificate has neither IP nor DNS SANs.
+ *
+ * The result is synchronous unless names must be resolved.
  */
 export function matchesRemoteAddress(
   certificate: X509Certificate,

@@ -44,7 +44,10 @@ const hangUps = new Set(['ECONNRESET', 'EPIPE']);
 export const isHangUp = (error: NodeJS.ErrnoException, socket?: TLSSocket): boolean =>
   hangUps.has(error.code ?? '') && !socket?.authorizationError;
 
-/** Works on both sides. A server's socket has the reason why a client's certificate was rejected. */
+/**
+ * Describes a failed handshake, for clients and servers. On a server, `socket` tells why the client's certificate was
+ * rejected.
+ */
 export function describeHandshakeFailure(error: NodeJS.ErrnoException, socket?: TLSSocket): string {
   const verified = socket?.authorizationError;
   const code = typeof verified === 'string' ? verified : (error.code ?? '');

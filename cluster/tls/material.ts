@@ -135,7 +135,8 @@ export class TlsMaterial {
   }
 }
 
-// Includes inode and change time, which also reveal renames and changed symbolic links.
+// A string that changes whenever one of the files does. It includes the inode and the change time, which also reveal
+// renames and changed symbolic links.
 function stateOf(files: TlsFiles): string {
   return [files.cert, files.key, files.ca, files.crl].map((file) => (file === undefined ? '' : fileState(file))).join();
 }

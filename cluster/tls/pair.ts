@@ -46,8 +46,8 @@ export function readTlsPair(files: TlsFiles, protocol: TlsProtocol): TlsPair {
 }
 
 /**
- * Appends the root that has issued a certificate. OpenSSL sends that root anyway, but without a chain it looks for it in
- * every handshake, and verifies its signature. Where there is a choice of issuers, the choice is left to OpenSSL.
+ * Appends the issuing root to a certificate. OpenSSL sends that root anyway, but without a configured chain it looks
+ * the root up and verifies its signature in every handshake. If several issuers match, the choice is left to OpenSSL.
  */
 function withRoot(pem: string, certificate: X509Certificate, authorities: readonly X509Certificate[]): string {
   const [issuer, ...others] = authorities.filter((each) => certificate.checkIssued(each));

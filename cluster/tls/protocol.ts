@@ -29,8 +29,8 @@ export function protocolOptions({ minVersion, maxVersion, cipherSuites }: TlsPro
 }
 
 /**
- * Checks whether the cipher suites fit the certificate: TLS 1.2 suites only work with one type of key. `never`: no
- * client could connect.
+ * Checks whether the cipher suites fit the certificate, since each TLS 1.2 suite works with only one type of key. In
+ * the result, `never` means that no client could connect.
  */
 export function cipherMismatch(
   { minVersion, maxVersion, cipherSuites }: TlsProtocol,

@@ -1,12 +1,12 @@
 import { createHash, X509Certificate } from 'node:crypto';
 
-/** About 2 MB. */
+/** This many results take about 2 MB. */
 const defaultMaxResults = 10_000;
 
 /**
- * Remembers whether a CA's key has signed a certificate, because that takes over a millisecond with P-384. The answer
- * for the same two certificates never changes, so nothing has to be forgotten when the TLS files do. Whether a
- * certificate is trusted, revoked or expired does change, and is not stored here.
+ * Caches whether a CA's key has signed a certificate, because verifying takes over a millisecond with P-384. The result
+ * for two given certificates never changes, so the cache stays valid when the TLS files change. Trust, revocation and
+ * expiry can change, and are not cached here.
  */
 export class SignatureCache {
   /** By the digests of the certificate and its issuer, oldest first. */
