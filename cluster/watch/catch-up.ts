@@ -27,10 +27,13 @@ interface CatchUpOptions {
   readonly onSynced: (watcher: Watcher) => void;
 }
 
-/** A watcher is near the end if about this many slices bring it there. */
+/** A watcher is near the end of the history if it can catch up within about this many slices. */
 const nearSlices = 10;
 
-/** Slices that writes pay for are larger, which saves passes over the watchers, and responses. */
+/**
+ * Slices that pay off write debt (see `WriteDebt`) are larger, so they need fewer passes over the watchers and fewer
+ * responses.
+ */
 const maxPaidSlice: CatchUpBatchLimits = { maxChanges: 10_000, maxBytes: 1 << 20 };
 
 /** A part of the history that was read. */
@@ -41,15 +44,15 @@ interface Slice {
 }
 
 /**
- * Unsynced watchers: they started in the past, or their client did not read for a while. They get their events from the
- * history, in slices between which other work runs. Watchers at the same position share a slice:
+ * Serves unsynced watchers, which started at a past revision or whose client did not read for a while. They get their
+ * events from the history, in slices between which other work runs. Watchers at the same position share a slice:
  *
  *     history      1 ──────────── 40 ──────────────── 90
  *     watchers     A from 1       B from 35        C from 88
  *     slices       [1..20] A   [88..90] C   [21..40] A B   [41..60] A B   …
  *
- * Every other slice is for the watchers near the end, so that a client that reconnects need not wait for one that reads
- * all.
+ * Every other slice is for the watchers near the end, so that a client that reconnects need not wait for a client that
+ * reads the whole history.
  */
 export class UnsyncedWatchers {
   readonly #options: CatchUpOptions;
@@ -86,7 +89,7 @@ export class UnsyncedWatchers {
     });
   }
 
-  /** See WriteDebt. */
+  /** Call with the work of each applied write, so that catching up keeps pace with writes (see `WriteDebt`). */
   charge(work: number): void {
     if (this.#index.size > 0) this.#debt.charge(work);
   }
@@ -102,7 +105,10 @@ export class UnsyncedWatchers {
     this.wake();
   }
 
-  /** Only what the oldest watchers read counts as payment. Otherwise clients that keep reconnecting could use it up. */
+  /**
+   * Pays off write debt by reading history. Only the reads for the oldest watchers count as payment. Otherwise clients
+   * that keep reconnecting could use up the whole payment.
+   */
   #pay(work: number): number {
     const limits = (left: number): CatchUpBatchLimits => ({
       maxChanges: Math.min(left, maxPaidSlice.maxChanges),

@@ -28,8 +28,8 @@ const defaultLimits: WatchLimits = {
 };
 
 /**
- * Distributes changes to watchers. Synced watchers get all changes applied in the same event loop turn in one response,
- * at its end. Unsynced ones are handled by `UnsyncedWatchers`.
+ * Distributes changes to watchers. At the end of each event loop turn, a synced watcher gets that turn's changes in one
+ * response. Unsynced watchers are handled by `UnsyncedWatchers`.
  *
  * ```text
  *   apply 7, 8, 9 ──note──▶ watchers of these keys collect ──end of the turn──▶ one response each, revision 9
@@ -100,7 +100,7 @@ export class WatchHub implements WatchEventSource {
     });
   }
 
-  /** See WriteDebt. */
+  /** Call with the work of each applied write, so that unsynced watchers keep pace with writes (see `WriteDebt`). */
   charge(work: number): void {
     this.#unsynced.charge(work);
   }

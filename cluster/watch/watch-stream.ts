@@ -241,7 +241,10 @@ export class WatchStream implements WatchEventSink, AsyncIterableIterator<WatchM
     if (this.#closed) this.#endReading();
   }
 
-  /** The queue is empty when a consumer is waiting, so the order is kept. */
+  /**
+   * Passes a response to a waiting consumer. A consumer waits only while the queue is empty, so responses stay in
+   * order.
+   */
   #give(taker: Taker, answer: WatchMessage): void {
     const fail = (error: unknown): void => {
       this.#taker = undefined;

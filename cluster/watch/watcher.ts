@@ -19,7 +19,7 @@ export interface WatchOptions {
   readonly progress: boolean;
   /** The authenticated user, if any. The watch ends when the user may no longer read the range. */
   readonly user: string | undefined;
-  /** Set if the user signed in with a password. The watch also ends when that changes. */
+  /** Set if the user signed in with a password. The watch also ends when the password changes. */
   readonly passwordHash?: string | undefined;
 }
 
@@ -57,8 +57,8 @@ export class Watcher {
   readonly #puts: boolean;
   readonly #deletions: boolean;
   /**
-   * The first revision that the watcher has not received yet. Kept up to date while it is unsynced; for a synced one it
-   * only matters while it lies in the future.
+   * The first revision that the watcher has not received yet. It is kept up to date while the watcher is unsynced. For
+   * a synced watcher, it matters only if it is a future revision.
    */
   next: Revision;
   state: 'synced' | 'lagging' | 'gone' = 'lagging';
