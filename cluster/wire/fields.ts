@@ -50,7 +50,7 @@ export const keyRangeFields = ({ key, end }: KeyRange): { key: Uint8Array; range
 
 const accesses: readonly Access[] = ['read', 'write', 'readwrite'];
 
-/** @throws ClusterError invalid-argument for an unknown type */
+/** @throws {@link ClusterError} `invalid-argument` for an unknown type */
 export function permissionOf(message: authpb.Permission.$Properties): Permission {
   const access = accesses[message.permType ?? 0];
   if (access === undefined) {

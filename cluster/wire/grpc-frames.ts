@@ -41,7 +41,7 @@ export class FrameReader {
   #part: GrowingBuffer | undefined;
   #partLength = 0;
 
-  /** @param isTrusted whether to allocate the announced length of a message before its bytes arrive */
+  /** @param isTrusted - whether to allocate the announced length of a message before its bytes arrive */
   constructor(maxBytes: number, onMessage: (message: Buffer) => void, isTrusted = false) {
     this.#isTrusted = isTrusted;
     this.#maxBytes = maxBytes;
@@ -52,7 +52,7 @@ export class FrameReader {
     return this.#headerFilled > 0 || this.#part !== undefined;
   }
 
-  /** @throws ClusterError request-too-large, invalid-argument; the stream is unusable after that */
+  /** @throws {@link ClusterError} `request-too-large`, `invalid-argument`. The stream is unusable afterwards. */
   push(chunk: Buffer): void {
     let at = 0;
     while (at < chunk.length)
@@ -110,7 +110,7 @@ export class GrowingBuffer {
   #bytes = noBytes;
   #length = 0;
 
-  /** @param maxBytes the maximum total length */
+  /** @param maxBytes - the maximum total length */
   constructor(maxBytes = Number.POSITIVE_INFINITY, bytesMin = usualBytesMin) {
     this.#bytesMin = bytesMin;
     this.#maxBytes = maxBytes;

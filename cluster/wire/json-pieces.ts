@@ -14,7 +14,7 @@ interface Run {
 
 /**
  * Yields the JSON of `protoToJson`, converting at most `maxBytes` at a time unless a single scalar is larger.
- * @param parts whole fields of one message, with the values of each repeated field adjacent, as encoders write them
+ * @param parts - whole fields of one message, with the values of each repeated field adjacent, as encoders write them
  */
 export function* jsonPieces(type: protobuf.Type, parts: Iterable<Uint8Array>, maxBytes: number): Generator<JsonPiece> {
   let previous: protobuf.Field | undefined;

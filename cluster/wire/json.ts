@@ -9,7 +9,10 @@ const { Enum, Root, Type } = protobuf;
 const root = Root.fromJSON(descriptors);
 root.resolveAll();
 
-/** The messages of a method by its gRPC path, such as `/etcdserverpb.KV/Range`. @throws Error when it is unknown */
+/**
+ * Returns the message types of a method by its gRPC path, such as `/etcdserverpb.KV/Range`.
+ * @throws Error if the method is unknown
+ */
 export function methodMessageTypes(path: string) {
   const [, serviceName = '', name = ''] = path.split('/');
   const service = root.lookupService(serviceName);
@@ -132,8 +135,9 @@ function kindOf(value: unknown): string {
 }
 
 /**
- * Returns a value for JSON.stringify, as etcd's gateway does: names and order as in the .proto files; fields with default
- * values omitted; 64-bit numbers as strings, bytes as base64, enums by name.
+ * Returns a value for JSON.stringify, in the format of etcd's gateway. Fields have the names and order of the .proto
+ * files, and are omitted if they have the default value. 64-bit numbers are strings, bytes are base64, and enums are
+ * names.
  */
 export const protoToJson = (type: protobuf.Type, bytes: Uint8Array): JsonObject =>
   jsonOf(type, type.decode(bytes) as unknown as JsonObject);

@@ -69,10 +69,10 @@ export function embedMessage(fieldNumber: number, pieces: readonly Uint8Array[])
 export class EncodedChunks {
   /** Includes the frame header. */
   readonly length: number;
-  /** In reverse order, as are the pieces of each. */
+  /** The parts in reverse order. The pieces of each part are reversed too. */
   readonly #parts: Buffer[][];
 
-  /** @param parts the fields of one message, in order */
+  /** @param parts - the fields of one message, in order */
   constructor(parts: readonly EncodedFields[]) {
     this.length = frameHeaderBytes + totalBytes(parts.flat());
     this.#parts = parts.map((part) => [part].flat().map(asBuffer).reverse()).reverse();

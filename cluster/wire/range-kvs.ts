@@ -1,5 +1,5 @@
-// Encodes the keys of a large range. protobufjs grows its buffer and moves each message once it knows its length; here the
-// sizes are computed first.
+// Encodes the keys of a large range. protobufjs grows its buffer and moves each message once it knows its length. Here
+// the sizes are computed first.
 
 import { noLease } from '../numbers.js';
 import type { KeyValue } from '../operations/kv.js';

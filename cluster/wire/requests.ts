@@ -1,5 +1,5 @@
-// Converts between the store's operations and etcd's request messages: `putFromProto` reads a message, `putToProto` creates
-// one. Keys and values are views into the decoded buffer, not copies.
+// Converts between the store's operations and etcd's request messages: `putFromProto` reads a message, `putToProto`
+// creates a message. Keys and values are views into the decoded buffer, not copies.
 
 import { ClusterError } from '../errors.js';
 import { leaseId, type Revision, revision } from '../numbers.js';
@@ -19,7 +19,7 @@ function named<Name>(names: readonly Name[], number: number | null | undefined, 
   return name;
 }
 
-/** @throws ClusterError invalid-sort-option */
+/** @throws {@link ClusterError} `invalid-sort-option` */
 export const rangeFromProto = (message: etcdserverpb.RangeRequest.$Properties): Range => ({
   kind: 'range',
   ...keyRangeOf(message),
@@ -81,7 +81,9 @@ export const deleteRangeToProto = (operation: DeleteRange): etcdserverpb.DeleteR
   ...keyRangeFields(operation),
 });
 
-/** @throws ClusterError key-not-found for an empty operation (as etcd does), and errors of `rangeFromProto` */
+/**
+ * @throws {@link ClusterError} `key-not-found` for an empty operation (as etcd does), and errors of `rangeFromProto`
+ */
 function operationOf(message: etcdserverpb.RequestOp.$Properties): Operation {
   if (message.requestRange) return rangeFromProto(message.requestRange);
   if (message.requestPut) return putFromProto(message.requestPut);
@@ -159,7 +161,7 @@ function againstFields(against: Against): Message {
   }
 }
 
-/** @throws ClusterError invalid-argument for an unknown result or target */
+/** @throws {@link ClusterError} `invalid-argument` for an unknown result or target */
 function compareOf(message: Message): Compare {
   const result = results[message.result ?? 0];
   if (result === undefined) {

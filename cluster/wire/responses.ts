@@ -80,7 +80,7 @@ function operationResultOf(message: etcdserverpb.ResponseOp.$Properties): Operat
   throw new ClusterError('remote', 'the server returned no result for an operation of the transaction');
 }
 
-/** @throws ClusterError remote when an operation has no result */
+/** @throws {@link ClusterError} `remote` if an operation has no result */
 export const txnResultOf = (message: etcdserverpb.TxnResponse.$Properties): TxnResult => ({
   kind: 'txn',
   succeeded: message.succeeded ?? false,
@@ -94,8 +94,8 @@ function changes(result: OperationResult): boolean {
 }
 
 /**
- * The responses inside a txn. As in etcd, their headers only contain a revision: the store's after that operation. Nested txns
- * have an empty header.
+ * The responses inside a txn. As in etcd, each header contains only the store's revision after that operation. Nested
+ * txns have an empty header.
  *
  *     get a, put a, get a   at revision 7   ->   7, 8, 8
  */
@@ -119,7 +119,7 @@ function operationResponses(result: TxnResult, after: number): etcdserverpb.Resp
   return result.results.map(response);
 }
 
-/** @param header must contain the store's revision right after the txn */
+/** @param header - must contain the store's revision right after the txn */
 export const txnResponse = (result: TxnResult, header: Header): etcdserverpb.TxnResponse.$Properties => ({
   header,
   succeeded: result.succeeded,
@@ -155,7 +155,10 @@ const eventsTag = (11 << 3) | 2;
 
 export const encodeEvent = (event: mvccpb.Event.$Properties): Uint8Array => mvccpb.Event.encode(event).finish();
 
-/** Encodes a WatchResponse with its frame header. @param head all fields but `events` */
+/**
+ * Encodes a WatchResponse with its frame header.
+ * @param head - all fields but `events`
+ */
 export function watchFrame(head: etcdserverpb.WatchResponse.$Properties, events: readonly Uint8Array[]): Buffer {
   const writer = etcdserverpb.WatchResponse.encode(head, Writer.create().bool(false).fixed32(0));
   for (const event of events) writer.uint32(eventsTag).bytes(event);
