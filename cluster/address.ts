@@ -44,7 +44,7 @@ function address(secure: boolean, rawHost: string, port: number, text: string): 
 const textOf = (secure: boolean, host: string, port: number) =>
   `${secure ? 'https' : 'http'}://${hostPort(host, port)}`;
 
-/** The same address with the port that the system chose. */
+/** Returns the address with another port, such as the port that the system chose for a listener. */
 export const withPort = ({ secure, host }: Address, port: number): Address => ({
   secure,
   host,

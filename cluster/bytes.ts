@@ -14,7 +14,7 @@ export const keyToLatin1 = (key: Uint8Array): string => asBuffer(key).toString('
 
 export const keyFromLatin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-/** Like `Buffer.compare` for a key in each form, without converting either. */
+/** Compares a key in Latin-1 form with a key in bytes, like `Buffer.compare`, without converting either. */
 export function compareLatin1(text: string, key: Uint8Array): number {
   const length = Math.min(text.length, key.length);
   for (let at = 0; at < length; at++) {
@@ -26,7 +26,7 @@ export function compareLatin1(text: string, key: Uint8Array): number {
 
 const two32 = 2 ** 32;
 
-/** 8 bytes, big-endian, without the cost of a bigint. */
+/** Writes 8 bytes, big-endian, without the cost of a bigint. */
 export function writeUint64(bytes: Buffer, value: number, at: number): void {
   bytes.writeUInt32BE(Math.floor(value / two32), at);
   bytes.writeUInt32BE(value >>> 0, at + 4);

@@ -10,19 +10,20 @@ export interface Requester {
 /** The replicated log as api/ sees it; implemented by the driver. */
 export interface Consensus {
   /**
-   * Resolves once the action is applied on this member. Rejects with a ClusterError: the reason for which apply refused
-   * it, or no-leader, too-many-requests, request-too-large, timeout, stopped, cancelled.
+   * Proposes an action, and resolves once it is applied on this member.
    *
    * Once the requester has stopped waiting, the action is neither sent nor repeated, and `cancelled` means that it will
    * never be applied. An action that was already sent still reports its outcome, so that a handler can undo it.
    * @param requester - omitted for the member's own actions
+   * @throws {@link ClusterError} the error with which the applier refused the action; `no-leader`, `too-many-requests`,
+   *   `request-too-large`, `timeout`, `stopped`, `cancelled`
    */
   propose(action: Action, caller: Caller | undefined, requester?: Requester): Promise<ActionOutcome>;
   /** Resolves once everything committed before the call is applied here (read index, thesis 6.4). */
   linearize(signal?: AbortSignal): Promise<void>;
   /**
-   * Transfers leadership from this member. Resolves once the other member leads; rejects with a ClusterError:
-   * timeout-leader-transfer, cancelled, stopped.
+   * Transfers leadership from this member, and resolves once the other member leads.
+   * @throws {@link ClusterError} `timeout-leader-transfer`, `cancelled`, `stopped`
    */
   moveLeader(to: MemberId, signal: AbortSignal): Promise<void>;
   status(): ConsensusStatus;
@@ -31,7 +32,7 @@ export interface Consensus {
 export interface ConsensusStatus {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
-  /** 0: unknown. */
+  /** 0 if no leader is known. */
   readonly leader: MemberId;
   readonly term: Term;
   readonly commitIndex: Index;

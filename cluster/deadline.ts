@@ -10,7 +10,8 @@ export class Deadline {
   readonly #timer: NodeJS.Timeout;
   readonly #stopped = (): void => this.#controller.abort(this.#stop.reason);
 
-  // Not AbortSignal.any of AbortSignal.timeout: Node may collect those as garbage before they fire (nodejs/node#57736).
+  // This avoids AbortSignal.any with AbortSignal.timeout, because Node may garbage-collect those signals before they
+  // fire (nodejs/node#57736).
   constructor(stop: AbortSignal, ms: number) {
     this.#stop = stop;
     // Hundreds of operations may listen to one deadline; this is no leak.
@@ -45,9 +46,9 @@ export async function withTimeout<Result>(
 }
 
 /**
- * A timer that never fires early. Node counts a timer from the start of the current event loop turn, in whole
- * milliseconds. A client that is told of an exceeded deadline before its own clock has reached it, such as clientv3,
- * repeats the request.
+ * A timer that never fires early. Node's timers can, because they count whole milliseconds from the start of the
+ * current event loop turn. That matters for deadlines: clientv3 repeats a request if it gets DeadlineExceeded before
+ * its own clock has reached the deadline.
  */
 export class DeadlineTimer {
   readonly #at: number;

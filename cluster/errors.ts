@@ -25,7 +25,7 @@ export const grpcCodes = {
 interface WireStatus {
   /** A gRPC status code. */
   readonly code: number;
-  /** etcd's text, which clients compare. Without one, the error's own message is sent. */
+  /** etcd's text, which clients compare. If it is missing, the error's own message is sent. */
   readonly text?: string;
 }
 

@@ -56,8 +56,8 @@ interface Said {
 const maxKeys = 1000;
 
 /**
- * Logs messages that others can trigger at any rate: each one at most once per interval, with the number of suppressed
- * ones.
+ * Logs messages that clients or peers can trigger at any rate. Each message is logged at most once per interval, with
+ * the number of times that it was suppressed.
  */
 export class RateLimitedLog {
   readonly #logger: Logger;

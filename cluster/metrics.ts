@@ -10,7 +10,7 @@ const exponential = (first: number, factor: number, count: number): readonly num
 /** Counts values per bucket like Prometheus: a value equal to a bound belongs to the bucket below it. */
 export class Histogram {
   readonly bounds: readonly number[];
-  /** One more than there are bounds: the last bucket counts values above all of them. */
+  /** The counts by bucket. There is one bucket more than there are bounds, for the values above all of them. */
   readonly counts: number[];
   sum = 0;
 

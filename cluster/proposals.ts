@@ -16,7 +16,7 @@ interface Waiter {
 /** Callers waiting for their entry to be applied on this member, by the proposal id in the entry. */
 export class PendingProposals {
   readonly #proposer: MemberId;
-  // In order of deadline: the first one expires next.
+  // The waiters are in the order of their deadlines, so the first expires next.
   readonly #waiters = new Map<number, Waiter>();
   readonly #metrics: Metrics;
   #sequence: number;
@@ -33,7 +33,7 @@ export class PendingProposals {
     return this.#waiters.size;
   }
 
-  /** The size of their commands. */
+  /** The total size of the waiting proposals' commands. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -47,7 +47,10 @@ export class PendingProposals {
     return { proposer: this.#proposer, sequence: this.#sequence };
   }
 
-  /** `deadline` is in the driver's clock and not earlier than the previous call's. Rejects with a ClusterError. */
+  /**
+   * Waits for a proposal's outcome, and rejects with a ClusterError. `deadline` is in the driver's clock, and must not
+   * be earlier than the deadline of the previous call.
+   */
   wait(
     { sequence }: ProposalId,
     bytes: number,
@@ -60,7 +63,7 @@ export class PendingProposals {
     });
   }
 
-  /** Ignores proposals of other members, and expired ones. */
+  /** Answers a proposal's caller. Proposals of other members, and expired proposals, are ignored. */
   settle(id: ProposalId, result: ActionOutcome | ClusterError): void {
     if (id.proposer !== this.#proposer) return;
     const waiter = this.#waiters.get(id.sequence);
@@ -71,7 +74,7 @@ export class PendingProposals {
     else waiter.resolve(result);
   }
 
-  /** An expired proposal may still be applied later; the error says so. */
+  /** Fails the proposals whose deadline has passed. They may still be applied later, so the error must be a timeout. */
   expire(now: number, refusal: () => ClusterError): void {
     for (const [sequence, waiter] of this.#waiters) {
       if (waiter.deadline > now) return;
@@ -79,12 +82,14 @@ export class PendingProposals {
     }
   }
 
-  /** Fails a proposal as its timeout would, so that its client need not wait for that. */
+  /** Fails a proposal as its timeout would, so that its client need not wait for the timeout. */
   abandon({ sequence }: ProposalId): void {
     this.#reject(sequence, new ClusterError('timeout-leader-failure', 'the leader was lost before it answered'));
   }
 
-  /** Fails a proposal whose requester has stopped waiting. Call only for one that is known not to be in the log. */
+  /**
+   * Fails a proposal whose requester has stopped waiting. Call only for a proposal that is known not to be in the log.
+   */
   withdrawIfUnwanted({ sequence }: ProposalId): void {
     const requester = this.#waiters.get(sequence)?.requester;
     if (requester === undefined || requester.isWaiting) return;

@@ -12,7 +12,10 @@ export interface RangeOptions {
 /** An ordered table. Keys have 1 to `maxTableKeyBytes` bytes and are compared as bytes. */
 export interface Table {
   get(key: Uint8Array): Uint8Array | undefined;
-  /** @param previous - the current value, or null if there is none. Saves a lookup; a wrong one breaks the checksum. */
+  /**
+   * @param previous - the current value, or null if there is none. It saves a lookup, but a wrong value corrupts the
+   *   table's checksum.
+   */
   put(key: Uint8Array, value: Uint8Array, previous?: Uint8Array | null): void;
   /** @param previous - as for `put` */
   delete(key: Uint8Array, previous?: Uint8Array): void;

@@ -1,17 +1,18 @@
-/** The budget of a turn in which little else happens. A put needs several turns, so this is small. */
+/** The budget of an event loop turn in which little else happens. It is small because a put needs several turns. */
 const minTurnMs = 0.25;
 /** The largest budget of a turn, and the largest debt that is carried over. */
 export const maxTurnMs = 10;
-/** Bounds the callbacks that one turn schedules. */
+/** Limits the number of callbacks that one turn schedules. */
 const maxStepsPerTurn = 32;
 
 /**
  * Paces long work, which its owners divide into steps of about a millisecond. In each turn of the event loop, the steps
- * together get as much time as other work took in that turn, between `minTurnMs` and `maxTurnMs`. So they cannot
- * starve requests, nor requests them. Steps run in order of arrival, and later turns pay for one that overruns.
+ * together get as much time as other work took in that turn, between `minTurnMs` and `maxTurnMs`. Steps and requests
+ * therefore cannot starve each other. Steps run in order of arrival. If a step overruns, the excess is deducted from
+ * later turns.
  *
- * Each step has an immediate of its own. Node runs microtasks between immediates, so the time of a step includes the
- * async function that it resumes.
+ * Each step runs in its own `setImmediate` callback. Node runs microtasks between immediates, so the time of a step
+ * includes the async function that it resumes.
  */
 export class TurnBudget {
   readonly #now: () => number;
