@@ -185,6 +185,7 @@ export class DataIdCheck {
       throw new ClusterError('member-not-found', `${formatHexId(from)} is not known here yet`);
     const hasBegun = dataIds.isConfirmed || (isBeginning ? false : undefined);
     const before = dataIds.members.get(from);
+    // Without a recorded id, a member counts as new only if it has never announced its client URLs.
     const isNew = before === undefined && !hasStarted(state.members.member(from));
     const admitted = isBeginning || isNew || before === data;
     if (admitted) await dataIds.replace(new Map([[from, data]]));
