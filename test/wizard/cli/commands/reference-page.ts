@@ -18,7 +18,8 @@ export function commandReference(commands: readonly CliCommand[]): string {
     const members = commands.filter(({ name }) => has(name));
     return [`## ${title}`, ...members.map((command) => entry(command, members))].join('\n\n');
   });
-  return `${[introduction, ...optionGroups.map(groupSection), contents(commands), ...parts].join('\n\n')}\n`;
+  const withoutJson = commands.filter((command) => !hasJson(command)).map(({ name }) => name);
+  return `${[introduction(withoutJson), ...optionGroups.map(groupSection), contents(commands), ...parts].join('\n\n')}\n`;
 }
 
 const linkTo = (name: string): string => `[${name}](#quorate-${name.replaceAll(' ', '-')})`;
@@ -69,11 +70,15 @@ const optionGroups: readonly OptionGroup[] = [
 ];
 
 /** The options that the page describes once, and how a command's entry refers to them. */
-const sharedOptions = [
-  ...optionGroups.map(({ title, rows }) => ({ rows, name: `the [${title}](#${title.replaceAll(' ', '-')})` })),
-  { rows: Object.entries({ '-y, --yes': 'do not ask' }), name: '`--yes`' },
-  { rows: Object.entries(jsonOption), name: '`--json`' },
-];
+const sharedOptions = optionGroups.map(({ title, rows }) => ({
+  rows,
+  name: `the [${title}](#${title.replaceAll(' ', '-')})`,
+}));
+
+/** The introduction describes these options for all commands, so entries omit them. */
+const generalRows: readonly Row[] = Object.entries({ '-y, --yes': 'do not ask', ...jsonOption });
+
+const hasJson = (command: CliCommand): boolean => command.kind !== 'passed' && '--json' in (command.options ?? {});
 
 const includesRow = (rows: readonly Row[], row: Row): boolean => rows.some((each) => isDeepStrictEqual(each, row));
 
@@ -96,7 +101,8 @@ function describeArguments(command: ParsedCommand, section: readonly CliCommand[
 
 function describeRows(all: readonly Row[]): readonly string[] {
   const shared = sharedOptions.filter(({ rows }) => rows.every((row) => includesRow(all, row)));
-  const own = all.filter((row) => !shared.some(({ rows }) => includesRow(rows, row)));
+  const described = [...generalRows, ...shared.flatMap(({ rows }) => rows)];
+  const own = all.filter((row) => !includesRow(described, row));
   const parts = own.length > 0 ? [table(own)] : [];
   if (shared.length > 0) parts.push(`Accepts ${new Intl.ListFormat('en-GB').format(shared.map(({ name }) => name))}.`);
   return parts;
