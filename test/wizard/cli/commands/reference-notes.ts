@@ -32,7 +32,7 @@ Scripts should read \`--json\`, stdout and the exit code. Of stderr, only the li
 | --- | --- |
 | 0 | done |
 | 1 | failed |
-| 2 | wrong usage. Also: changes pending (\`plan\`, \`access plan\`), warnings only (\`doctor\`), member still to be started (\`member add\`), certificates due (\`cert renew --check\`), rotation not finished (\`cert rotate-ca\`) |
+| 2 | wrong usage, or something is left to do: see each command, and [\`member add\`](../how-to/without-ssh.md#add-a-member) |
 | 3 | this member was removed from the cluster (\`serve\`) |
 | 130 | cancelled |
 
