@@ -1,7 +1,18 @@
 import { checkOneCluster } from '../edits/observe.js';
+import { main } from '../support/quorate.js';
 import { requires } from '../support/required-tools.js';
+import { openPane } from '../support/tmux.js';
 import { testUpgrades } from './journeys.js';
-import { changeTo, curl, expectNoPanic, install, startWith, upgradeByHand, withAllVersions } from './versions.js';
+import {
+  changeTo,
+  curl,
+  expectNoPanic,
+  expectVersion,
+  install,
+  startWith,
+  upgradeByHand,
+  withAllVersions,
+} from './versions.js';
 
 const tools = requires('etcdctl', 'curl');
 
@@ -44,3 +55,16 @@ for (const [first, present, next] of histories)
       await checkOneCluster(cluster);
     },
   );
+
+withAllVersions(requires('etcdctl', 'curl', 'tmux')).serial('Enter declines a downgrade at a restart', async (t) => {
+  const cluster = await startWith(t, 'local', '3.6');
+  await install(cluster, '3.5');
+  const pane = openPane(
+    t,
+    `env PATH='${process.env.PATH}' '${process.execPath}' '${main}' restart --dir '${cluster.dir}'`,
+  );
+  await pane.shows(/changes etcd from 3\.6.*Continue\?/s);
+  pane.press('Enter');
+  t.regex(await pane.shows(/ended with/), /no member was restarted/);
+  await expectVersion(cluster, '3.6');
+});

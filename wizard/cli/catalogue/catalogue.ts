@@ -95,7 +95,7 @@ const catalogue = {
   restart: defineCommand({
     summary: 'restart members one at a time, the leader last, without losing the quorum or applying an edit',
     arguments: { '[members...]': 'names of members; by default all' },
-    options: jsonOption,
+    options: { '-y, --yes': 'do not ask, even before a downgrade of etcd', ...jsonOption },
     examples: {
       'quorate restart': 'for members that Quorate does not control, prints the commands; exit code 2',
       'quorate restart m2': 'starts m2 if it is stopped',

@@ -1,3 +1,4 @@
+import { minorOf } from '../../engine/etcd-upgrades.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { confirmRejectionsBeforeRestart } from '../../operations/credentials/connections.js';
@@ -10,6 +11,7 @@ import { formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
+import { confirm, confirmChange } from '../prompts/ask.js';
 import { type CommandResult, printSummary } from '../result.js';
 import { refuseOnHost } from './on-host.js';
 import { readWorkspace } from './plan-file.js';
@@ -23,7 +25,7 @@ export async function restartCommand(context: Context, given: Options<'restart'>
   const manager = await workspace.runtime.driver.manager(dir);
   if (manager !== 'local' && manager !== 'ssh')
     return { exitCode: await printManualSteps(context, given, workspace, members) };
-  const restarted = await restartInTurn(workspace, members, (change) => reviewMinorChange(context, change));
+  const restarted = await restartInTurn(workspace, members, (change) => reviewMinorChange(context, given, change));
   const state = restarted.length === 1 ? 'it is healthy' : 'they are healthy';
   return {
     json: () => ({ restarted, left: [] }),
@@ -31,12 +33,20 @@ export async function restartCommand(context: Context, given: Options<'restart'>
   };
 }
 
-/** A script's restart continues with an upgrade. A downgrade needs `--yes`, because an older etcd in PATH may be an accident. */
-async function reviewMinorChange({ terminal, confirm }: Context, change: MinorChange): Promise<void> {
+/**
+ * Asks before a change of etcd's minor version. An older etcd in PATH may be an accident, so the question about a
+ * downgrade defaults to no, and a script needs `--yes` for one that converts the data.
+ */
+async function reviewMinorChange({ terminal }: Context, given: Options<'restart'>, change: MinorChange): Promise<void> {
   const { from, to, convertsData } = change;
   terminal.say(`this restart changes etcd from ${from} to the installed ${to}. First: ${describePreparations(change)}`);
-  if (!(terminal.interactive || convertsData) || (await confirm('Continue?'))) return;
-  if (terminal.interactive) throw new WizardError('cancelled', 'no member was restarted');
+  if (given.yes === true) return;
+  if (terminal.interactive) {
+    const isDowngrade = Number(minorOf(to)) < Number(minorOf(from));
+    if (await (isDowngrade ? confirmChange : confirm)('Continue?')) return;
+    throw new WizardError('cancelled', 'no member was restarted');
+  }
+  if (!convertsData) return;
   throw new WizardError('member-failed', `the installed etcd ${to} is older than the members' ${from}`, {
     hint: `install etcd ${from} in its place; or, to go back with all data: ${command('restart --yes')}`,
   });
