@@ -19,3 +19,22 @@ test('commands that only talk to the store work with one endpoint and no DIR', a
   t.is((await json(`snapshot save ${cluster.at('a.db')}`)).checksum, 'verified');
   t.is((await json('defrag')).defragmented.length, 3);
 });
+
+test('status does not take wrong credentials for a fault of the cluster', async (t) => {
+  const [cluster, other] = await Promise.all([appliedCluster(t, {}), appliedCluster(t, {})]);
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  const endpoint = `https://127.0.0.1:${cluster.members[0]?.clientPort}`;
+  const [own, foreign] = [cluster, other].map((each) => each.at('users/root'));
+  for (const options of [
+    `--cacert ${own}/ca.crt`,
+    `--cacert ${own}/ca.crt --cert ${foreign}/root.crt --key ${foreign}/root.key`,
+    `--cacert ${foreign}/ca.crt --cert ${own}/root.crt --key ${own}/root.key`,
+  ]) {
+    const { code, stdout, stderr } = await runHere(`status --endpoints ${endpoint} ${options}`.split(' '));
+    t.is(code, 1, options);
+    t.regex(stdout, /^the cluster: health unknown/, options);
+    t.notRegex(stdout + stderr, /https:.*https:/, options);
+  }
+  await cluster.run(['down']);
+  t.regex((await runHere(['status', '--endpoints', endpoint])).stdout, /^the cluster: not healthy/);
+});

@@ -5,7 +5,7 @@ import { kitsFolder } from '../../dir/layout.js';
 import { type DoctorFinding, groupFindings } from '../../doctor/finding.js';
 import { enginesByName } from '../../engine/engines.js';
 import { command } from '../../errors/hints.js';
-import { areStopped } from '../../operations/health/members.js';
+import { areStopped, memberLabel } from '../../operations/health/members.js';
 import {
   type CertificateReport,
   certificateLabel,
@@ -84,7 +84,7 @@ export function sayMembers(terminal: Terminal, { members, healthy }: StatusRepor
   );
   for (const reason of new Set(members.flatMap((member) => member.reason ?? [])))
     terminal.finding(
-      `${members.flatMap((member) => (member.reason === reason ? [member.name] : [])).join(', ')}: ${reason}`,
+      `${members.flatMap((member) => (member.reason === reason ? [memberLabel(member)] : [])).join(', ')}: ${reason}`,
     );
 }
 

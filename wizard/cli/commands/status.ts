@@ -8,7 +8,7 @@ import { exitCodes } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { collectEndpointStatus } from '../../operations/health/collect.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
-import { isNotInstalled } from '../../operations/health/members.js';
+import { isHealthUnknown, isNotInstalled } from '../../operations/health/members.js';
 import { observeHealth } from '../../operations/health/observe.js';
 import { areOperational, isRenewalDue } from '../../operations/health/report.js';
 import { findEndpointProblems, type HealthSummary, summarizeHealth } from '../../operations/health/summary.js';
@@ -78,7 +78,11 @@ async function statusWithoutPlan(
   return {
     json: () => ({ ...(installation === undefined ? known : report), findings: findings.map(findingJson) }),
     text() {
-      terminal.result(`${cluster}: ${healthOf(report, terminal)}`);
+      const isUnknown = installation === undefined && isHealthUnknown(report.members);
+      const health = isUnknown
+        ? terminal.paint('yellow', 'health unknown, because no member accepts these connection options')
+        : healthOf(report, terminal);
+      terminal.result(`${cluster}: ${health}`);
       terminal.result('');
       sayMembers(terminal, report, false);
       if (installation !== undefined || report.certificates.some((each) => isRenewalDue(each, now()))) {

@@ -4,6 +4,7 @@ import type { MemberStatus } from '#cluster';
 import { connectionFailureOf, type EtcdClient, formatHexId } from '#cluster';
 import { alarmKinds } from '../../client/maintenance.js';
 import { isLeader, isReachable, requestStatus } from '../../client/survey.js';
+import { reasonOfFailure } from '../../probes/members.js';
 import { upCommandLine } from '../../runtime/hints.js';
 import type { Workspace } from '../../workspace.js';
 import { compareMemberViews } from './agreement.js';
@@ -52,8 +53,12 @@ export function toMemberReport(
   };
 }
 
-export const reportMember = async (client: EtcdClient, member: MemberIdentity): Promise<MemberReport> =>
-  toMemberReport(member, await requestStatus(client, member.endpoint, {}));
+/** Asks a member that is known only by its endpoint. Reports name that endpoint, so the reason of a failure omits it. */
+export async function reportMember(client: EtcdClient, member: MemberIdentity): Promise<MemberReport> {
+  const response = await requestStatus(client, member.endpoint, {});
+  const report = toMemberReport(member, response);
+  return 'error' in response ? { ...report, reason: reasonOfFailure(response.error) } : report;
+}
 
 /** Adds a reason and a fix to each unhealthy member, based on its data, logs and pid file. */
 export async function withFaults(workspace: Workspace, members: readonly MemberReport[]): Promise<MemberReport[]> {

@@ -20,11 +20,12 @@ import { hasStatus, isServing } from './report.js';
 const recover: Hint = [{ command: ['recover'] }];
 const start: readonly NextStep[] = [{ command: ['up', '--detach'] }];
 
-const placeOf = ({ name, endpoint }: MemberReport): string => (name === '-' ? endpoint : name);
+/** The member's name, or its endpoint if the name is unknown. */
+export const memberLabel = ({ name, endpoint }: MemberReport): string => (name === '-' ? endpoint : name);
 
 function memberProblem(member: MemberReport, repair: Hint): DoctorFinding | undefined {
   const { state, reason = state, next, command = ['recover'] } = member;
-  const where = placeOf(member);
+  const where = memberLabel(member);
   if (member.ended !== undefined) return doctorErrorFinding('unreachable', where, 'not running', start);
   // The default command is `recover`, which diagnoses the same faults and asks before it acts.
   if (next !== undefined) return { ...doctorErrorFinding('member-broken', where, reason, next), command };
@@ -42,12 +43,22 @@ function memberProblem(member: MemberReport, repair: Hint): DoctorFinding | unde
  */
 export function availabilityProblems(members: readonly MemberReport[], repair: Hint): DoctorFinding[] {
   const states = members.map((member) => ({
-    where: placeOf(member),
+    where: memberLabel(member),
     lacksLeader: member.state === 'no leader' && member.next === undefined,
     alarms: member.alarms ?? [],
   }));
   return [...members.flatMap((member) => memberProblem(member, repair) ?? []), ...availabilityFindings(states, repair)];
 }
+
+/**
+ * Whether every member has responded, but none with its status, as happens with wrong credentials. Nothing is then known
+ * about their health, unless their own certificates are not valid.
+ */
+export const isHealthUnknown = (members: readonly MemberReport[]): boolean =>
+  members.every(
+    ({ state, connectionFailure }) =>
+      state === 'error' && connectionFailure !== 'server-expired' && connectionFailure !== 'server-not-yet-valid',
+  );
 
 export const areStopped = (members: readonly MemberReport[]): boolean =>
   members.every(({ ended }) => ended !== undefined);
