@@ -10,7 +10,7 @@ import { mapConcurrent } from '../util/concurrent.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { missingUserFindings } from './access.js';
 import { caFileFindings } from './ca-file.js';
-import { isFailedRequest, withOneErrorPerCause } from './connection.js';
+import { isFailedRequest, isOfOtherCa, withOneErrorPerCause } from './connection.js';
 import {
   type DoctorFinding,
   dedupeAndSortFindings,
@@ -68,9 +68,11 @@ export async function examineUnmanagedCluster(
   return dedupeAndSortFindings([
     ...plain.filter((url) => !isTlsPort(url)).map(withoutTls),
     ...unchecked,
-    ...withOneErrorPerCause({ ofServers: toDoctorFindings(ofServed), ofClient, ofRequests: ofLive }).map(
-      withoutPlanHint,
-    ),
+    ...withOneErrorPerCause({
+      ofServers: toDoctorFindings(ofServed).map(withCacertHint),
+      ofClient,
+      ofRequests: ofLive,
+    }).map(withoutPlanHint),
     ...ofGateways.flat(),
     ...(caPath === undefined ? [] : await caFileFindings(caPath)),
   ]);
@@ -81,6 +83,10 @@ function applicationName(cert: string | undefined): string | undefined {
   const name = cert === undefined ? undefined : parseCertificate(cert, '--cert').commonName;
   return name === undefined || name === rootUserAndRole ? undefined : quoteIfNeeded(name);
 }
+
+/** If the given CA has not signed a server's certificate, the option is more likely wrong than the server. */
+const withCacertHint = (found: DoctorFinding): DoctorFinding =>
+  isOfOtherCa(found) ? withHint(found, `check that --cacert names the CA of this cluster; ${found.hint}`) : found;
 
 /** `quorate status` needs a plan. Without one, the cause is in the member's own files. */
 function withoutPlanHint(found: DoctorFinding): DoctorFinding {

@@ -115,6 +115,13 @@ test('doctor reports expired certificates and a missing CA certificate', async (
   t.true(short(await look(cluster)).some((each) => each.startsWith('authority-unreadable')));
 });
 
+test('doctor points at --cacert if that CA has not signed the certificate of a server', async (t) => {
+  const [cluster, other] = await Promise.all([appliedCluster(t, {}), appliedCluster(t, {})]);
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  const options = foreignOptions(cluster).with(3, other.at('users/root/ca.crt'));
+  t.regex((await runHere(['doctor', ...options])).stdout, /^ +next: check that --cacert names the CA/m);
+});
+
 test('doctor rejects combinations of options in which one would be ignored', async (t) => {
   const { run: quorate } = await appliedCluster(t, {});
   for (const [options, said] of [
