@@ -19,7 +19,10 @@ export interface DownloadOptions {
   readonly firstResponseMs?: number;
 }
 
-/** A file could not be fetched. One that fails its verification is another error. */
+/**
+ * A file could not be fetched. One that fails its verification is another error. The detail `hintAtPrompt` is the hint
+ * for the wizard, whose user answers questions instead of giving options.
+ */
 export class UnavailableError extends WizardError {}
 
 const timeoutMs = 600_000;
@@ -48,7 +51,10 @@ interface PublishedArchive {
   readonly version: string;
   readonly name: string;
   readonly sumsFile: string;
-  readonly hint: string;
+  /** How to get the archive by hand. */
+  readonly byHand: string;
+  /** The environment variables that can make the download work. */
+  readonly variables: string;
 }
 
 /** The codes for a CA that Node.js does not trust. It may ignore the system's trust store. */
@@ -63,7 +69,7 @@ const withoutCredentials = (url: string): string => url.replace(/\/\/[^/]*@/, '/
  */
 async function downloadVerified(archive: PublishedArchive, options: DownloadOptions): Promise<string> {
   const { signal, progress, firstResponseMs } = options;
-  const { program, server, version, name, sumsFile, hint } = archive;
+  const { program, server, version, name, sumsFile, byHand, variables } = archive;
   const path = join(cacheFolder(), `${program}-v${version}`, name);
   if (await pathExists(path)) return path;
   const base = `${server.replace(/\/$/, '')}/v${version}`;
@@ -78,9 +84,14 @@ async function downloadVerified(archive: PublishedArchive, options: DownloadOpti
         const advice = [
           cause instanceof NotFoundError && `check that version ${version} exists`,
           unknownIssuer.test(cause.code ?? '') && "set NODE_EXTRA_CA_CERTS to a file with the server's or proxy's CA",
-          hint,
         ];
-        throw new UnavailableError('engine-missing', what, { cause, hint: advice.filter(Boolean).join('; ') });
+        const hintWith = (use: string): string =>
+          [...advice, `${byHand}, and ${use}; or set ${variables}`].filter(Boolean).join('; ');
+        throw new UnavailableError('engine-missing', what, {
+          cause,
+          hint: hintWith(`name it with --${program} FILE`),
+          hintAtPrompt: hintWith('choose to use that file'),
+        });
       },
     );
   };
@@ -112,7 +123,8 @@ export const downloadNode = (version: string, cpu: string, options: DownloadOpti
       version,
       name: `node-v${version}-linux-${cpu}.tar.gz`,
       sumsFile: nodeSums,
-      hint: 'download the .tar.gz for linux from https://nodejs.org, and name it with --node FILE; or set NODEJS_ORG_MIRROR',
+      byHand: 'download the .tar.gz for linux from https://nodejs.org',
+      variables: 'NODEJS_ORG_MIRROR',
     },
     options,
   );
@@ -126,8 +138,9 @@ export function downloadEtcd(version: string, cpu: string, options: DownloadOpti
   const releases = 'https://github.com/etcd-io/etcd/releases';
   const name = `etcd-v${version}-linux-${cpu}.tar.gz`;
   const server = process.env.QUORATE_ETCD_MIRROR || `${releases}/download`;
-  const hint = `download ${name} from ${releases}, and name it with --etcd FILE; or set HTTPS_PROXY or QUORATE_ETCD_MIRROR`;
-  return downloadVerified({ program: 'etcd', server, version, name, sumsFile: etcdSums, hint }, options);
+  const byHand = `download ${name} from ${releases}`;
+  const variables = 'HTTPS_PROXY or QUORATE_ETCD_MIRROR';
+  return downloadVerified({ program: 'etcd', server, version, name, sumsFile: etcdSums, byHand, variables }, options);
 }
 
 /**

@@ -1,5 +1,8 @@
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
@@ -209,6 +212,25 @@ terminal.test("for files that are not installed yet, the menu's first entry writ
   pane.press('Enter');
   await choose(pane, 'Where do the servers get etcd', 'they have it');
   await pane.shows(/quorate deploy --script \S+members --dir.*wrote the installers/s);
+});
+
+terminal.test('after a failed download, the hint names no option', async (t) => {
+  const mirror = createServer((_, response) => response.writeHead(404).end());
+  await once(mirror.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => mirror.close().closeAllConnections());
+  const folder = temporaryFolder(t);
+  const { port } = mirror.address() as AddressInfo;
+  const variables = `XDG_CACHE_HOME='${folder}' QUORATE_ETCD_MIRROR=http://127.0.0.1:${port}`;
+  const pane = openPane(t, `env ${variables} ${command(join(folder, 'quorate'))}`);
+  await choose(pane, 'Where will', 'on servers, from files');
+  await choose(pane, 'Which files', 'systemd');
+  await choose(pane, 'Engine', 'etcd');
+  await pane.shows(/^\? Addresses/m);
+  answer(pane, '10.0.0.1');
+  await choose(pane, 'Where do the servers get etcd', 'a download');
+  const screen = await pane.shows(/can't download.*How do you want.*⏎ select/s);
+  t.regex(screen, /choose\s+to\s+use\s+that\s+file/);
+  t.notRegex(screen, /--etcd/);
 });
 
 terminal.test('after an interrupted init, the menu says that the set-up is unfinished', async (t) => {
