@@ -13,6 +13,8 @@ export interface Row {
   readonly needsAppliedMembers?: true;
   /** It keeps what it has done if the store does not respond. */
   readonly savesFirst?: true;
+  /** It changes no member, user or revocation, so it does not check whether DIR is an outdated copy. */
+  readonly runsInAnyCopy?: true;
   /** Another exit code than 0 with which it may succeed. */
   readonly code?: number;
   /** By default, a second run succeeds and changes nothing. One that `repeats` may change files besides the plan. */
@@ -87,12 +89,12 @@ export const clusterRows: readonly Row[] = [
   { line: 'doctor --fix', code: 2, needsAppliedMembers: true, bad: '--etcd-version typo' },
   { line: 'upkeep', savesFirst: true, second: 'repeats' },
   { line: 'recover', needsAppliedMembers: true, bad: '--drop typo' },
-  { line: 'monitoring FILES/monitoring', second: 'repeats' },
+  { line: 'monitoring FILES/monitoring', second: 'repeats', runsInAnyCopy: true },
   { line: 'member add m2 SECOND', needsAppliedMembers: true },
   { line: 'member add m2=SECOND', bad: 'SECOND', needsAppliedMembers: true },
   { line: 'member add m2', bad: 'not/an/address', needsAppliedMembers: true },
   { line: 'member remove m2', given: ['member add m2 SECOND'], needsAppliedMembers: true },
-  { line: 'snapshot save FILES/backup.db', second: 'refused' },
+  { line: 'snapshot save FILES/backup.db', second: 'refused', runsInAnyCopy: true },
   {
     line: 'snapshot restore FILES/backup.db',
     given: saved,
@@ -101,8 +103,8 @@ export const clusterRows: readonly Row[] = [
     second: 'repeats',
   },
   { line: 'snapshot restore FILES/backup.db --prefix /app/', given: ['kv put /app/a 1', ...saved] },
-  { line: 'cert issue client tool', bad: '--days 0', second: 'refused' },
-  { line: 'cert export bob', bad: '--legacy', second: 'refused' },
+  { line: 'cert issue client tool', bad: '--days 0', second: 'refused', runsInAnyCopy: true },
+  { line: 'cert export bob', bad: '--legacy', second: 'refused', runsInAnyCopy: true },
   { line: 'cert revoke bob', bad: 'typo' },
   { line: 'cert revoke ann --reason key-compromise', bad: '--reason typo', savesFirst: true },
   { line: 'cert crl --renew', bad: '--days 0', second: 'repeats' },

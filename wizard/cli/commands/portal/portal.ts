@@ -42,8 +42,8 @@ export async function runPortalCommand(context: Context, given: Options<'portal'
 async function prepare(context: Context, given: Options<'portal'>): Promise<{ plan: Plan; isMisplaced: boolean }> {
   const { requirePlanFile } = await import('../plan-file.js');
   await requirePlanFile(context);
-  const { addPortal } = await import('../../../portal/placement.js');
-  const plan = await addPortal(context, { host: given.host });
+  const { addPortalGuarded } = await import('./add.js');
+  const plan = await addPortalGuarded(context, given);
   const advice = given.prepare === true ? undefined : await portalPlacementAdvice(plan);
   if (advice !== undefined) context.terminal.warn(advice);
   return { plan, isMisplaced: advice !== undefined };
