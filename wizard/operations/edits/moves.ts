@@ -102,9 +102,9 @@ export async function findUnpreparedMoves(workspace: Workspace, live?: LiveMembe
  * Refuses to continue if a member other than `except` has a new address that is not applied yet. Commands that rewrite
  * or restart members call it, because they would move that member as a side effect.
  */
-export async function refusePendingMoves({ plan, dir }: Workspace, except?: string): Promise<void> {
+export async function refusePendingMoves({ plan, dir }: Workspace, except: readonly string[] = []): Promise<void> {
   const { members } = await withAddressesInEffect(plan, dir);
-  const moved = members.find((member) => !plan.members.includes(member) && member.name !== except);
+  const moved = members.find((member) => !plan.members.includes(member) && !except.includes(member.name));
   if (moved === undefined) return;
   const what = `${moved.name} serves at ${clientUrl(moved)}, and its new address in the plan is not applied yet`;
   throw new WizardError('plan-differs', what, {

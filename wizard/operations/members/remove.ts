@@ -46,7 +46,7 @@ export const removeMember = (given: Workspace, name: string): Promise<MemberRemo
   withMembershipLock(given, async (workspace) => {
     const { plan } = workspace;
     requireRemovablePod(plan, name);
-    await refusePendingMoves(workspace, name);
+    await refusePendingMoves(workspace, [name]);
     // Skip the edit for the last member. A plan without members is invalid, but `checkQuorumWithout` gives a better
     // message.
     const isLast = plan.members.length === 1;

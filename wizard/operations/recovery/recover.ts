@@ -136,7 +136,7 @@ export async function recoverCluster(
   const findBackup = () => (backup ??= request.findBackup());
   const repairs: PlannedRecovery[] = [];
   let failure: unknown;
-  if (replacements.size === 0) await refusePendingMoves(session);
+  await refusePendingMoves(session, [...replacements.keys()]);
   for (;;) {
     const amendment = await findAmendment(
       openWorkspace(session, await previewPlanEdit(dir, (text) => text)),

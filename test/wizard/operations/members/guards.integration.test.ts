@@ -1,0 +1,128 @@
+// Commands that would cause an outage or lose data are refused, and leave the members alone. See test/guards.md.
+
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import test, { type ExecutionContext } from 'ava';
+import { deploy } from '../../../../wizard/operations/deploy/deploy.js';
+import { removeMember } from '../../../../wizard/operations/members/remove.js';
+import { replaceMember } from '../../../../wizard/operations/recovery/replace-member.js';
+import { withoutUser } from '../../../../wizard/plan/edit-text.js';
+import { defaultPortal } from '../../../../wizard/plan/values.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+import { shared } from '../../../support/shared-fixture.js';
+import { testWorkspace } from '../../../support/workspace.js';
+import { readPlan } from '../../decisions/fixtures.js';
+
+type Edit = (plan: string) => string;
+
+const clusterOf = shared(async (t) => {
+  const { cluster, run, runOk } = await prepared(t, { count: 3, keyType: 'ecdsa-p256' });
+  const snapshot = cluster.at('../saved.db');
+  for (const line of ['up --detach', 'user add ann --role writer', `snapshot save ${snapshot}`]) await runOk(line);
+  return { cluster, run, snapshot, plan: readFileSync(cluster.at('quorate.yaml'), 'utf8') };
+});
+
+/** Gives the shared cluster a pending edit, in place of any earlier one. */
+async function edited(t: ExecutionContext, edit: Edit) {
+  const fixture = await clusterOf(t);
+  fixture.cluster.writePlan(() => edit(fixture.plan));
+  return fixture;
+}
+
+const withoutM3: Edit = (plan) => plan.replace(/.*name: m3.*\n/, '');
+const withoutAnn: Edit = (plan) => withoutUser(plan, 'ann');
+const withM4: Edit = (plan) =>
+  plan.replace('members:\n', '$&  - { name: m4, host: 127.0.0.1, clientPort: 1, peerPort: 2, joins: true }\n');
+
+const secondCluster = /members that the plan lacks: .*m3.*\. They would keep the old data as a second cluster/;
+
+const refusals: readonly (readonly [situation: string, edit: Edit, says: RegExp, lines: readonly string[]])[] = [
+  [
+    'without a confirmation',
+    (plan) => plan,
+    /there is no terminal to ask for confirmation/,
+    ['cert revoke ann', 'user remove ann', 'compact', 'member remove m3', 'member replace m3'],
+  ],
+  [
+    'if the cluster was renamed',
+    (plan) => plan.replace('name: demo', 'name: other'),
+    /cluster\.name: can't be changed/,
+    ['recover --yes', 'snapshot restore SNAPSHOT --yes'],
+  ],
+  [
+    'with an old plan, which lacks a member and a user',
+    (plan) => withoutAnn(withoutM3(plan)),
+    /has the member m3, which the plan lacks/,
+    ['apply --yes', 'apply --live --yes'],
+  ],
+  [
+    "while another member's address is edited",
+    (plan) => plan.replace(/clientPort: \d+/, 'clientPort: 1'),
+    /m1 serves at .* its new address in the plan is not applied yet/,
+    ['member replace m3 --yes', 'recover --replace m3 --yes'],
+  ],
+  ['if the plan lacks a user', withoutAnn, /still have access: ann/, ['cert rotate-ca --yes']],
+  [
+    'if the plan lacks a member',
+    withoutM3,
+    secondCluster,
+    ['snapshot restore SNAPSHOT', 'snapshot restore SNAPSHOT --yes'],
+  ],
+  ['if the cluster lacks a member', withM4, /are not in the cluster: m4/, ['member add m5 127.0.0.1:3,4 --yes']],
+];
+
+for (const [situation, edit, says, lines] of refusals)
+  for (const line of lines)
+    test.serial(`${line} is refused ${situation}`, async (t) => {
+      const { cluster, run, snapshot } = await edited(t, edit);
+      const pids = () => cluster.members.map(({ name }) => cluster.pid(name));
+      const before = pids();
+      const { code, stderr } = await run(line.replace('SNAPSHOT', snapshot));
+      t.not(code, 0, stderr);
+      t.regex(stderr, says);
+      t.deepEqual(pids(), before);
+    });
+
+/** `deploy --restore` checks before it contacts a host, so local members can stand in for those on hosts. */
+async function deployRestoredData(dir: string): Promise<unknown> {
+  const workspace = testWorkspace(dir, readPlan(dir), { planView: 'edited' });
+  return deploy(workspace, { members: workspace.plan.members, restore: true, dryRun: true });
+}
+
+test.serial('restored data is not deployed if the plan lacks a member', async (t) => {
+  const { cluster } = await edited(t, withoutM3);
+  await t.throwsAsync(deployRestoredData(cluster.dir), { message: secondCluster });
+});
+
+test.serial('data that was restored for the other engine is not deployed', async (t) => {
+  const { cluster } = await edited(t, (plan) => plan);
+  mkdirSync(cluster.at('restored/m1/member/wal'), { recursive: true });
+  writeFileSync(cluster.at('restored/m1/member/wal/0.wal'), '');
+  t.teardown(() => rmSync(cluster.at('restored'), { recursive: true }));
+  await t.throwsAsync(deployRestoredData(cluster.dir), { message: /was restored for the other engine/ });
+});
+
+test.serial("the portal's host leaves the cluster neither by a removal nor by a replacement", async (t) => {
+  const { cluster } = await edited(t, (plan) => plan);
+  // A plan file for local members can't name a member for the portal.
+  const plan = { ...readPlan(cluster.dir), portal: { ...defaultPortal, host: 'localhost', member: 'm1' } };
+  const workspace = testWorkspace(cluster.dir, plan);
+  const elsewhere = { name: 'm1', host: '127.0.0.2', clientPort: 1, peerPort: 2, addresses: [] };
+  const refusal = { message: 'the portal runs on the host of m1' };
+  await t.throwsAsync(removeMember(workspace, 'm1'), refusal);
+  await t.throwsAsync(replaceMember(workspace, elsewhere, { review: async () => {}, onRestored: () => {} }), refusal);
+});
+
+// It stops two of the shared members, so it comes last.
+test.serial('recover forms no new cluster while a member that the plan lacks may be serving', async (t) => {
+  const { cluster, run } = await edited(t, (plan) => plan);
+  t.like(await run('down m2 m3 --force'), { code: 0 });
+  const silent = createServer((socket) => socket.destroy()).listen(cluster.members[2]?.clientPort, '127.0.0.1');
+  t.teardown(() => silent.close());
+  await once(silent, 'listening');
+  cluster.writePlan((plan) => withoutM3(plan).replace(/.*name: m2.*\n/, ''));
+  const before = cluster.pid('m1');
+  t.regex((await run('recover --yes')).stderr, secondCluster);
+  t.is(cluster.pid('m1'), before);
+});
