@@ -25,18 +25,19 @@ test('links between the pages lead to files and headings that exist', (t) => {
   t.deepEqual(findDeadLinks(top, pages()), []);
 });
 
-test('the functions that docs/internals/architecture.md follows are where it says', (t) => {
-  const text = readFileSync(join(top, 'docs/internals/architecture.md'), 'utf8').replace(/\s+/g, ' ');
-  const named = [...text.matchAll(/`(#?\w+)` \(`([\w/.-]+\.ts)`\)/g)].map(([, name = '', file = '']) => ({
-    name,
-    file,
-  }));
-  t.true(named.length > 10);
-  const missing = named.filter(
-    ({ name, file }) => !new RegExp(`(?<![\\w.])${name}( = )?[<(]`).test(readFileSync(join(top, file), 'utf8')),
-  );
-  t.deepEqual(missing, []);
-});
+for (const page of ['docs/internals/architecture.md', 'test/guards.md'])
+  test(`the functions that ${page} names are where it says`, (t) => {
+    const text = readFileSync(join(top, page), 'utf8').replace(/\s+/g, ' ');
+    const named = [...text.matchAll(/`(#?\w+)` \(`([\w/.-]+\.ts)`\)/g)].map(([, name = '', file = '']) => ({
+      name,
+      file,
+    }));
+    t.true(named.length > 10);
+    const missing = named.filter(
+      ({ name, file }) => !new RegExp(`(?<![\\w.])${name}( = )?[<(]`).test(readFileSync(join(top, file), 'utf8')),
+    );
+    t.deepEqual(missing, []);
+  });
 
 test('the pages that hints name exist', (t) => {
   const sources = readdirSync(join(top, 'wizard'), { recursive: true, encoding: 'utf8' }).filter((path) =>
@@ -62,16 +63,20 @@ test('the source files and folders that pages name exist', (t) => {
   t.deepEqual(missing, []);
 });
 
-test('the journeys that test/README.md lists exist', (t) => {
-  const rows = readFileSync(join(top, 'test/README.md'), 'utf8').match(/^\|.*/gm) ?? [];
-  const named = rows.join('').match(/(?<=`)[\w/-]+(?=`)/g) ?? [];
-  t.true(named.length > 10);
-  const exists = (name: string): boolean =>
-    ['', 'servers', 'wizard', 'wizard/operations'].some((folder) =>
-      ['', '.integration', '.long'].some((suite) => existsSync(join(top, 'test', folder, `${name}${suite}.test.ts`))),
+for (const [page, cells] of [
+  ['test/README.md', /^\|.*/gm],
+  ['test/guards.md', /[^|]*\|$/gm],
+] as const)
+  test(`the tests that ${page} lists exist`, (t) => {
+    const rows = readFileSync(join(top, page), 'utf8').match(cells) ?? [];
+    const named = rows.join('').match(/(?<=`)[\w/-]+(?=`)/g) ?? [];
+    t.true(named.length > 10);
+    const exists = (name: string): boolean =>
+      ['', 'servers', 'wizard', 'wizard/operations'].some((folder) =>
+        ['', '.integration', '.long'].some((suite) => existsSync(join(top, 'test', folder, `${name}${suite}.test.ts`))),
+      );
+    t.deepEqual(
+      named.filter((name) => !exists(name)),
+      [],
     );
-  t.deepEqual(
-    named.filter((name) => !exists(name)),
-    [],
-  );
-});
+  });

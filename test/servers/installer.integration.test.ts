@@ -1,10 +1,12 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { findUnguarded, guardedCommands } from '../commands/guarded.js';
 import type { Etcdctl } from '../support/etcdctl.js';
+import { temporaryFolder } from '../support/folders.js';
 import { installAsPredicted } from './dry-run.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { bootServers, onServers, type Server, type Servers } from './servers.js';
 import { clientOf, copyInstaller, copyOf, folderWithPlan } from './site.js';
 
 /** After the plan has replaced a user, `deploy --keep-access` neither deletes the old one nor adds the new one. */
@@ -20,7 +22,40 @@ async function checkKeptAccess(t: ExecutionContext, admin: Admin, asRoot: Etcdct
   }
 }
 
-onServers.test('installers continue from an older or a new folder only on request', async (t) => {
+async function checkRefusal(t: ExecutionContext, admin: Admin, words: readonly string[], says: RegExp): Promise<void> {
+  const { code, stderr } = await admin.quorate(...words);
+  t.is(code, 1, words.join(' '));
+  t.regex(stderr, says, words.join(' '));
+}
+
+/** These do not ask the hosts. They work on this machine, or run other commands, which do. */
+const withoutHosts = /^(init|up|down|cert ca-request) /;
+
+async function checkOutdatedCopy(t: ExecutionContext, network: Servers<1>, admin: Admin): Promise<void> {
+  const outdated = await copyOf(t, network, admin);
+  await admin.runOk('role', 'add', 'ops', '--read', '/ops/');
+  const lines = guardedCommands(temporaryFolder(t)).filter((line) => !withoutHosts.test(line));
+  t.deepEqual(await findUnguarded(lines, (line) => outdated.quorate(...line.split(' ')), /is an outdated copy/), []);
+}
+
+async function checkOtherCluster(t: ExecutionContext, network: Servers<1>): Promise<void> {
+  const other = await folderWithPlan(t, network, { engine: 'etcd', name: 'events' });
+  for (const options of [programOf('etcd'), ['--remove', '--data']])
+    await checkRefusal(t, other, ['deploy', '--yes', ...options], /hosts belong to another cluster/);
+}
+
+/** Both a check of the host and a check of the program stop a change before the member is restarted. */
+async function checkUnfitHost(t: ExecutionContext, admin: Admin, host: Server): Promise<void> {
+  await host.run('mv /usr/local/bin/etcd /root/etcd; install /bin/false /usr/local/bin/etcd');
+  await checkRefusal(t, admin, ['restart', '--yes'], /etcd does not run/);
+  await host.run('mv /root/etcd /usr/local/bin/etcd');
+  // The metrics port that goes with the new client port.
+  await host.run('systemd-run --quiet --socket-property=ListenStream=2481 sleep infinity');
+  const move = ['apply', '--live', '--yes', '--set', 'members[m1].clientPort=2479'];
+  await checkRefusal(t, admin, move, /2481.* in use/);
+}
+
+onServers.test('a host refuses older and foreign folders, and changes that it is unfit for', async (t) => {
   const network = withCommandHost(t, await bootServers(t, 1));
   const [host] = network.servers;
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });
@@ -43,6 +78,9 @@ onServers.test('installers continue from an older or a new folder only on reques
   await t.throwsAsync(host.run('sh install.sh'), { message: /deployed from a newer copy/ });
   await host.run('sh install.sh --recover');
   await checkKeptAccess(t, old, await clientOf(t, network, old, 'root'));
+  await checkOutdatedCopy(t, network, old);
+  await checkOtherCluster(t, network);
+  await checkUnfitHost(t, old, host);
 
   await copyInstaller(await folderWithPlan(t, network, { engine: 'etcd' }), host, 'fresh.sh');
   await host.run('sh fresh.sh --replace-ca && sh fresh.sh --uninstall');

@@ -1,9 +1,14 @@
 // The guard has to hold for any decision, so these are deliberately wrong.
 
+import test from 'ava';
 import { fromPlanPermission, type Permission } from '../../../wizard/client/permissions.js';
+import { checkDecision } from '../../../wizard/operations/users/commit.js';
 import { AccessDecision } from '../../../wizard/operations/users/decision.js';
-import type { AccessState } from '../../../wizard/operations/users/state.js';
+import { type AccessState, readAccessState } from '../../../wizard/operations/users/state.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { testWorkspace } from '../../support/workspace.js';
 import { permissionsIn, testDecisions } from './access-state.js';
+import { createPlan, writePlan } from './fixtures.js';
 
 type Change = (decision: AccessDecision) => void;
 
@@ -54,3 +59,15 @@ testDecisions<Change>('limit', decide, [
     { store: 'kim + none' },
   ],
 ]);
+
+test('a decision is limited before it is written', async (t) => {
+  const dir = temporaryFolder(t);
+  const plan = createPlan({ access: { users: [{ name: 'ann' }] } });
+  writePlan(dir, plan);
+  const workspace = testWorkspace(dir, plan);
+  // As if an empty store had responded.
+  const state = { ...(await readAccessState(workspace)), unreachable: undefined };
+  const wrong = decide(state, ({ granted }) => granted.set('ann', ['root']));
+  const { decision } = await checkDecision(workspace, wrong, {});
+  t.deepEqual(decision.granted.get('ann'), []);
+});

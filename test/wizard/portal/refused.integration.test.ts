@@ -82,6 +82,8 @@ test('an invitation certifies only one key, with the granted access, before it e
     code: 'not-invited',
   });
   t.like(gone, { details: { reason: 'ann was removed' } });
+  await t.throwsAsync(portal.enrolment.enter('changed', code), { code: 'not-invited' });
+  await t.throwsAsync(portal.enrolment.join('twice', { code }, { key: keys[won] ?? '' }), { code: 'not-invited' });
   t.is(await issued(), 1);
 });
 

@@ -1,8 +1,9 @@
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import type { Plan } from '../../../../wizard/plan/plan.js';
 import { quorate, runHere } from '../../../support/quorate.js';
+import { createPlan, writeDir } from '../../decisions/fixtures.js';
 import { adopted, handMade, test } from './adopted.js';
 
 test('an etcd with passwords and server TLS only is managed with the password of its adoption', async (t) => {
@@ -57,6 +58,14 @@ test('no command takes the role root from the only user whom DIR can sign in as'
   await writeFile(planFile, stringify({ ...plan, access: { ...plan.access, users } }));
   t.regex(await run(1, 'access', 'apply'), refusal);
   t.regex(await cluster.etcdctl(['user', 'get', 'boss']), /Roles: root/);
+});
+
+test("a cluster is not adopted into a folder that has another cluster's CA", async (t) => {
+  const { cluster, dir, run } = await handMade(t, {});
+  await mkdir(dir);
+  await writeDir(dir, createPlan());
+  await rm(join(dir, 'quorate.yaml'));
+  t.regex(await run(1, ...cluster.adoption().args), /--cacert is a different CA than/);
 });
 
 test('an issuing CA is trusted without its root, and kits keep it', async (t) => {

@@ -1,4 +1,6 @@
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { withUsers } from '../../../../wizard/plan/edit-text.js';
 import { etcdctlFor, kitIn } from '../../../support/etcdctl.js';
 import { execute } from '../../../support/programs.js';
 import { adopted, test } from './adopted.js';
@@ -44,6 +46,11 @@ test("the members' name gets no role beside a gateway certificate, and a role fr
   await run(0, 'user', 'add', 'pg', '--for', 'patroni');
   t.regex(await run(1, 'user', 'add', 'app', '--role', 'root'), /app can't have a role/);
   await run(0, 'bootstrap', '--yes', '--lock-out', 'app');
+  const planFile = join(dir, 'quorate.yaml');
+  const plan = await readFile(planFile, 'utf8');
+  await writeFile(planFile, withUsers(plan, [{ name: 'app', roles: ['root'], password: false, key: 'existing' }]));
+  t.regex(await run(1, 'access', 'apply'), /app can't have a role/);
+  await writeFile(planFile, plan);
   t.false(await readsWithoutPassword(kit, cluster.endpoints[0]));
 
   const etcdctl = etcdctlFor({ endpoints: cluster.endpoints, ...kitIn(join(dir, 'users/root'), 'root') });

@@ -49,9 +49,10 @@ interface Case extends Partial<Omit<ObservedCluster, 'members'>> {
   readonly members?: Readonly<Record<string, Partial<MemberState>>>;
   readonly named?: readonly string[];
   readonly onlyNamed?: boolean;
+  readonly restores?: boolean;
 }
 
-function decide({ members = {}, named = [], onlyNamed = false, ...rest }: Case) {
+function decide({ members = {}, named = [], onlyNamed = false, restores = false, ...rest }: Case) {
   const observed: ObservedCluster = {
     members: listed.map(({ name, peerUrl }) => ({
       name,
@@ -71,7 +72,7 @@ function decide({ members = {}, named = [], onlyNamed = false, ...rest }: Case) 
   const decision = planRecovery(observed, {
     named: new Map(named.map((name) => [name, 'same-host'])),
     unrecorded: [],
-    restores: false,
+    restores,
     onlyNamed,
   });
   return { observed, decision };
@@ -91,6 +92,10 @@ const restartedEmpty: Case = {
   clusters: [live({ m2: { revision: 1 }, m3: { revision: 1 } })],
   members: { m1: { state: 'damaged' } },
 };
+const unmounted = { isUnmounted: true };
+const withoutM3 = [live({ m1: {}, m2: {} })];
+const withOutsider = (cluster: LiveCluster): LiveCluster => ({ ...cluster, outsiders: ['m4'] });
+const backup = { path: '', revision: 5, keys: 1 };
 const split = [live({ m1: {}, m2: {} }), live({ m3: {} }, { id: 'b' })];
 
 const cases: readonly (readonly [title: string, situation: Case, outcome: string])[] = [
@@ -141,7 +146,7 @@ const cases: readonly (readonly [title: string, situation: Case, outcome: string
   ],
   [
     "data that can't be read is not discarded",
-    { members: { m1: { stored: 'unreadable' }, m2: lost, m3: lost }, backup: { path: '', revision: 5, keys: 1 } },
+    { members: { m1: { stored: 'unreadable' }, m2: lost, m3: lost }, backup },
     'refuses: unreadable m1',
   ],
   [
@@ -158,6 +163,31 @@ const cases: readonly (readonly [title: string, situation: Case, outcome: string
     'a full disk does not keep the others from starting',
     { members: { m1: { isDiskFull: true } } },
     'stopped m2,m3; loss: nothing',
+  ],
+  [
+    'a member is not started without its disk',
+    { clusters: withoutM3, members: { m3: unmounted } },
+    'refuses: unmounted m3',
+  ],
+  [
+    'a member is not replaced while its disk is not mounted',
+    { clusters: withoutM3, members: { m3: { ...lost, ...unmounted } } },
+    'refuses: unmounted m3',
+  ],
+  [
+    'no new cluster is formed while a disk is not mounted',
+    { members: { m2: lost, m3: { ...lost, ...unmounted } } },
+    'refuses: unmounted m3',
+  ],
+  [
+    'no store is copied while a member outside the plan is running',
+    { clusters: rolledBack.map(withOutsider), named: ['m1', 'm2'] },
+    'refuses: outsiders m4',
+  ],
+  [
+    'no backup is restored while a member outside the plan is running',
+    { clusters: [withOutsider(live({ m1: {}, m2: {}, m3: {} }))], restores: true, backup },
+    'refuses: outsiders m4',
   ],
 ];
 

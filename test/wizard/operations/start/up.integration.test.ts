@@ -305,7 +305,7 @@ test('a member that was started on another machine is neither started nor stoppe
   const sleeper = spawn('sleep', ['600']);
   t.teardown(() => sleeper.kill('SIGKILL'));
   writeFileSync(cluster.at('run/m1.pid'), `${sleeper.pid}\nelsewhere.example\n\n`);
-  for (const command of ['up', 'down']) {
+  for (const command of ['up', 'down', 'plan']) {
     const { code, stderr } = await cluster.run([command]);
     t.is(code, 1);
     t.regex(

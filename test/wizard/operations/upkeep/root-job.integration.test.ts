@@ -1,12 +1,17 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { templateFile } from '#templates';
+import { scheduleRenewal } from '../../../../wizard/operations/timer/renewal.js';
 import { checkRootJobDir, checkRootJobInput } from '../../../../wizard/operations/timer/root-job.js';
+import { joinCluster } from '../../../../wizard/portal/client/join.js';
 import { runReloadCommand, saveReloadCommand } from '../../../../wizard/portal/client/reload.js';
+import { finishKeyReplacement } from '../../../../wizard/portal/client/replace-key.js';
 import { temporaryFolder } from '../../../support/folders.js';
+import { freePort } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { asRoot } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
+import { readPlan, signal } from '../../decisions/fixtures.js';
 
 const { test } = asRoot();
 const nobody = 65_534;
@@ -43,6 +48,8 @@ test('root schedules no upkeep with a plan or passphrase file that another user 
   t.is(await checkRootJobInput(cluster.at('passphrase')), undefined);
   chownSync(cluster.at('..'), nobody, 0);
   t.regex((await run('upkeep --install')).stderr, /^error: upkeep would run as root, but another user can change/);
+  const [obstacle] = await scheduleRenewal(readPlan(cluster.dir), { dir: cluster.dir, signal });
+  t.regex(obstacle?.what ?? '', /another user can change/);
   chownSync(cluster.dir, nobody, 0);
   t.is(await checkRootJobDir(cluster.dir), undefined, 'the job runs as the owner');
   t.truthy(await checkRootJobInput(cluster.at('passphrase')));
@@ -62,4 +69,20 @@ test('root runs no reload command that another user can change', async (t) => {
   t.false(existsSync(join(kit, 'reloaded')));
   await runReloadCommand(kit);
   t.true(existsSync(join(kit, 'reloaded')));
+});
+
+test('a kit in a shared folder gets no script or key that another user has put there', async (t) => {
+  const folder = temporaryFolder(t);
+  chmodSync(folder, 0o1777);
+  const at = (name: string): string => join(folder, name);
+  for (const name of ['on-renew.sh', 'ann.crt.next']) {
+    writeFileSync(at(name), '');
+    chownSync(at(name), nobody, 0);
+  }
+  const refusal = { message: /belongs to another account/ };
+  const invitation = { target: { url: `https://127.0.0.1:${await freePort()}`, pin: undefined }, id: 'id', proof: {} };
+  const device = { name: 'ann', device: 'laptop', folder, signal: AbortSignal.timeout(30_000), waiting: () => {} };
+  await t.throwsAsync(joinCluster({ ...invitation, ...device }), refusal);
+  const files = { ca: at('ca.crt'), certificate: at('ann.crt'), key: at('ann.key'), shellFile: 'ann.env' };
+  await t.throwsAsync(finishKeyReplacement({ name: 'ann', folder, endpoints: [], ...files }), refusal);
 });
