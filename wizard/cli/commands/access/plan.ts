@@ -9,6 +9,7 @@ import { openWritingSite } from '../../../access/dir-writer.js';
 import { recordDeclaredAccess } from '../../../access/ever-declared.js';
 import { parseAccessDeclaration } from '../../../access/export.js';
 import { operatorOfDir } from '../../../access/operator.js';
+import { flattenPhases } from '../../../access/steps.js';
 import type { AccessSite } from '../../../access/sync.js';
 import type { DeclaredAccess } from '../../../access/users-and-roles.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../client/client.js';
@@ -60,6 +61,8 @@ export async function accessApplyCommand(context: Context, given: Options<'acces
     const compared = await planDeclaredAccess(options);
     const { changes } = compared;
     if (given.json !== true) showChanges(terminal, changes);
+    // The update checks its steps too, but by then users have been recorded and revoked.
+    await options.site.checkSteps?.(flattenPhases(compared.update.phases));
     if (options.isOfDir) await recordDeclaredAccess(context.dir, declared);
     const pruned = changes.filter(({ kind, action }) => kind === 'user' && action === 'remove').map(({ name }) => name);
     const ofFile = given.file === undefined ? [] : declared.users.map(({ name }) => name);
