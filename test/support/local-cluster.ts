@@ -6,6 +6,7 @@ import { EtcdClient } from '#cluster';
 import type { KeyType } from '#pki';
 import { applyArtifacts } from '../../wizard/artifacts/apply.js';
 import { mayBeAlive } from '../../wizard/dir/process-identity.js';
+import { stopBackgroundPortal } from '../../wizard/operations/portal/background.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { stopAllMembers } from '../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from './folders.js';
@@ -109,9 +110,7 @@ export async function plannedCluster(
     },
     writePlan: (change) => writeFileSync(plan, change(readFileSync(plan, 'utf8'))),
   };
-  t.teardown(async () => {
-    await stopAllMembers(dir);
-  });
+  t.teardown(async () => void (await Promise.all([stopBackgroundPortal(dir), stopAllMembers(dir)])));
   return cluster;
 }
 

@@ -15,7 +15,6 @@ requires('tmux', 'etcdctl', 'curl', 'prometheus').test(
   'an invitation starts the portal, which is monitored, and stops with the members',
   async (t) => {
     const cluster = await appliedCluster(t, { count: 1 });
-    t.teardown(() => cluster.run(['down']));
     const [port, prometheusPort] = await freePorts(2);
     cluster.writePlan((text) => `${text}portal: { host: 127.0.0.1, port: ${port} }\n`);
     await runOk(t, cluster, 'apply');

@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { createCertificateRequest, dayMs } from '#pki';
+import { stopBackgroundPortal } from '../../../../wizard/operations/portal/background.js';
 import type { JoinResult } from '../../../../wizard/portal/enrolment/enrolment.js';
 import { invite } from '../../../../wizard/portal/invite.js';
 import { Portal } from '../../../../wizard/portal/server/portal.js';
@@ -79,6 +80,8 @@ export async function createWorld(t: ExecutionContext) {
     log: () => {},
   });
   t.teardown(() => portal.close());
+  // `apply --live` starts another portal, because this one does not respond.
+  t.teardown(async () => void (await stopBackgroundPortal(dir)));
   return { t, dir, root, portal, sign };
 }
 

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { stopBackgroundPortal } from '../../../../wizard/operations/portal/background.js';
 import { detectHostAddress } from '../../../../wizard/util/host-address.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { copyOut } from '../../../support/kit-copies.js';
@@ -52,7 +51,6 @@ const { serial } = requires('etcd', 'etcdctl', 'curl', 'openssl');
 
 serial('kits and unused invitations keep working after apply --listen', async (t) => {
   const { cluster, run, runOk } = await prepared(t, { engine: 'etcd' });
-  t.teardown(async () => void (await stopBackgroundPortal(cluster.dir)));
   await runOk(`apply --yes --set portal.host=localhost --set portal.port=${await freePort()}`);
   t.regex((await run('invite ann --role writer')).stderr, /^other machines can't reach .*\n.*apply --listen /);
   const [home, kit] = [temporaryFolder(t), copyOut(cluster, 'users/app')];
