@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type AdminMachine, programOf, withCommandHost } from '../servers/quorate.js';
 import { bootServers, type Server, type Servers } from '../servers/servers.js';
+import { Teardowns } from '../support/teardowns.js';
 import type { Engine } from './model.js';
 import { type CommandLine, digests, type Output, readTree } from './processes.js';
 import type { Installation, Site } from './site.js';
@@ -22,13 +23,13 @@ export class ServerSite implements Site {
   readonly releaseArgs: readonly string[];
   readonly removeArgs = ['deploy', '--remove', '--data', '--yes'];
   readonly #booted: Booted;
-  readonly #teardowns: readonly (() => unknown)[];
+  readonly #teardowns: Teardowns;
   /** The name of the unit, the program and the data folder. */
   readonly #service: string;
   readonly #stopped = new Set<Server>();
   readonly #partitioned = new Set<Server>();
 
-  private constructor(engine: Engine, booted: Booted, teardowns: readonly (() => unknown)[]) {
+  private constructor(engine: Engine, booted: Booted, teardowns: Teardowns) {
     this.#booted = booted;
     this.#teardowns = teardowns;
     this.#service = engine === 'etcd' ? 'etcd' : 'quorate';
@@ -39,8 +40,8 @@ export class ServerSite implements Site {
   }
 
   static async create(engine: Engine, hostCount: number): Promise<ServerSite> {
-    const teardowns: (() => unknown)[] = [];
-    const owner = { teardown: (teardown: () => unknown) => teardowns.unshift(teardown) } as unknown as ExecutionContext;
+    const teardowns = new Teardowns();
+    const owner = teardowns as unknown as ExecutionContext;
     const booted: Booted = withCommandHost(owner, await bootServers(owner, hostCount));
     for (const { disk } of booted.servers)
       for (const file of foreignFiles) {
@@ -154,12 +155,5 @@ export class ServerSite implements Site {
     return (await Promise.all(logs)).join('\n');
   }
 
-  async close(): Promise<void> {
-    const errors: unknown[] = [];
-    for (const teardown of this.#teardowns)
-      await Promise.resolve()
-        .then(teardown)
-        .catch((error) => errors.push(error));
-    if (errors.length > 0) throw errors[0];
-  }
+  close = (): Promise<void> => this.#teardowns.run();
 }

@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
+import { Teardowns } from './teardowns.js';
 
 /**
  * A fixture for several tests of a file that do not damage it. The first one creates it, and it is torn down after the
@@ -10,13 +11,11 @@ import test, { type ExecutionContext } from 'ava';
 export function shared<Fixture>(
   create: (t: ExecutionContext) => Promise<Fixture>,
 ): (t: ExecutionContext) => Promise<Fixture> {
-  const teardowns: (() => unknown)[] = [];
+  const teardowns = new Teardowns();
   let fixture: Promise<Fixture> | undefined;
-  test.after.always(async () => {
-    for (const teardown of teardowns) await teardown();
-  });
+  test.after.always(() => teardowns.run());
   return (t) => {
-    fixture ??= create({ ...t, teardown: (teardown) => void teardowns.unshift(teardown) });
+    fixture ??= create({ ...t, teardown: teardowns.teardown });
     return fixture;
   };
 }

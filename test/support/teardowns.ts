@@ -1,0 +1,16 @@
+/** Collects teardowns in place of a test, for a fixture that ends at another time. */
+export class Teardowns {
+  readonly #steps: (() => unknown)[] = [];
+
+  readonly teardown = (step: () => unknown): void => void this.#steps.unshift(step);
+
+  /** Runs all steps in reverse order, as AVA does, and then throws the first error. */
+  async run(): Promise<void> {
+    const errors: unknown[] = [];
+    for (const step of this.#steps.splice(0))
+      await Promise.resolve()
+        .then(step)
+        .catch((error) => errors.push(error));
+    if (errors.length > 0) throw errors[0];
+  }
+}
