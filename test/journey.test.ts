@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
-import { stopAllMembers } from '../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from './support/folders.js';
+import { checkAndStopAtEnd } from './support/local-cluster.js';
 import { main, quorate } from './support/quorate.js';
 import { until } from './support/wait.js';
 
@@ -54,9 +54,7 @@ function connectWithKit(t: ExecutionContext, dir: string, user: string): EtcdCli
 
 test('the wizard starts a cluster with auth on, and a new user gets exactly the keys of their role', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
-  t.teardown(async () => {
-    await stopAllMembers(dir);
-  });
+  checkAndStopAtEnd(t, dir);
   await runWizard(t, dir, [
     ['Where will the cluster run', ''],
     ['How many members', '3'],

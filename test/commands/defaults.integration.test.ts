@@ -2,9 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { stopBackgroundPortal } from '../../wizard/operations/portal/background.js';
-import { stopAllMembers } from '../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from '../support/folders.js';
+import { checkAndStopAtEnd } from '../support/local-cluster.js';
 import { main, runHere } from '../support/quorate.js';
 import { requires } from '../support/required-tools.js';
 import { openPane } from '../support/tmux.js';
@@ -13,7 +12,7 @@ const { serial: test } = requires('tmux');
 
 test('doctor finds no error after the default answers of the wizard and of invite', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
-  t.teardown(async () => void (await Promise.all([stopBackgroundPortal(dir), stopAllMembers(dir)])));
+  checkAndStopAtEnd(t, dir);
   const acceptDefaults = async (words: string, questions: readonly string[]): Promise<void> => {
     const pane = openPane(t, `'${process.execPath}' '${main}' ${words} --dir '${dir}'`);
     for (const question of questions) {

@@ -5,6 +5,7 @@ import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { copyFolder, execute, type Output } from '../lifecycle/processes.js';
+import { checkCluster } from '../support/final-checks/index.js';
 import { temporaryFolder } from '../support/folders.js';
 import { freePorts } from '../support/ports.js';
 import { etcdPath } from '../support/required-tools.js';
@@ -62,6 +63,7 @@ export class Cluster {
     const cluster = new Cluster(t, site, engine, folder, await freePorts(24));
     await mkdir(cluster.dir, { recursive: true });
     await writeFile(cluster.planFile, stringify(firstPlan(site, engine)));
+    t.teardown(() => checkCluster(t, cluster.dir, (args) => cluster.attempt(...args)));
     return cluster;
   }
 

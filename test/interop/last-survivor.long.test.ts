@@ -5,6 +5,7 @@ import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { appliedCluster, type TestCluster } from '../support/local-cluster.js';
 import { requires } from '../support/required-tools.js';
 import { eventually } from '../support/wait.js';
@@ -37,6 +38,7 @@ async function startWith(t: ExecutionContext, cluster: TestCluster, name: string
 requires('etcd').test(
   'the last survivor of three becomes a cluster of its own, with keys, leases, users and auth',
   async (t) => {
+    endsBroken(t, 'the members are started by hand, without the plan');
     const cluster = await appliedCluster(t, { count: 3 });
     t.is((await cluster.run(['up', '-d'])).code, 0);
     const kit = (user: string) => (end: string) => readFileSync(cluster.at(`users/${user}/${end}`), 'utf8');

@@ -15,6 +15,8 @@ import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
 import { logPath } from '../../wizard/runtime/local/member-log.js';
 import { startMember } from '../../wizard/runtime/local/member-process.js';
 import { mainScriptPath } from '../../wizard/version.js';
+import { requireNoneExposed } from '../support/final-checks/index.js';
+import { findExposedSecrets } from '../support/final-checks/secrets.js';
 import { freePorts } from '../support/ports.js';
 import { type Ended, main, quorate } from '../support/quorate.js';
 import { until } from '../support/wait.js';
@@ -176,10 +178,12 @@ export class LocalCluster {
     return quorate([...command, '--dir', this.dir]);
   }
 
-  /** Takes the members down and the folder away. */
+  /** Takes the members down and the folder away. Fails if a secret was readable for other accounts. */
   async stop(): Promise<void> {
+    const exposed = findExposedSecrets(this.dir);
     const gone = once(this.#undertaker, 'exit');
     this.#undertaker.stdin?.end();
     await gone;
+    requireNoneExposed(exposed);
   }
 }

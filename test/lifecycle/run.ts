@@ -1,6 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { requireNoneExposed, requireSoundCluster } from '../support/final-checks/index.js';
+import { findExposedSecrets } from '../support/final-checks/secrets.js';
 import { checkFootprint, type Footprint, footprintOf } from './footprint.js';
 import { checkAfterFailure, checkContinuously, checkNotRejected, checkState } from './invariants.js';
 import { LocalSite } from './local-site.js';
@@ -101,6 +103,8 @@ export async function runSequence(sequence: Sequence, kind: SiteKind, builds: Bu
       stepsRun += 1;
       footprint = await runStep(world, step, footprint, connections).finally(() => connections.close());
     }
+    requireNoneExposed(findExposedSecrets(folder));
+    if (world.model.version !== 'released') await requireSoundCluster(dir, (args) => site.runCommand(args, dir));
     return { stepsRun, kills: world.operator.kills, excused };
   } catch (error) {
     return { stepsRun, kills: world.operator.kills, excused, failure: await failureOf(error, world) };

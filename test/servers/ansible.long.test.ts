@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { releasedMain } from '../support/released.js';
@@ -61,6 +62,7 @@ async function bootSite(t: ExecutionContext, manual: string) {
 withAnsible.serial(
   `the playbook reports changes truthfully, and copes with a host that is down: ${engine}`,
   async (t) => {
+    endsBroken(t, "m1's host stays down");
     const manual = await readFile(new URL(`../../../${page}`, import.meta.url), 'utf8');
     const { network, admin, writeInstallers, play, setMaxTxnOps } = await bootSite(t, manual);
     const { servers } = network;

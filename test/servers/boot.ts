@@ -2,12 +2,15 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
+import { checkSecretsAtEnd } from '../support/final-checks/index.js';
+import { findExposedSecretsOnHost } from '../support/final-checks/secrets.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 
@@ -88,6 +91,21 @@ async function startNetwork(
   };
 }
 
+/** The first systemd among a process and its descendants. */
+function findSystemd(pid: string): string | undefined {
+  try {
+    if (readFileSync(`/proc/${pid}/comm`, 'utf8') === 'systemd\n') return pid;
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
+    return children.map(findSystemd).find((found) => found !== undefined);
+  } catch {
+    // The process has ended.
+    return undefined;
+  }
+}
+
+/** The other folders have only programs and devices. */
+const foldersWithSecrets = ['etc', 'home', 'mnt', 'root', 'run', 'srv', 'tmp', 'var'];
+
 class Container implements Server {
   readonly name: string;
   readonly address: string;
@@ -132,6 +150,13 @@ class Container implements Server {
     );
   }
 
+  findExposedSecrets(): string[] {
+    const systemd = findSystemd(`${this.#process?.pid}`);
+    // Only the server's own view has /run and its other mounts.
+    const root = systemd === undefined ? this.disk : `/proc/${systemd}/root`;
+    return findExposedSecretsOnHost(root, foldersWithSecrets).map((fault) => fault.replace(root, `${this.name}:`));
+  }
+
   async stop(): Promise<void> {
     const container = this.#process;
     if (container === undefined || container.exitCode !== null || container.signalCode !== null) return;
@@ -157,6 +182,7 @@ export async function bootServers<Count extends number>(
   const { admin, disks } = await startNetwork(t, folder);
   const servers = Array.from({ length: count }, (_, index) => new Container(index, folder, admin, disks));
   t.teardown(() => Promise.all(servers.map((server) => server.stop())));
+  checkSecretsAtEnd(t, () => servers.flatMap((server) => server.findExposedSecrets()));
   await Promise.all(
     servers.map(async (server, index) => {
       await execute(...admin('sh', script, 'disk', folder, server.name, `${number(index)}`, system));

@@ -1,5 +1,6 @@
 import { appendFile, cp } from 'node:fs/promises';
 import { join } from 'node:path';
+import { endsBroken } from '../support/final-checks/index.js';
 import { programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { copyInstaller, folderWithPlan } from './site.js';
@@ -8,6 +9,7 @@ const purgeScript = '/var/lib/dpkg/info/etcd-server.postrm';
 const warning = /purging the host's package etcd-server would delete the member's data in \/var\/lib\/etcd/;
 
 onServers.test("deploy, installers and doctor warn that purging Debian's package deletes the data", async (t) => {
+  endsBroken(t, "the purge deletes the member's data");
   const network = await bootServers(t, 1);
   const [host] = network.servers;
   await cp(purgeScript, join(host.disk, purgeScript));

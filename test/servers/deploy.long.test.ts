@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { main } from '../support/quorate.js';
 import { sized } from '../support/size.js';
 import { adminOf, programOf } from './quorate.js';
@@ -61,6 +62,7 @@ onServers.test(`unfit hosts are named before any is changed, and a script needs 
 onServers.test(
   'a deploy that is killed at any time goes on when it is typed again, from a folder with any name',
   async (t) => {
+    endsBroken(t, 'all hosts are replaced');
     const booted = await bootServers(t, 3);
     const { dir, quorate } = await adminOf(t, booted, 'included');
     const folder = join(dir, "it's a folder");

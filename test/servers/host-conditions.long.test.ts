@@ -2,6 +2,7 @@
 
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { endsBroken } from '../support/final-checks/index.js';
 import { shared } from '../support/shared-fixture.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
@@ -110,6 +111,7 @@ const replaceable = {
 for (const [condition, commands] of Object.entries(replaceable))
   for (const route of ['an installer', 'deploy'])
     onServers.serial(`${route} replaces an etcd that ${condition}, and keeps its unit and data`, async (t) => {
+      endsBroken(t, 'a teardown uninstalls the member');
       const { host, network } = await siteOf(t);
       const admin = await folderWithPlan(t, network, { engine: 'etcd' });
       await host.run(commands);

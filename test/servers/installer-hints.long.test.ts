@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { until } from '../support/wait.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
@@ -22,6 +23,7 @@ async function hintedCommand(t: ExecutionContext, host: Server, option: string, 
 }
 
 onServers.serial(`a noexec mount, and a data folder with other files: ${engine}`, async (t) => {
+  endsBroken(t, 'the member is uninstalled by hand');
   const network = withCommandHost(t, await bootServers(t, 1));
   const [host] = network.servers;
   const admin = await folderWithPlan(t, network, { engine, run });
@@ -40,6 +42,7 @@ onServers.serial(`a noexec mount, and a data folder with other files: ${engine}`
 });
 
 onServers.serial(`a reinstalled host, and an upgrade without a quorum: ${engine}`, async (t) => {
+  endsBroken(t, 'm2 and m3 stay down');
   const network = withCommandHost(t, await bootServers(t, 3));
   const { servers } = network;
   const [h1, , h3] = servers;

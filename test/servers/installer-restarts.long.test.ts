@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { execute } from '../support/programs.js';
 import { until } from '../support/wait.js';
 import { eventually } from './node.js';
@@ -37,6 +38,7 @@ async function installCluster(t: ExecutionContext, engine: EngineName) {
 }
 
 onServers.serial(`an installer keeps the quorum, and rolls back settings that do not start: ${engine}`, async (t) => {
+  endsBroken(t, 'm3 stays down');
   const { admin, hosts, writeInstallers, untilWritable } = await installCluster(t, engine);
   const [h1, h2, h3, h4] = hosts;
   const unit = serviceName({ engine });

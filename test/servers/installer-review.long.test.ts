@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { releasedMain } from '../support/released.js';
 import { until } from '../support/wait.js';
 import { installAsPredicted } from './dry-run.js';
@@ -31,6 +32,7 @@ for (const engine of engineNames) {
   const unit = serviceName({ engine });
 
   onServers.serial(`--dry-run predicts what an installer does: ${engine}`, async (t) => {
+    endsBroken(t, 'the member stays down');
     const { host, admin, write } = await bootHost(t, engine);
     await write();
     const first = await installAsPredicted(t, host);

@@ -3,6 +3,7 @@ import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { until } from '../support/wait.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
@@ -27,6 +28,7 @@ async function loseLeader(t: ExecutionContext, { quorate }: Admin, hosts: readon
 const unit = serviceName({ engine });
 
 onServers.serial(`${engine}: with the former leader's host off, recover finds a current backup`, async (t) => {
+  endsBroken(t, "the second cluster's data is gone");
   const network = withCommandHost(t, await bootServers(t, 3));
   const admin = await folderWithPlan(t, network, { engine });
   await appendFile(join(admin.dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');

@@ -4,6 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
+import { endsBroken } from '../support/final-checks/index.js';
 import { execute } from '../support/programs.js';
 import { etcdPath } from '../support/required-tools.js';
 import { installAsPredicted } from './dry-run.js';
@@ -24,6 +25,7 @@ async function initForHost(t: ExecutionContext, ...options: readonly string[]) {
 }
 
 onNewerServers.serial('an installer installs, updates and removes a member', async (t) => {
+  endsBroken(t, 'the member is uninstalled by hand');
   const { host, admin, asAdmin } = await initForHost(t);
   t.regex(await asAdmin('install --version; sudo --version; umask; sudo sh -c umask'), /uutils.*sudo-rs.*0077\n0077/s);
   await copyInstaller(admin, host, 'install.sh', ...programOf('etcd'));
@@ -42,6 +44,7 @@ onNewerServers.serial('an installer installs, updates and removes a member', asy
 });
 
 onNewerServers.serial("copied files start a member, which leaves its account's shared memory alone", async (t) => {
+  endsBroken(t, 'the member stays down');
   const { host, admin } = await initForHost(t, '--data-dir', '/srv/data/etcd', '--set', 'User=postgres');
   await execute('cp', [etcdPath, join(host.disk, 'usr/local/bin/etcd')]);
   await execute('cp', ['-a', join(admin.dir, 'members/m1/etc'), join(host.disk, 'root')]);

@@ -10,6 +10,8 @@ import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
 import pRetry from 'p-retry';
 import { quoteShellIfNeeded } from '#templates';
+import { checkSecretsAtEnd } from '../support/final-checks/index.js';
+import { findExposedSecretsOnHost } from '../support/final-checks/secrets.js';
 import { execute } from '../support/programs.js';
 import { onServersWith, type Servers } from './servers.js';
 
@@ -37,6 +39,7 @@ async function startHost(
   });
   const [key] = await once(createInterface({ input: host.stdout }), 'line');
   await appendFile(join(folder, 'known_hosts'), `${address} ${key}\n`);
+  checkSecretsAtEnd(t, () => findExposedSecretsOnHost(`/proc/${host.pid}/root`, ['etc', 'var/lib']));
 }
 
 const maxTurnSeconds = 1_200;

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { hostScript, quoteShell } from '#templates';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { commandsUnder } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
@@ -32,6 +33,7 @@ const describe = (kind: string): string =>
 onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5').serial(
   `the README alone forms three static pods with the plan's fields, and an invited user connects: ${engine}`,
   async (t) => {
+    endsBroken(t, "m3's manifest differs from the plan");
     const network = await bootServers(t, 0);
     const hosts = await startKubelets(t, network, 3);
     const admin = await adminIn(t, network);

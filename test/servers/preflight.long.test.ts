@@ -5,6 +5,7 @@ import { Cluster } from '../edits/cluster.js';
 import { set } from '../edits/edit.js';
 import { checkOneCluster, processIds } from '../edits/observe.js';
 import { applyLive, startCluster } from '../edits/run.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { onServersWith } from './servers.js';
 
 const { serial: test } = onServersWith('etcd', 'etcdctl');
@@ -47,6 +48,7 @@ async function checkUnmountedDisk(t: ExecutionContext, cluster: Cluster, restore
 }
 
 test('a broken program, an unmounted disk and a host that is down are reported before a member stops', async (t) => {
+  endsBroken(t, "m3's host stays down");
   const cluster = await Cluster.create(t, 'servers', 'etcd', 1);
   await cluster.edit([set('members[m3].dataDir', '/srv/disk/etcd'), set('upkeep', { onHosts: true })]);
   const fstab = '/var/disk /srv/disk none bind,nofail 0 0';

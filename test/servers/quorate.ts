@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
+import type { RunCommand } from '../support/final-checks/doctor.js';
+import { checkCluster } from '../support/final-checks/index.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
@@ -92,9 +94,21 @@ export async function adminIn(t: ExecutionContext, machine: AdminMachine): Promi
   return adminAt(t, needsHost ? withCommandHost(t, machine) : machine, temporaryFolder(t));
 }
 
+/**
+ * The DIR in which a journey's latest command has succeeded. Only that one gets the final checks, because its other
+ * DIRs are older copies, or belong to clusters that were replaced.
+ */
+const lastUsed = new WeakMap<ExecutionContext, { readonly dir: string; readonly run: RunCommand }>();
+
+async function checkLastUsed(t: ExecutionContext): Promise<void> {
+  const last = lastUsed.get(t);
+  lastUsed.delete(t);
+  if (last !== undefined) await checkCluster(t, last.dir, last.run);
+}
+
 /** @param bin - the release of Quorate to run */
 export function adminAt(t: ExecutionContext, { admin, runCommand }: AdminMachine, dir: string, bin = main): Admin {
-  const quorate = async (...args: readonly string[]): Promise<Output> => {
+  const run = async (args: readonly string[]): Promise<Output> => {
     if (runCommand !== undefined && bin === main) return runCommand(['--dir', dir, ...args]);
     const [program, words] = admin(process.execPath, bin, '--dir', dir, ...args);
     return execute(program, words).then(
@@ -102,6 +116,12 @@ export function adminAt(t: ExecutionContext, { admin, runCommand }: AdminMachine
       ({ code, stdout, stderr }) => ({ code, stdout, stderr }),
     );
   };
+  const quorate = async (...args: readonly string[]): Promise<Output> => {
+    const output = await run(args);
+    if (output.code !== 1 && bin === main) lastUsed.set(t, { dir, run });
+    return output;
+  };
+  t.teardown(() => checkLastUsed(t));
   const runOk = async (...args: readonly string[]): Promise<string> => {
     const { code, stdout, stderr } = await quorate(...args);
     // 2: something is left for a person, as after the first part of a rotation.

@@ -1,6 +1,7 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bothEngines } from '../support/engines.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { until } from '../support/wait.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
@@ -41,6 +42,7 @@ for (const engine of bothEngines)
   });
 
 onServers.serial('without SSH, restart prints commands that work, with the leader last', async (t) => {
+  endsBroken(t, 'm3 stays down');
   const network = withCommandHost(t, await bootServers(t, 3));
   const admin = await folderWithPlan(t, network, { engine: 'etcd', run: 'systemd, filesOnly: true' });
   const hosts = new Map(network.servers.map((host, at) => [`m${at + 1}`, host]));

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
+import { endsBroken } from '../support/final-checks/index.js';
 import { execute } from '../support/programs.js';
 import { etcdPath } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
@@ -88,6 +89,7 @@ onServers.serial(`a unit is ready when its member listens, and has the plan's di
 });
 
 onServers.serial(`the first of three members starts alone, and a removed one stays down: ${engine}`, async (t) => {
+  endsBroken(t, 'm3 is removed by hand');
   const { network, admin } = await createSite(t, engine, await bootServers(t, 3));
   const [h1, h2, h3] = network.servers;
   await admin.runOk('deploy', '--yes', ...programOf(engine));

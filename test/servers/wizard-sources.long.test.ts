@@ -5,6 +5,7 @@ import { copyFile, cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
+import { endsBroken } from '../support/final-checks/index.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
@@ -105,6 +106,7 @@ async function assertChanged(t: ExecutionContext, { network }: Site, path = ownE
 }
 
 atTerminal.serial('the included store needs one step after the wizard', async (t) => {
+  endsBroken(t, 'all hosts stay down');
   const site = await openWizard(t);
   await chooseFiles(site, 'included');
   await acceptBackups(site);
@@ -134,6 +136,7 @@ atTerminal.serial('after a failed download, etcd from a file needs two steps', a
 });
 
 atTerminal.serial("the hosts' own etcd needs two steps, and is kept when a setting changes", async (t) => {
+  endsBroken(t, 'm1 is uninstalled by hand');
   const site = await openWizard(t);
   const { pane, admin, network } = site;
   await chooseFiles(site, 'etcd');

@@ -3,11 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Ledger } from '#pki';
+import { checkSecretsAtEnd } from './final-checks/index.js';
+import { findExposedSecrets } from './final-checks/secrets.js';
 
-/** A folder of the test's own, gone when it ends. */
+/** A folder of the test's own, gone when it ends. Before that, the secrets of each DIR and kit in it are checked. */
 export function temporaryFolder(t: Pick<ExecutionContext, 'teardown'>): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+  checkSecretsAtEnd(t, () => findExposedSecrets(folder));
   return folder;
 }
 

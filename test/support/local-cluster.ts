@@ -9,6 +9,7 @@ import { mayBeAlive } from '../../wizard/dir/process-identity.js';
 import { stopBackgroundPortal } from '../../wizard/operations/portal/background.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { stopAllMembers } from '../../wizard/runtime/local/member-process.js';
+import { checkCluster } from './final-checks/index.js';
 import { temporaryFolder } from './folders.js';
 import { freePort } from './ports.js';
 import { type Ended, quorate, type Running, runHere, start } from './quorate.js';
@@ -82,6 +83,12 @@ async function memberPorts(): Promise<{ readonly clientPort: number; readonly pe
 const runsOn = ([command, ...options]: readonly string[]): boolean =>
   command === 'serve' || (command === 'up' && !options.some((option) => ['-d', '--detach'].includes(option)));
 
+/** Ends a journey on this machine: runs the final checks, and then stops the portal and the members. */
+export function checkAndStopAtEnd(t: ExecutionContext, dir: string): void {
+  t.teardown(async () => void (await Promise.all([stopBackgroundPortal(dir), stopAllMembers(dir)])));
+  t.teardown(() => checkCluster(t, dir, (args) => runHere([...args, '--dir', dir])));
+}
+
 /** The plan is written, and nothing else. */
 export async function plannedCluster(
   t: ExecutionContext,
@@ -110,7 +117,7 @@ export async function plannedCluster(
     },
     writePlan: (change) => writeFileSync(plan, change(readFileSync(plan, 'utf8'))),
   };
-  t.teardown(async () => void (await Promise.all([stopBackgroundPortal(dir), stopAllMembers(dir)])));
+  checkAndStopAtEnd(t, dir);
   return cluster;
 }
 

@@ -1,6 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { requireNoneExposed } from '../../support/final-checks/index.js';
+import { findExposedSecrets } from '../../support/final-checks/secrets.js';
 import type { Failure, Result } from '../run.js';
 import { formatStep, type Step } from '../sequence.js';
 import type { Subject } from '../trials.js';
@@ -65,7 +67,9 @@ async function runSequence(sequence: Sequence): Promise<Result> {
   let cluster: HandMadeCluster | undefined;
   try {
     cluster = await HandMadeCluster.start(folder, sequence.setup);
-    return await runSteps(await World.create(folder, cluster), sequence);
+    const result = await runSteps(await World.create(folder, cluster), sequence);
+    requireNoneExposed(findExposedSecrets(folder));
+    return result;
   } finally {
     await cluster?.close();
     await rm(folder, { recursive: true, force: true });

@@ -3,6 +3,7 @@
 import { writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import { serverCertificateRepairSteps } from '../../../wizard/certificates/verify/repair.js';
+import { endsBroken } from '../../support/final-checks/index.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { runHere, runHint } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
@@ -206,6 +207,7 @@ test('each TLS mistake at an endpoint is one error, and the member is not called
 });
 
 test("a user's revoked certificate is a note with both choices, and root's is an error", async (t) => {
+  endsBroken(t, "root's certificate is revoked");
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['cert', 'revoke', 'app', '--yes'])).code, 0);

@@ -7,6 +7,7 @@ import { authorityFiles } from '#pki';
 import { missingMetricFindings, parseMetrics } from '../../../wizard/doctor/metrics.js';
 import { toDoctorReport } from '../../../wizard/doctor/skipped.js';
 import type { SkippedCheck } from '../../../wizard/errors/skipped.js';
+import { endsBroken } from '../../support/final-checks/index.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
 import { main, runHere } from '../../support/quorate.js';
 import { asRoot, requires } from '../../support/required-tools.js';
@@ -145,6 +146,7 @@ requires('etcd', 'openssl').serial('doctor names what the given options do not l
 });
 
 test.serial('doctor names what it could not check in DIR, in text and in JSON', async (t) => {
+  endsBroken(t, "root's certificate is gone");
   const cluster = await plannedCluster(t, { count: 3 });
   const skipped = async (): Promise<string> => skippedIn(await cluster.run(['doctor', '--json']));
   t.regex(await skipped(), /certificates, this machine and the members \(it has no CA yet/);

@@ -1,11 +1,12 @@
-import { cpSync, existsSync, readdirSync } from 'node:fs';
+import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../../wizard/plan/plan.js';
 import { isAllowed } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
+import { checkAndStopAtEnd } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
-import { main, quorate } from '../../support/quorate.js';
+import { main } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { answer, choose, openPane, type Pane } from '../../support/tmux.js';
 
@@ -72,7 +73,7 @@ for (const [engine, isPlain] of runs)
     async (t) => {
       const folder = temporaryFolder(t);
       const dir = join(folder, 'quorate');
-      t.teardown(() => (existsSync(dir) ? quorate(['down', '--dir', dir]) : undefined));
+      checkAndStopAtEnd(t, dir);
       const options = `--engine ${engine} --members 1 --port ${await freePort()}${isPlain ? ' --plain' : ''}`;
       const size = isPlain ? { columns: 200, rows: 200 } : { columns: 80, rows: 24 };
       const pane = openPane(t, `cd '${folder}'; '${process.execPath}' '${main}' init ${options}`, size);

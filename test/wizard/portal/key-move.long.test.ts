@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import { noncePath, renewalRequestText, signedRenewalPath, signText } from '../../../wizard/portal/signed-renewal.js';
 import { testEngine } from '../../support/engines.js';
+import { endsBroken, exposesSecrets } from '../../support/final-checks/index.js';
 import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
 import { exits } from '../../support/kit-copies.js';
 import { quorate, runHere } from '../../support/quorate.js';
@@ -42,6 +43,7 @@ for (const [from, to, curve] of [
   ['ecdsa-p384', 'ecdsa-p256', 'prime256v1'],
 ] as const)
   tools.serial(`every client moves its kit to ${to}, and completes a move that was interrupted`, async (t) => {
+    exposesSecrets(t, "a group may read the kits' keys");
     const here = await portalHere(t, {}, { keyType: from });
     const kits = [];
     for (const [name, renew] of Object.entries(clients)) kits.push({ kit: await inviteAndJoin(t, here, name), renew });
@@ -94,6 +96,7 @@ tools.serial(`${engine}: users of single sign-on and revoked devices outlast a m
 });
 
 tools.serial('after a cancelled move, kits renew as before', async (t) => {
+  endsBroken(t, 'the plan keeps the key type of the cancelled move');
   const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });
   const ann = await inviteAndJoin(t, here, 'ann');
   await beginMove(t, here.cluster);
@@ -103,6 +106,7 @@ tools.serial('after a cancelled move, kits renew as before', async (t) => {
 });
 
 tools.serial('a new key is refused unless the kit has signed it, has to move, and it has the right type', async (t) => {
+  endsBroken(t, 'the move to another key type is not finished');
   const here = await portalHere(t, {}, { keyType: 'ecdsa-p256' });
   const ann = await inviteAndJoin(t, here, 'ann');
   const post = (path: string, body = {}) =>

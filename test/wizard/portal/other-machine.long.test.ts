@@ -1,8 +1,7 @@
 import { join } from 'node:path';
-import { stopBackgroundPortal } from '../../../wizard/operations/portal/background.js';
-import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { copyOut } from '../../support/kit-copies.js';
+import { checkAndStopAtEnd } from '../../support/local-cluster.js';
 import { createLink } from '../../support/network-link.js';
 import { execute } from '../../support/programs.js';
 import { main, runHere } from '../../support/quorate.js';
@@ -17,7 +16,7 @@ const { serial } = asRoot('etcdctl', 'tmux', 'curl', 'openssl', 'ip', 'unshare')
 serial('after init --yes, one invite lets a user on another machine connect', async (t) => {
   const home = temporaryFolder(t);
   const dir = join(home, 'quorate');
-  t.teardown(async () => void (await Promise.all([stopBackgroundPortal(dir), stopAllMembers(dir)])));
+  checkAndStopAtEnd(t, dir);
   t.like(await runHere(['init', '--yes', '--dir', dir]), { code: 0 });
   const kit = copyOut({ at: (path) => join(dir, path) }, 'users/app');
   const pane = openPane(t, `${quorate} invite kim --readwrite /shop/ --dir '${dir}'`);

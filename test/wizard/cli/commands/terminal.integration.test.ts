@@ -6,6 +6,7 @@ import type { ExecutionContext } from 'ava';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { defaultPlan, localPorts, type Plan } from '../../../../wizard/plan/plan.js';
 import { temporaryFolder } from '../../../support/folders.js';
+import { checkAndStopAtEnd } from '../../../support/local-cluster.js';
 import { main, quorate } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { film, withoutChances } from '../../../support/screens.js';
@@ -24,7 +25,7 @@ const withUsualPorts = (plan: Plan): Plan => ({
 /** A folder whose members are stopped before it goes. */
 function clusterFolder(t: ExecutionContext): string {
   const dir = join(temporaryFolder(t), 'quorate');
-  t.teardown(() => (existsSync(dir) ? quorate(['down', '--dir', dir]) : undefined));
+  checkAndStopAtEnd(t, dir);
   return dir;
 }
 

@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { alertRules } from '#templates';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
@@ -233,6 +234,7 @@ for (const engine of ['included', 'etcd'] as const) {
   requires(...programs).serial(
     `Prometheus answers each query of the dashboard, and sees a member stop: ${engine}`,
     async (t) => {
+      endsBroken(t, 'm2 stays down');
       const cluster = await appliedCluster(t, { count: 2, engine });
       t.is((await cluster.run(['up', '--detach'])).code, 0);
       const folder = join(temporaryFolder(t), 'prometheus');

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { requires } from '../../../support/required-tools.js';
@@ -36,6 +37,7 @@ withEtcd.test(
 );
 
 withEtcd.test('an old plan or a renamed member changes nothing, and the hint says how to undo it', async (t) => {
+  endsBroken(t, 'the plan lacks m2');
   const cluster = await appliedCluster(t, { engine: 'etcd', count: 2 });
   await cluster.run(['up', '-d']);
   const plan = readFileSync(cluster.at('quorate.yaml'), 'utf8');

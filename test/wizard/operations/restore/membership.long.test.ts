@@ -7,6 +7,7 @@ import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 import { bothEngines } from '../../../support/engines.js';
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import { discardData, succeed } from '../../../support/filled-clusters.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { type Ended, quorate } from '../../../support/quorate.js';
@@ -47,6 +48,7 @@ for (const engine of bothEngines)
   );
 
 test('a restored member that has lost its data exits and names the remedy', async (t) => {
+  endsBroken(t, 'the data of m1 is gone');
   const cluster = await appliedCluster(t, { count: 2 });
   const run = (...words: string[]) => succeed(t, cluster.run(words));
   const snapshot = cluster.at('../saved.db');
@@ -76,6 +78,7 @@ const serveForeign = async (cluster: TestCluster): Promise<string> =>
 requires('etcdctl').test(
   'data that 0.1.0 restored starts after a member was added, but not in another cluster',
   async (t) => {
+    endsBroken(t, 'the data of m1 is damaged');
     const [cluster, main] = await Promise.all([appliedCluster(t), releasedMain('0.1.0')]);
     const run = (...words: string[]) => succeed(t, cluster.run(words));
     const released = (...words: string[]) => succeed(t, quorate([...words, '--dir', cluster.dir], '', {}, main));

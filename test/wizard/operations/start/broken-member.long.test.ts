@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 
@@ -14,6 +15,7 @@ const forgetMembers = ({ at, members }: TestCluster): void => {
 };
 
 const emptied = (engine: EngineName) => async (t: ExecutionContext) => {
+  endsBroken(t, 'the data of m2 is gone');
   const cluster = await appliedCluster(t, { engine, count: 3 });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['down'])).code, 0);
@@ -79,6 +81,7 @@ requires('etcd').test(
 );
 
 test('a member that was restored alone from a snapshot is named, and the others run', async (t) => {
+  endsBroken(t, "m2 has another cluster's data");
   const cluster = await appliedCluster(t, { count: 3 });
   const snapshot = cluster.at('../alone.db');
   t.is((await cluster.run(['up', '-d'])).code, 0);

@@ -9,6 +9,7 @@ import { collectEndpointStatus } from '../../../../wizard/operations/health/coll
 import { readInstallation } from '../../../../wizard/operations/upkeep/on-host/installation.js';
 import { runHostUpkeep } from '../../../../wizard/operations/upkeep/on-host/upkeep.js';
 import type { HostUpkeepSettings } from '../../../../wizard/runtime/host-upkeep.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { prepared } from '../../../support/prepared-cluster.js';
@@ -50,6 +51,7 @@ async function hostOf(t: ExecutionContext, { at }: TestCluster, name: string, fo
 }
 
 test('every host saves a backup, one uploads it, and status counts only those of hosts that are up', async (t) => {
+  endsBroken(t, 'm3 stays down');
   const { cluster, runOk } = await prepared(t, { count: 3 });
   await runOk('up -d');
   const uploads = join(temporaryFolder(t), 'uploads');
