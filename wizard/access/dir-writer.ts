@@ -14,7 +14,7 @@ import { type DirSiteOptions, openDirSite } from './dir-site.js';
 import { publishEndDatesFromDir } from './end-dates.js';
 import { unknownAuthor } from './history/events.js';
 import { openHistoryFile } from './history/file.js';
-import type { AccessLog } from './history/log.js';
+import type { HistorySummary } from './history/log.js';
 import { unloggedPermissions } from './history/permissions.js';
 import { readAccess } from './live.js';
 import { operatorOfDir } from './operator.js';
@@ -69,7 +69,7 @@ export async function openWritingSite(
  */
 async function logPermissions(
   site: AccessSite,
-  log: AccessLog,
+  log: HistorySummary,
   among: readonly string[] | undefined,
   by: string,
 ): Promise<void> {

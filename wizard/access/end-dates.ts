@@ -13,7 +13,7 @@ import { hasHostUpkeep } from '../plan/plan.js';
 import type { Workspace } from '../workspace.js';
 import { hasEnded } from './desired/user.js';
 import { type AccessHistory, eventSchema } from './history/events.js';
-import { type AccessLog, accessLog } from './history/log.js';
+import { type HistorySummary, summarizeHistory } from './history/log.js';
 import { EncryptedStore, storeCallOptions } from './records/sealed.js';
 import { type AccessStep, flattenPhases } from './steps.js';
 import { syncAccess } from './sync.js';
@@ -37,7 +37,7 @@ const deriveHostKey = (privateKey: string): Buffer =>
   );
 
 /** Returns the current grants that have an end date, as `granted` events, starting with the first to end. */
-export const endDatesIn = ({ users }: AccessLog): AccessHistory =>
+export const endDatesIn = ({ users }: HistorySummary): AccessHistory =>
   [...users.values()]
     .flatMap(({ open }) => open.flatMap(({ until, ...grant }) => (until === undefined ? [] : { ...grant, until })))
     .sort((a, b) => a.until.localeCompare(b.until))
@@ -52,7 +52,7 @@ export const endDatesIn = ({ users }: AccessLog): AccessHistory =>
       by: '',
     }));
 
-async function publish(client: EtcdClient, keys: readonly string[], log: AccessLog): Promise<void> {
+async function publish(client: EtcdClient, keys: readonly string[], log: HistorySummary): Promise<void> {
   const events = endDatesIn(log);
   const { kvs } = await client.range({ ...keysWithPrefix(prefix), keysOnly: true }, storeCallOptions);
   const obsolete = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
@@ -73,7 +73,7 @@ async function publish(client: EtcdClient, keys: readonly string[], log: AccessL
 export async function publishEndDatesFromDir(
   { client, store: portal }: { readonly client: EtcdClient; readonly store: EncryptedStore | undefined },
   { plan, dir }: Workspace,
-  log: AccessLog,
+  log: HistorySummary,
 ): Promise<void> {
   if (!hasHostUpkeep(plan)) return;
   const files = await Promise.all(
@@ -89,7 +89,7 @@ export async function publishEndDatesFromDir(
  * Publishes the end dates for each host, with the keys that DIR has shared. Does nothing if DIR has shared none.
  * @throws {@link ClusterError} if a request to the store fails.
  */
-export async function publishEndDatesFromPortal(store: EncryptedStore, log: AccessLog): Promise<void> {
+export async function publishEndDatesFromPortal(store: EncryptedStore, log: HistorySummary): Promise<void> {
   const keys = await store.get(hostKeysRecord, keysSchema);
   if (keys !== undefined) await publish(store.client, keys.value, log);
 }
@@ -109,7 +109,7 @@ export async function enforceEndDates(
   const events = (await store.get(prefix + store.sealId, eventsSchema))?.value ?? [];
   const users = [...new Set(events.flatMap(({ user, until }) => (hasEnded({ until }, now) ? user : [])))];
   if (users.length === 0) return [];
-  const known = { plan: undefined, log: accessLog(events), isLogCurrent: false, removals: new Map() };
+  const known = { plan: undefined, log: summarizeHistory(events), isLogCurrent: false, removals: new Map() };
   const site = { client, store: undefined, now, signal, read: async () => known, record: async () => events };
   const { update } = await syncAccess(site, { level: 'decisions', users });
   return flattenPhases(update.phases);

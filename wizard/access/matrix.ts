@@ -3,7 +3,7 @@ import { type EffectivePermissions, toEffectivePermissions } from '../client/per
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatExactEndDate } from '../plan/until.js';
 import { formatKeyInterval } from './format-keys.js';
-import type { AccessLog } from './history/log.js';
+import type { HistorySummary } from './history/log.js';
 import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
 /** How much of a range a user can access; `part` means some of its keys. */
@@ -38,7 +38,7 @@ export function formatRowRoles({ roles, until }: MatrixRow, quote: (role: string
  * Builds a table of which users can read and write which ranges of keys.
  * @param log - Supplies the end dates, which the store does not know.
  */
-export function buildAccessMatrix(access: UsersAndRoles, log?: AccessLog): AccessMatrix {
+export function buildAccessMatrix(access: UsersAndRoles, log?: HistorySummary): AccessMatrix {
   const granted = [...access.roles.values()].flatMap((permissions) =>
     permissions.flatMap((permission) => toEffectivePermissions([{ ...permission, access: 'readwrite' }]).read),
   );

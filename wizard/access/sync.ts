@@ -12,7 +12,7 @@ import { observedEvents } from './desired/observed.js';
 import { rolesOfNamedUsers } from './desired/roles.js';
 import { isOfPortal, type ResolvedUser } from './desired/user.js';
 import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './history/events.js';
-import { type AccessLog, accessLog } from './history/log.js';
+import { type HistorySummary, summarizeHistory } from './history/log.js';
 import { type AccessQuery, readAccess, type UsersAtRevision } from './live.js';
 import { ownLockoutError } from './operator.js';
 import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
@@ -165,9 +165,9 @@ export async function planRoleUpdate(
 /** Adds events to the history, and returns the updated log. */
 export const logEvents = async (
   site: AccessSite,
-  log: AccessLog,
+  log: HistorySummary,
   events: readonly NewAccessEvent[],
-): Promise<AccessLog> => (events.length === 0 ? log : accessLog(await site.record(events)));
+): Promise<HistorySummary> => (events.length === 0 ? log : summarizeHistory(await site.record(events)));
 
 /** An update that has been written to the store and recorded. */
 export interface AppliedUpdate {

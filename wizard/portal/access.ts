@@ -4,7 +4,7 @@ import pLimit from 'p-limit';
 import { byName } from '../access/desired/facts.js';
 import { hasEnded } from '../access/desired/user.js';
 import { publishEndDatesFromPortal } from '../access/end-dates.js';
-import { accessLog, type Claim } from '../access/history/log.js';
+import { type NameClaim, summarizeHistory } from '../access/history/log.js';
 import { predatesRemoval, timeAfterRemovals } from '../access/records/revocations.js';
 import { flattenPhases } from '../access/steps.js';
 import { type AccessSite, findPendingUsers, syncAccess } from '../access/sync.js';
@@ -37,7 +37,7 @@ export class PortalAccess {
       signal: AbortSignal.timeout(timeoutMs),
       read: async () => ({
         plan: undefined,
-        log: accessLog(synchronizes ? await history.synchronize() : history.events),
+        log: summarizeHistory(synchronizes ? await history.synchronize() : history.events),
         isLogCurrent: true,
         removals: byName(revocations.users),
       }),
@@ -46,9 +46,9 @@ export class PortalAccess {
   }
 
   /** Returns who owns a user name according to the history, or undefined if the name is free. */
-  async claimTo(name: string): Promise<Claim | undefined> {
+  async claimTo(name: string): Promise<NameClaim | undefined> {
     const { history, register } = this.#context;
-    const claim = accessLog(history.events).users.get(name)?.claim;
+    const claim = summarizeHistory(history.events).users.get(name)?.claim;
     return claim === undefined || predatesRemoval({ name, at: claim.at }, await register.revocations())
       ? undefined
       : claim;
@@ -76,7 +76,7 @@ export class PortalAccess {
         for (const { user } of expired) changed.delete(user);
         for (const name of changed) log('reconciled roles', { name });
       }
-      await publishEndDatesFromPortal((await this.#context.connection()).store, accessLog(history.events));
+      await publishEndDatesFromPortal((await this.#context.connection()).store, summarizeHistory(history.events));
     });
   }
 }

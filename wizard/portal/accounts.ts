@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { byName } from '../access/desired/facts.js';
 import { adoptionEvents, newestAccount } from '../access/desired/sign-in.js';
-import { accessLog } from '../access/history/log.js';
+import { summarizeHistory } from '../access/history/log.js';
 import type { AccountFiles } from '../access/records/account-files.js';
 import {
   accountKey,
@@ -121,7 +121,7 @@ export class SignInAccounts {
     const { history, register } = this.#context;
     const { records, revisions } = await readPortalRecords((await this.#context.connection()).store, names);
     const removals = byName((await register.revocations()).users);
-    const log = accessLog(history.events);
+    const log = summarizeHistory(history.events);
     const own = names === undefined ? new Map(this.#own) : this.#own;
     const newest = (names ?? [...new Set([...records.keys(), ...own.keys()])]).flatMap(
       (name) => newestAccount({ log, removals }, records.get(name), own.get(name)) ?? [],

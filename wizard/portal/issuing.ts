@@ -1,6 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterError } from '#cluster';
-import { accessLog, unloggedUser } from '../access/history/log.js';
+import { summarizeHistory, unloggedUser } from '../access/history/log.js';
 import { deviceIdOf } from '../access/records/devices.js';
 import type { IssuedCertificate } from '../access/records/invitations.js';
 import { enrolmentTime } from '../access/records/revocations.js';
@@ -92,7 +92,7 @@ export async function readUserPermissions(
   const { client } = (await context.connection()).store;
   try {
     const roles = await client.auth.userGet(name, storeCallOptions);
-    const { open: grants, lastLost } = accessLog(context.history.events).users.get(name) ?? unloggedUser;
+    const { open: grants, lastLost } = summarizeHistory(context.history.events).users.get(name) ?? unloggedUser;
     // An expiry may be recorded late, and a role may be revoked before its end date.
     const [lostAt] = [lastLost?.until, lastLost?.to].sort();
     return {

@@ -18,7 +18,7 @@ import { invitedUsersOf } from '../plan/plan.js';
 
 // Which users of the portal lose access when the old CA is dropped.
 
-export interface Lockout {
+export interface RotationLockout {
   readonly name: string;
   readonly reason: string;
   readonly remedy: string;
@@ -26,8 +26,8 @@ export interface Lockout {
   readonly remedyAfterwards?: string;
 }
 
-export interface Lockouts {
-  readonly users: readonly Lockout[];
+export interface PortalLockouts {
+  readonly users: readonly RotationLockout[];
   /** False if neither the store nor the portal could be asked. */
   readonly complete: boolean;
 }
@@ -36,7 +36,7 @@ export interface Lockouts {
  * The invited and signed-in users with a device that is not ready for the new CA.
  * @param newCaFolder - relative to DIR
  */
-export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFolder: string): Promise<Lockouts> {
+export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFolder: string): Promise<PortalLockouts> {
   const { portal } = plan;
   if (portal === undefined || !(await hasPortal(plan, dir))) return { users: [], complete: true };
   const authority = await authorityState(join(dir, newCaFolder));
@@ -63,7 +63,7 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
       [...names].filter((name) => validUserCertificates(ledger, { name, plan }, now).length > 0);
     for (const name of await withDirLedger({ dir }, hasValid, folder)) certified.add(name);
   }
-  const users = [...names].flatMap((name): Lockout[] => {
+  const users = [...names].flatMap((name): RotationLockout[] => {
     const certificates = view.renewable.filter((each) => each.name === name);
     const enrolAgain = (): string =>
       invited.some((user) => user.name === name)
@@ -92,7 +92,7 @@ export async function portalMovesKeys({ portal }: Plan, dir: string): Promise<bo
  * The lockout of a user whose kit still has the old key type. The kit's script may be too old to replace a key, which
  * the portal can't see before the kit renews.
  */
-const notMoved = (name: string, portal: PortalAddress): Lockout => ({
+const notMoved = (name: string, portal: PortalAddress): RotationLockout => ({
   name,
   reason: 'their kit still has its old key, and needs a new invitation after --finish',
   remedy: `${name} must run this in the kit's folder: quorate user renew . (or: ${scriptUpgradeCommand(portal)})`,
@@ -103,7 +103,7 @@ function notRenewed(
   behind: readonly IssuedCertificate[],
   usedOldScript: boolean,
   portal: PortalAddress,
-): Lockout {
+): RotationLockout {
   const hasOldScript = usedOldScript || behind.every(({ trusts }) => trusts === undefined);
   return {
     name,

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { enforceEndDates, publishEndDatesFromDir } from '../../../wizard/access/end-dates.js';
 import type { AccessEvent } from '../../../wizard/access/history/events.js';
-import { accessLog } from '../../../wizard/access/history/log.js';
+import { summarizeHistory } from '../../../wizard/access/history/log.js';
 import { memberFolder, upkeepFiles } from '../../../wizard/dir/layout.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { plannedCluster, rootClient } from '../../support/local-cluster.js';
@@ -23,7 +23,11 @@ test('a host revokes a role at its end date, unless that date was lifted', async
   const publish = (until: string | undefined): Promise<void> => {
     const at = '2026-01-01T00:00:00.000Z';
     const grant: AccessEvent = { id: '1', at, kind: 'granted', user: 'app', role: 'writer', by: 'admin', until };
-    return publishEndDatesFromDir({ client, store: undefined }, testWorkspace(files.dir, plan), accessLog([grant]));
+    return publishEndDatesFromDir(
+      { client, store: undefined },
+      testWorkspace(files.dir, plan),
+      summarizeHistory([grant]),
+    );
   };
   const rolesAfterUpkeep = async (): Promise<readonly string[]> => {
     await enforceEndDates(client, hostKey, new Date('2026-03-01'), AbortSignal.timeout(30_000));

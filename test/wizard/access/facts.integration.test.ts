@@ -6,7 +6,7 @@ import { byName } from '../../../wizard/access/desired/facts.js';
 import { resolveUser } from '../../../wizard/access/desired/user.js';
 import { openDirSite } from '../../../wizard/access/dir-site.js';
 import type { AccessEvent } from '../../../wizard/access/history/events.js';
-import { accessLog } from '../../../wizard/access/history/log.js';
+import { summarizeHistory } from '../../../wizard/access/history/log.js';
 import { journalFolderIn } from '../../../wizard/access/records/journal.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { plannedCluster, rootClient } from '../../support/local-cluster.js';
@@ -26,7 +26,7 @@ test("a reused name does not inherit the former user's roles, even if the log la
     }));
   const facts = {
     plan: undefined,
-    log: accessLog([
+    log: summarizeHistory([
       ...approval('root', '2026-01-01T00:00:00.000Z'),
       ...approval('reader', '2026-03-01T00:00:00.000Z'),
     ]),

@@ -5,7 +5,7 @@ import test from 'ava';
 import { parse, stringify } from 'yaml';
 import { byName, planFacts } from '../../../wizard/access/desired/facts.js';
 import { type NewAccessEvent, stampEvents } from '../../../wizard/access/history/events.js';
-import { accessLog } from '../../../wizard/access/history/log.js';
+import { summarizeHistory } from '../../../wizard/access/history/log.js';
 import { toUsersAndRoles } from '../../../wizard/access/users-and-roles.js';
 import { fromPlanPermission, type Permission } from '../../../wizard/client/permissions.js';
 import { WizardError } from '../../../wizard/errors/errors.js';
@@ -96,7 +96,7 @@ export function stateOf(given: Given): AccessState {
   const history = stampEvents([], events, new Date('2029-01-01'));
   const facts = {
     plan: planFacts(access, store),
-    log: accessLog(history),
+    log: summarizeHistory(history),
     isLogCurrent: true,
     removals: byName((given.removed ?? []).map((name) => ({ name, at: now.toISOString() }))),
     store,

@@ -2,7 +2,7 @@
 
 import type { Permission } from '../../client/permissions.js';
 import { rootUserAndRole, type SignInSettings, type User } from '../../plan/plan.js';
-import { type AccessLog, accessLog } from '../history/log.js';
+import { type HistorySummary, summarizeHistory } from '../history/log.js';
 import type { PortalUser } from '../records/people.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../users-and-roles.js';
 
@@ -31,7 +31,7 @@ export interface PlanFacts {
 export interface SiteFacts {
   /** Undefined on the portal and on the hosts, which do not have the plan. */
   readonly plan: PlanFacts | undefined;
-  readonly log: AccessLog;
+  readonly log: HistorySummary;
   /**
    * Whether the log includes the portal's latest events. If not, it may miss that a single sign-on user has lost
    * access.
@@ -78,7 +78,7 @@ export const byName = <Item extends { readonly name: string }>(items: readonly I
 /** Returns facts that consist of a declaration alone, without history or removals, for a cluster unknown to DIR. */
 export const declarationOnly = (declared: DeclaredAccess): SiteFacts => ({
   plan: planFacts(declared),
-  log: accessLog([]),
+  log: summarizeHistory([]),
   isLogCurrent: false,
   removals: new Map(),
 });

@@ -9,7 +9,7 @@ import { grantsFromHistory, type RoleGrant } from './grants.js';
 /** What decides a user's roles: the plan, an approved access request, or single sign-on. */
 export type Owner = 'plan' | 'request' | 'sign-in';
 
-export interface Claim {
+export interface NameClaim {
   readonly owner: Owner;
   readonly at: string;
   /**
@@ -21,12 +21,12 @@ export interface Claim {
 
 export interface LoggedUser {
   /** The latest claim to this user name, which says whether the plan, a request or single sign-on owns it. */
-  readonly claim: Claim | undefined;
+  readonly claim: NameClaim | undefined;
   /**
    * The portal's earlier claim to this name, if the plan took the name over without removing that user. Releases before
    * 0.3.0 allowed this.
    */
-  readonly mergedClaim: Claim | undefined;
+  readonly mergedClaim: NameClaim | undefined;
   readonly open: readonly RoleGrant[];
   /** The roles that the user once had and no longer has, each with the source of its last grant. */
   readonly ended: ReadonlyMap<string, string>;
@@ -44,7 +44,7 @@ export interface LoggedRole {
   readonly narrowedAt: string | undefined;
 }
 
-export interface AccessLog {
+export interface HistorySummary {
   readonly users: ReadonlyMap<string, LoggedUser>;
   readonly roles: ReadonlyMap<string, LoggedRole>;
   readonly removedRoles: ReadonlySet<string>;
@@ -52,7 +52,7 @@ export interface AccessLog {
 
 export const unloggedUser: LoggedUser = { claim: undefined, mergedClaim: undefined, open: [], ended: new Map() };
 
-function claimAfter(before: Claim | undefined, event: AccessEvent): Claim | undefined {
+function claimAfter(before: NameClaim | undefined, event: AccessEvent): NameClaim | undefined {
   const { id, at, kind, role, source, account } = event;
   if (kind === 'removed') return undefined;
   if (kind === 'approved' && role !== undefined) return { owner: 'request', at, account: id };
@@ -63,8 +63,8 @@ function claimAfter(before: Claim | undefined, event: AccessEvent): Claim | unde
 }
 
 interface Draft {
-  claim: Claim | undefined;
-  mergedClaim: Claim | undefined;
+  claim: NameClaim | undefined;
+  mergedClaim: NameClaim | undefined;
   readonly open: RoleGrant[];
   readonly ended: Map<string, string>;
   lastLost?: RoleGrant;
@@ -82,7 +82,7 @@ function roleAfter(before: LoggedRole | undefined, { ranges = [], at }: AccessEv
   return { permissions, narrowedAt: isNarrowed ? at : before?.narrowedAt };
 }
 
-function summarize(history: AccessHistory): AccessLog {
+function summarize(history: AccessHistory): HistorySummary {
   const users = new Map<string, Draft>();
   const roles = new Map<string, LoggedRole>();
   const removedRoles = new Set<string>();
@@ -147,9 +147,9 @@ function noteLastTemporary(users: ReadonlyMap<string, Draft>, grants: readonly R
   }
 }
 
-const summaries = new WeakMap<AccessHistory, AccessLog>();
+const summaries = new WeakMap<AccessHistory, HistorySummary>();
 
-export function accessLog(history: AccessHistory): AccessLog {
+export function summarizeHistory(history: AccessHistory): HistorySummary {
   const log = summaries.get(history) ?? summarize(history);
   summaries.set(history, log);
   return log;
@@ -158,7 +158,9 @@ export function accessLog(history: AccessHistory): AccessLog {
 /**
  * Returns the users who were created by an approved access request, except those removed or added to the plan since.
  */
-export const approvedUsers = (history: AccessHistory): ReadonlyMap<string, Claim> =>
+export const approvedUsers = (history: AccessHistory): ReadonlyMap<string, NameClaim> =>
   new Map(
-    [...accessLog(history).users].flatMap(([name, { claim }]) => (claim?.owner === 'request' ? [[name, claim]] : [])),
+    [...summarizeHistory(history).users].flatMap(([name, { claim }]) =>
+      claim?.owner === 'request' ? [[name, claim]] : [],
+    ),
   );

@@ -4,7 +4,7 @@
 import { findNameRisks, type NameRisk } from '../../dir/name-risks.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import type { Removal } from './revocations.js';
+import type { RemovalRecord } from './revocations.js';
 import { readRoster } from './roster.js';
 
 /**
@@ -12,7 +12,7 @@ import { readRoster } from './roster.js';
  * decides this, because the portal can't test whether members reject a revoked certificate. A member that did not
  * respond to that test is assumed to get the revocation list, but only if Quorate manages the files of all members.
  */
-export async function readRemovals(plan: Plan, dir: string, now: Date): Promise<Removal[]> {
+export async function readRemovals(plan: Plan, dir: string, now: Date): Promise<RemovalRecord[]> {
   const { removed } = await readRoster(plan, dir, now);
   const risks = await findNameRisks(
     dir,
@@ -30,7 +30,7 @@ export async function readRemovals(plan: Plan, dir: string, now: Date): Promise<
  * Returns the removals whose names the portal still holds but DIR no longer does, marked as `released`. The times of
  * removal must match, so that a copy of DIR from before a removal does not release that name.
  */
-export function releasedRemovals(own: readonly Removal[], ofPortal: readonly Removal[]): Removal[] {
+export function releasedRemovals(own: readonly RemovalRecord[], ofPortal: readonly RemovalRecord[]): RemovalRecord[] {
   const free = new Map(own.filter(({ nameState }) => nameState !== 'held').map(({ name, at }) => [name, at]));
   return ofPortal
     .filter(({ name, at, nameState }) => nameState === 'held' && free.get(name) === at)

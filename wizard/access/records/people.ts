@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { deleteOperation, type EtcdClient, keysWithPrefix } from '#cluster';
 import type { SignInSettings } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Claim } from '../history/log.js';
+import type { NameClaim } from '../history/log.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
 // The records of the users whom the portal manages: single sign-on users, and users whose access request was approved.
@@ -54,7 +54,7 @@ export const accountKey = ({ issuer, subject }: Pick<PortalUser, 'issuer' | 'sub
   `${issuer} ${subject}`;
 
 /** Builds a record without roles for a user who is known only from a claim in the access history. */
-export function newPortalUser(name: string, { owner, at }: Claim, account: string): PortalUser {
+export function newPortalUser(name: string, { owner, at }: NameClaim, account: string): PortalUser {
   if (owner === 'request') return { name, issuer: requestIssuer, subject: account, roles: [], at };
   const space = account.indexOf(' ');
   return { name, issuer: account.slice(0, space), subject: account.slice(space + 1), roles: [], at };

@@ -14,10 +14,10 @@ const removalSchema = z.object({
   nameState: z.enum(['held', 'released']).optional(),
 });
 
-export type Removal = z.infer<typeof removalSchema>;
+export type RemovalRecord = z.infer<typeof removalSchema>;
 
 /** Ranks the states of a removal. When copies of one removal are merged, the most advanced state wins. */
-const progressOf = ({ nameState }: Removal): number => [undefined, 'held', 'released'].indexOf(nameState);
+const progressOf = ({ nameState }: RemovalRecord): number => [undefined, 'held', 'released'].indexOf(nameState);
 
 export const revocationsSchema = z.object({
   certificates: z.array(z.object({ serial: z.string(), ends: z.string() })),
@@ -40,7 +40,7 @@ export function mergeRevocations(all: readonly Revocations[], now: Date): Revoca
   const users = all
     .flatMap((each) => each.users)
     .sort((a, b) => a.name.localeCompare(b.name) || a.at.localeCompare(b.at) || progressOf(a) - progressOf(b))
-    .map(({ name, at, nameState }): Removal => ({ name, at, ...(nameState && { nameState }) }));
+    .map(({ name, at, nameState }): RemovalRecord => ({ name, at, ...(nameState && { nameState }) }));
   return {
     certificates: [...new Map(certificates.map(({ serial, ends }) => [serial, { serial, ends }])).values()],
     users: [...new Map(users.map((each) => [each.name, each])).values()],

@@ -13,7 +13,7 @@ export interface ClientProspect {
   readonly roles: readonly string[];
 }
 
-export interface Lockout {
+export interface AuthLockout {
   readonly name: string;
   readonly evidence: string;
 }
@@ -38,7 +38,7 @@ export function findLockoutsToName(
   clients: readonly ClientProspect[],
   users: ReadonlyMap<string, readonly string[]>,
   hasKubernetes: boolean,
-): readonly Lockout[] {
+): readonly AuthLockout[] {
   const lockouts = clients.flatMap((client) => {
     const evidence = evidenceOfUse(client, clients.length);
     return evidence === undefined || client.roles.length > 0 ? [] : { name: client.name, evidence };

@@ -18,7 +18,7 @@ import type { Change } from '../edits/change.js';
 import { automaticChange, isAutomatic, refusedChange, summarizeChanges } from '../edits/change.js';
 import { findRefusedInputs } from '../edits/inputs.js';
 import { listKeyTypeChanges } from '../edits/key-types.js';
-import { findLockouts } from '../edits/lockouts.js';
+import { findKitLockouts } from '../edits/lockouts.js';
 import { findMissingMembers, findRefusedEdits } from '../edits/refusals.js';
 import { findAddedMembers } from '../member-state/added.js';
 import type { LiveMembers } from '../member-state/live.js';
@@ -117,7 +117,7 @@ export async function listChanges(
   const changes = [
     ...describeFiles(workspace, observed.steps),
     ...((await runtime.driver.manager(dir)) !== 'user' ? findMembershipChanges(workspace, live, observed.added) : []),
-    ...(observed.steps.length + members.changes.length > 0 ? await findLockouts(workspace, live) : []),
+    ...(observed.steps.length + members.changes.length > 0 ? await findKitLockouts(workspace, live) : []),
     ...members.changes,
     ...access.changes,
     ...(options.observed === undefined ? await listServiceChanges(workspace, options, phase === manualMembers) : []),

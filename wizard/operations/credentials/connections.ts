@@ -4,7 +4,7 @@
 import type { AccessFacts } from '../../access/desired/facts.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { groupByUser } from '../../access/history/grants.js';
-import { accessLog } from '../../access/history/log.js';
+import { summarizeHistory } from '../../access/history/log.js';
 import { readAccess } from '../../access/live.js';
 import { locateUnplannedMembers } from '../../client/unplanned-members.js';
 import { rootTls } from '../../client/versions.js';
@@ -164,7 +164,7 @@ export async function observeOpenConnections(
   among?: readonly string[],
 ): Promise<readonly OpenConnections[] | undefined> {
   if (workspace.engine.closesRevokedConnections) return [];
-  const whole = accessLog(await openHistoryFile(workspace.dir).read());
+  const whole = summarizeHistory(await openHistoryFile(workspace.dir).read());
   const log = { ...whole, users: new Map([...whole.users].filter(([name]) => among?.includes(name) ?? true)) };
   const users = [...log.users].flatMap(([name, { revokedAt }]) => (revokedAt === undefined ? [] : name));
   const facts = await tryAsRoot(workspace, async (client, signal) => ({

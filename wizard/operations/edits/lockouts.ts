@@ -70,7 +70,7 @@ async function findLockout(workspace: Workspace, member: Member, { list = [] }: 
   return [{ ...change, warning }];
 }
 
-export async function findLockouts(workspace: Workspace, live: LiveMembers): Promise<readonly Change[]> {
+export async function findKitLockouts(workspace: Workspace, live: LiveMembers): Promise<readonly Change[]> {
   const { plan, runtime } = workspace;
   const hasStarted = live.serving.length > 0 || (await hasRun(workspace));
   if (!hasStarted || !runtime.layout.hasMemberFiles) return [];
@@ -84,6 +84,6 @@ export async function findLockouts(workspace: Workspace, live: LiveMembers): Pro
 export async function reviewEdits(workspace: Workspace): Promise<void> {
   throwRefusals(await findRefusedEdits(workspace));
   if (!(await hasRun(workspace))) return;
-  const lockouts = await findLockouts(workspace, await observeLiveMembers(workspace));
+  const lockouts = await findKitLockouts(workspace, await observeLiveMembers(workspace));
   for (const { warning = '' } of lockouts) workspace.report.warnOnce(warning);
 }

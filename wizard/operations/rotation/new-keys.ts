@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { authorityState, isSignedBy, pathExists, privateMode, replaceFile } from '#pki';
 import { publishEndDatesFromDir } from '../../access/end-dates.js';
 import { openHistoryFile } from '../../access/history/file.js';
-import { accessLog } from '../../access/history/log.js';
+import { summarizeHistory } from '../../access/history/log.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
 import { openPortalStore } from '../../access/records/synchronize.js';
 import { handlerOf } from '../../artifacts/kinds.js';
@@ -63,7 +63,7 @@ export async function reissueAdHocCertificates(workspace: Workspace): Promise<vo
 export async function republishEndDates(workspace: Workspace): Promise<void> {
   const { plan, dir } = workspace;
   if (!hasHostUpkeep(plan)) return;
-  const log = accessLog(await openHistoryFile(dir).read());
+  const log = summarizeHistory(await openHistoryFile(dir).read());
   await withRootClient(plan, dir, async (client) =>
     publishEndDatesFromDir({ client, store: await openPortalStore(client, plan, dir) }, workspace, log),
   );

@@ -4,7 +4,7 @@ import type { Ledger } from '#pki';
 import type { AccessDifference } from '../../access/access-difference.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants } from '../../access/history/grants.js';
-import { accessLog, approvedUsers } from '../../access/history/log.js';
+import { approvedUsers, summarizeHistory } from '../../access/history/log.js';
 import { syncPortalRecords } from '../../access/records/administration.js';
 import { readRoster } from '../../access/records/roster.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
@@ -212,7 +212,7 @@ async function searchLeases(
   roles: readonly string[],
 ): Promise<LeaseSearch> {
   // Include the user's former roles, because a lease outlasts the role with which it was created.
-  const former = accessLog(await openHistoryFile(dir).read()).users.get(name)?.ended;
+  const former = summarizeHistory(await openHistoryFile(dir).read()).users.get(name)?.ended;
   const search = async (client: EtcdClient, late: AbortSignal): Promise<LeaseSearch> => {
     const ended = (await client.auth.roleList({ signal: late })).filter((role) => former?.has(role));
     const permissions = await readRolePermissions(client, [...new Set([...roles, ...ended])], late);

@@ -9,7 +9,7 @@ import { openDirSite, readDirFacts } from '../../access/dir-site.js';
 import { readDeclaredAccess } from '../../access/ever-declared.js';
 import type { AccessHistory } from '../../access/history/events.js';
 import { openHistoryFile } from '../../access/history/file.js';
-import { accessLog } from '../../access/history/log.js';
+import { summarizeHistory } from '../../access/history/log.js';
 import { readAccessFacts } from '../../access/sync.js';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { readWrittenRoles } from '../../artifacts/written-access.js';
@@ -53,7 +53,7 @@ const planWithoutExtensions = async ({ plan, dir }: Workspace): Promise<Pick<Acc
  * they also have the changes that were saved while the cluster was stopped.
  */
 async function readRecordedRoles(workspace: Workspace, history: AccessHistory): Promise<UsersAndRoles['roles']> {
-  const { removedRoles } = accessLog(history);
+  const { removedRoles } = summarizeHistory(history);
   const logged = history.flatMap(({ kind, role = '', ranges = [] }) =>
     kind === 'role-changed' && !removedRoles.has(role) ? [[role, ranges] as const] : [],
   );

@@ -15,7 +15,7 @@ import {
   type NewAccessEvent,
   stampEvents,
 } from '../../../../wizard/access/history/events.js';
-import { accessLog } from '../../../../wizard/access/history/log.js';
+import { summarizeHistory } from '../../../../wizard/access/history/log.js';
 import { accountKey, isFromAccessRequest, type PortalUser } from '../../../../wizard/access/records/people.js';
 import {
   mergeRevocations,
@@ -103,7 +103,7 @@ export abstract class Party {
   }
 
   publishEndDates(): void {
-    this.world.store.endDates = endDatesIn(accessLog(this.history));
+    this.world.store.endDates = endDatesIn(summarizeHistory(this.history));
   }
 }
 
@@ -119,7 +119,7 @@ export class FakePortal extends Party {
       this.revocations = store.revocations = mergeRevocations([this.revocations, store.revocations], this.now);
     return {
       plan: undefined,
-      log: accessLog(this.history),
+      log: summarizeHistory(this.history),
       isLogCurrent: true,
       removals: byName(this.revocations.users),
     };
@@ -188,7 +188,7 @@ export class FakeDir extends Party {
     if (portal.isRunning) portal.history = this.history;
     return {
       plan: planFacts(this.plan, this.everDeclared),
-      log: accessLog(this.history),
+      log: summarizeHistory(this.history),
       isLogCurrent,
       removals: byName(this.removed),
     };
@@ -237,7 +237,12 @@ export class FakeDir extends Party {
 
 export class FakeHost extends Party {
   protected siteFacts(): SiteFacts {
-    return { plan: undefined, log: accessLog(this.world.store.endDates), isLogCurrent: false, removals: new Map() };
+    return {
+      plan: undefined,
+      log: summarizeHistory(this.world.store.endDates),
+      isLogCurrent: false,
+      removals: new Map(),
+    };
   }
 
   override facts(): AccessFacts {

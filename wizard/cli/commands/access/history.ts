@@ -6,7 +6,7 @@ import type { AccessHistory } from '../../../access/history/events.js';
 import { unknownAuthor } from '../../../access/history/events.js';
 import { describeEvent, describeRanges } from '../../../access/history/format.js';
 import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../access/history/grants.js';
-import { accessLog } from '../../../access/history/log.js';
+import { summarizeHistory } from '../../../access/history/log.js';
 import { type KeyAccess, keyAccessFromHistory, unloggedPermissions } from '../../../access/history/permissions.js';
 import { synchronizeHistory } from '../../../access/records/synchronize.js';
 import { command } from '../../../errors/hints.js';
@@ -91,7 +91,7 @@ async function warnOfUnrecordedChanges(context: Context, plan: Plan, history: Ac
   const observed = await observeStore(openWorkspace(context, plan), {});
   if ('unknown' in observed) return;
   const { roles, users } = observed.store;
-  const log = accessLog(history);
+  const log = summarizeHistory(history);
   const loggedRoles = (user: string): string[] => log.users.get(user)?.open.map(({ role }) => role) ?? [];
   const differing = [
     ...[...new Set([...roles.keys(), ...log.roles.keys()])].filter(

@@ -11,10 +11,10 @@ import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { clientRoles } from '../../../operations/adopt/clients.js';
 import {
+  type AuthLockout,
   evidenceOfUse,
   findLockoutsToName,
   kubernetesClient,
-  type Lockout,
 } from '../../../operations/adopt/lockout.js';
 import type { ReviewedClients } from '../../../operations/apply/scoped/bootstrap.js';
 import { AccessDecision } from '../../../operations/users/decision.js';
@@ -97,7 +97,7 @@ function requireLockable(names: readonly string[], withoutRole: readonly Existin
 }
 
 /** Fails if there are any lockouts, with hints on how to keep the client's access or to proceed anyway. */
-function refuseLockouts(plan: Plan, lockouts: readonly Lockout[], given: Options<'bootstrap'>): void {
+function refuseLockouts(plan: Plan, lockouts: readonly AuthLockout[], given: Options<'bootstrap'>): void {
   const [first] = lockouts;
   if (first === undefined) return;
   const who = lockouts.map(({ name, evidence }) => `${quoteIfNeeded(name)} (${evidence})`).join(' and ');

@@ -28,9 +28,9 @@ import { readPlan } from '../plan-file.js';
 import {
   afterLeakLines,
   clientRotationInstructions,
-  findLockouts,
-  type Lockouts,
+  findRotationLockouts,
   lockoutLines,
+  type RotationLockouts,
 } from './rotation-notes.js';
 import { confirmWarnings, readSuppliedCa } from './supplied-ca.js';
 
@@ -60,7 +60,7 @@ export async function rotateCa(context: Context, given: Options<'cert rotate-ca'
   await refusePendingMoves(workspace);
   if (given.cancel === true) return cancel(context, given, plan);
   const hadNewKeys = await rotationReplacesKeys(dir);
-  let lockedOut: Lockouts['clients'] | undefined;
+  let lockedOut: RotationLockouts['clients'] | undefined;
   const readProgress = async (): Promise<string> =>
     `${await readRotationStage(dir)} ${await readTextIfPresent(join(dir, pkiFolder, authorityFiles.certificate))}`;
   const before = await readProgress();
@@ -121,7 +121,7 @@ async function showStatus(context: Context, plan: Plan): Promise<CommandResult> 
   const { terminal, dir } = context;
   const state = await stateJson(dir);
   const { stage, newKeys = false } = state;
-  const lockouts = stage === 'leaves-replaced' ? await findLockouts(plan, context) : undefined;
+  const lockouts = stage === 'leaves-replaced' ? await findRotationLockouts(plan, context) : undefined;
   return {
     json: () => ({ ...state, over: stage === 'none' && !newKeys, ...(lockouts && { lockedOut: lockouts.clients }) }),
     async text() {
@@ -142,9 +142,9 @@ async function confirmFinish(
   context: Context,
   given: Options<'cert rotate-ca'>,
   plan: Plan,
-): Promise<Lockouts['clients']> {
+): Promise<RotationLockouts['clients']> {
   const { terminal, dir } = context;
-  const lockouts = await findLockouts(plan, context);
+  const lockouts = await findRotationLockouts(plan, context);
   terminal.endProgress();
   const isDecided = given.yes === true || !terminal.interactive;
   for (const line of lockoutLines(lockouts, isDecided)) terminal.say(line);

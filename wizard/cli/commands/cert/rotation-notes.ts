@@ -11,7 +11,12 @@ import { usersWithPasswords } from '../../../operations/rotation/new-keys.js';
 import { findUnreplacedCertificates } from '../../../operations/rotation/old-certificates.js';
 import { apiServerUser } from '../../../plan/applications.js';
 import { kitUsersOf, type Plan, usersOf } from '../../../plan/plan.js';
-import { describeNewPortalKeys, type Lockout, portalLockouts, portalMovesKeys } from '../../../portal/lockouts.js';
+import {
+  describeNewPortalKeys,
+  portalLockouts,
+  portalMovesKeys,
+  type RotationLockout,
+} from '../../../portal/lockouts.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import type { Context } from '../../command.js';
 import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../kit-notes.js';
@@ -144,13 +149,13 @@ async function kubernetesSteps(plan: Plan, dir: string): Promise<string[]> {
 }
 
 /** The clients that `--finish` is known to lock out. */
-export interface Lockouts {
-  readonly clients: readonly Lockout[];
+export interface RotationLockouts {
+  readonly clients: readonly RotationLockout[];
   /** Clients whose state cannot be checked from here. */
   readonly unknown: readonly string[];
 }
 
-export async function findLockouts(plan: Plan, { dir, now }: Place): Promise<Lockouts> {
+export async function findRotationLockouts(plan: Plan, { dir, now }: Place): Promise<RotationLockouts> {
   const held = await readManagedCertificates(plan, dir, now());
   const oldKeys = await findOldKeys(plan, dir, held);
   const renewal = ({ name, artifact }: ManagedCertificate): string =>
@@ -190,7 +195,7 @@ export async function findLockouts(plan: Plan, { dir, now }: Place): Promise<Loc
  * Formats the list of clients that will be locked out, each with its remedy.
  * @param isDecided - Whether `--finish` is already going ahead, so that only remedies that work afterwards are shown.
  */
-export function lockoutLines({ clients, unknown }: Lockouts, isDecided = false): string[] {
+export function lockoutLines({ clients, unknown }: RotationLockouts, isDecided = false): string[] {
   return [
     '--finish locks out:',
     ...clients.map(

@@ -1,7 +1,7 @@
 import { stateOf } from '#pki';
 import type { RoleReport } from '../../../access/desired/report.js';
 import { formatPermissions } from '../../../access/format-keys.js';
-import { accessLog } from '../../../access/history/log.js';
+import { summarizeHistory } from '../../../access/history/log.js';
 import { type PortalView, synchronizePortal } from '../../../access/records/synchronize.js';
 import {
   effectiveRolePermissions,
@@ -94,7 +94,7 @@ function endedRoleLines(
   { history }: PortalView,
   formatDate: EndDateFormat,
 ): readonly string[] {
-  const lost = accessLog(history).users.get(name)?.lastLost;
+  const lost = summarizeHistory(history).users.get(name)?.lastLost;
   if (roles.length > 0 || lost?.to === undefined) return [];
   const end = lost.until !== undefined && lost.until <= lost.to ? lost.until : lost.to;
   return [`the role ${quoteIfNeeded(lost.role)} ended ${formatDate(end)}`];
