@@ -97,9 +97,9 @@ async function runScript(folder: string, program: string) {
   });
 }
 
-asRoot('etcdctl', 'unshare', 'ip').test('a script gets the same results as with 0.7.0', async (t: ExecutionContext) => {
+asRoot('etcdctl', 'unshare', 'ip').test('a script gets the same results as with 0.8.0', async (t: ExecutionContext) => {
   const folder = join(temporaryFolder(t), 'work');
-  const released = await runScript(folder, await releasedMain('0.7.0'));
+  const released = await runScript(folder, await releasedMain('0.8.0'));
   const current = await runScript(folder, main);
   // Additional fields are compatible.
   const comparable = current.map((each, at) => ({

@@ -163,8 +163,9 @@ onServers.serial(`0.2.0 with a portal, timers and two administrators upgrades un
 const upgrades = [
   ['0.5.0', engine],
   ['0.6.0', engine],
-  ['0.7.0', 'included'],
-  ['0.7.0', 'etcd'],
+  ['0.7.0', engine],
+  ['0.8.0', 'included'],
+  ['0.8.0', 'etcd'],
 ] as const;
 
 for (const [release, engine] of upgrades)
