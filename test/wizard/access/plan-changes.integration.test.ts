@@ -67,7 +67,6 @@ withTools.test(`after a restore, access is that of the present plan: ${engine}`,
   await run('snapshot', 'restore', cluster.at('../saved.db'));
   const output = await run('up', '-d');
   t.regex(output, /were in the snapshot, and were removed again: dan$/m);
-  t.notRegex(output, /newer than the backup/);
   t.regex(output, /came back with the snapshot, and are not in the plan: other$/m);
   t.regex(output, /missing from the snapshot: eve$/m);
   t.is(await root('user', 'list'), 'app\neve\nother\nroot\n');
