@@ -11,7 +11,6 @@ import { Teardowns } from '../support/teardowns.js';
 
 /** A journey within a test, which `end` finishes. */
 function beginJourney(t: ExecutionContext) {
-  delete process.env.QUORATE_FINAL_CHECKS_REPORT;
   const teardowns = new Teardowns();
   t.teardown(() => teardowns.run());
   return { journey: { ...t, teardown: teardowns.teardown }, end: () => teardowns.run() };

@@ -8,6 +8,7 @@ import { peerName } from '#pki';
 import type { EngineName } from '../../../wizard/plan/plan.js';
 import type { Verification } from '../../../wizard/probes/verification.js';
 import { type EtcdctlOptions, etcdctlFor, isAllowed, kitIn, runEtcdctl } from '../../support/etcdctl.js';
+import { endsBroken } from '../../support/final-checks/index.js';
 import { main } from '../../support/quorate.js';
 import { until } from '../../support/wait.js';
 import { Cluster, type Member } from '../cluster.js';
@@ -114,6 +115,7 @@ async function checkForeignMember(t: ExecutionContext, cluster: Cluster): Promis
 }
 
 export async function checkMissingMembers(t: ExecutionContext, kind: SiteKind, engine: EngineName): Promise<void> {
+  endsBroken(t, 'm4 was added by hand, and has no CRL');
   const cluster = await Cluster.create(t, kind, engine);
   await cluster.edit(
     ['ann', 'bob', 'cy', 'dee', 'eve'].map((name) => add('access.users', { name, roles: ['writer'] })),

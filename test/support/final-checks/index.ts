@@ -5,7 +5,6 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { findWrongCertificates } from './certificates.js';
 import { findDoctorErrors, type RunCommand } from './doctor.js';
-import { reportOnly } from './report-only.js';
 
 /** A test, or a fixture that several tests share. */
 export interface Journey {
@@ -31,8 +30,7 @@ export function exposesSecrets(t: Journey, reason: string): void {
 }
 
 function requireNone(heading: string, faults: readonly string[]): void {
-  if (faults.length === 0 || reportOnly.record(heading, faults)) return;
-  throw new Error([`${heading}:`, ...faults].join('\n  '));
+  if (faults.length > 0) throw new Error([`${heading}:`, ...faults].join('\n  '));
 }
 
 export const requireNoneExposed = (files: readonly string[]): void =>
@@ -40,9 +38,7 @@ export const requireNoneExposed = (files: readonly string[]): void =>
 
 /** Call it after registering the teardown that removes the files, because teardowns run in reverse order. */
 export function checkSecretsAtEnd(t: Journey, findExposed: () => readonly string[]): void {
-  reportOnly.register(t);
   t.teardown(async () => {
-    reportOnly.enter(t);
     if (t.passed !== false && !exposing.has(t)) requireNoneExposed(findExposed());
   });
 }
@@ -55,19 +51,14 @@ function hasCluster(dir: string): boolean {
   return hasRun === true || members.length > 0 || existsSync(join(dir, 'kubernetes'));
 }
 
-async function findClusterFaults(dir: string, run: RunCommand): Promise<string[]> {
-  if (!hasCluster(dir)) return [];
-  return [...findWrongCertificates(dir), ...(await findDoctorErrors(run, reportOnly.settleMs()))];
-}
-
 /** Checks the certificates, and runs `doctor`. Call it before the cluster is stopped. */
 export async function requireSoundCluster(dir: string, run: RunCommand): Promise<void> {
-  const faults = await reportOnly.measure(() => findClusterFaults(dir, run));
+  if (!hasCluster(dir)) return;
+  const faults = [...findWrongCertificates(dir), ...(await findDoctorErrors(run))];
   requireNone('the cluster ends broken, and the test does not say so with endsBroken', faults);
 }
 
 /** `requireSoundCluster`, unless the journey has failed or is meant to end broken. */
 export async function checkCluster(t: Journey, dir: string, run: RunCommand): Promise<void> {
-  reportOnly.enter(t);
   if (t.passed !== false && !broken.has(t)) await requireSoundCluster(dir, run);
 }

@@ -3,6 +3,7 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeF
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { exposesSecrets } from '../../support/final-checks/index.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { type Ended, main, quorate, runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
@@ -131,6 +132,7 @@ test('files of the plan are verified against the plan, and other files against t
 });
 
 test('missing and unparsable certificate files are reported as findings', async (t) => {
+  exposesSecrets(t, 'a private key is written to a certificate file');
   const { at, verify } = setting(t);
   const bad = (name: string, content: string | Buffer): string => {
     writeFileSync(at(name), content);
@@ -250,6 +252,7 @@ requires('openssl').test(
 );
 
 test('a mismatched CA key and a group-readable root key are reported', async (t) => {
+  exposesSecrets(t, "a group may read the root CA's key");
   const { at, verify } = setting(t);
   cpSync(at('users/ops/ops.key'), at('pki/root.key'));
   chmodSync(at('pki/root.key'), 0o640);

@@ -4,6 +4,7 @@ import test from 'ava';
 import { monitoringFiles } from '#templates';
 import { readIsolationReason } from '../../../wizard/runtime/local/member-log.js';
 import { finalError, lastExitReason, meansLostData } from '../../../wizard/runtime/log-patterns.js';
+import { endsBroken } from '../../support/final-checks/index.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
 import { quorate, runHere, runHint } from '../../support/quorate.js';
@@ -37,6 +38,7 @@ test('alert rules do not depend on how Quorate was called', async (t) => {
 });
 
 test('a member with damaged data is recognized by the code in its log, whatever the wording', async (t) => {
+  endsBroken(t, 'the data of m2 stays damaged');
   const cluster = await appliedCluster(t, { count: 3 });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   await cluster.run(['down']);

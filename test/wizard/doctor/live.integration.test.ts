@@ -7,6 +7,7 @@ import { examineUnmanagedCluster } from '../../../wizard/doctor/unmanaged.js';
 import { testEngine } from '../../support/engines.js';
 import { startEtcd } from '../../support/etcd.js';
 import { etcdctlFor } from '../../support/etcdctl.js';
+import { endsBroken } from '../../support/final-checks/index.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
 import { execute as run } from '../../support/programs.js';
@@ -43,6 +44,7 @@ function foreignOptions(cluster: TestCluster, user = 'root'): string[] {
 }
 
 async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promise<void> {
+  endsBroken(t, 'the last fault costs the quorum');
   const cluster = await appliedCluster(t, { engine, count: 3 });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);

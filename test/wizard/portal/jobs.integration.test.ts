@@ -6,6 +6,7 @@ import { portalLink } from '../../../wizard/operations/portal/contact.js';
 import { curlOptions } from '../../../wizard/operations/portal/script.js';
 import { matchesPattern } from '../../../wizard/portal/enrolment/token.js';
 import { testEngine } from '../../support/engines.js';
+import { endsBroken } from '../../support/final-checks/index.js';
 import { quorate, runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
@@ -18,6 +19,7 @@ const engine = testEngine();
 requires('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
   `${engine}: a job gets a certificate for minutes, with a token that is meant for it`,
   async (t) => {
+    endsBroken(t, 'the plan keeps a mistake');
     const { issuer, caFile, claims, sign } = await tokenIssuer(t);
     const here = await portalHere(t, {}, { engine });
     const { cluster, home, events, portal } = here;

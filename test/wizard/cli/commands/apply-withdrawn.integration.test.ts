@@ -1,8 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 
 test('apply --yes names who keeps withdrawn access, or says that it could not compare', async (t) => {
+  endsBroken(t, 'the plan has an address at which m1 does not listen');
   const cluster = await plannedCluster(t);
   const applyFiles = async (): Promise<string> => {
     const { code, stderr } = await cluster.run(['apply', '--yes']);

@@ -5,6 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { keysWithPrefix, revision } from '#cluster';
 import { engineNames } from '../../../../wizard/plan/values.js';
 import { etcdctlFor } from '../../../support/etcdctl.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
@@ -108,6 +109,7 @@ test('a denied write names the user, and --as selects another one', async (t) =>
 });
 
 test('a watch continues at another member when its own one is killed, and misses nothing', async (t) => {
+  endsBroken(t, 'm1 was killed');
   const cluster = await runningCluster(t, 'included', 3);
   const [first, ...others] = cluster.members;
   const writer = rootClient(t, cluster, others);

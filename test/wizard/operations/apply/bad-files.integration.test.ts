@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { copyFileSync, cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import test from 'ava';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { keysBelow } from '../../../support/folders.js';
 import { appliedCluster, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
@@ -58,6 +59,7 @@ test('certificates that have expired stop up before anything is started; apply r
 });
 
 test("a certificate of another cluster's authority is refused by up, and by a cluster that runs", async (t) => {
+  endsBroken(t, 'root keeps the foreign certificate');
   const [cluster, stranger] = await Promise.all([appliedCluster(t), appliedCluster(t)]);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   for (const file of ['root.crt', 'root.key'])

@@ -8,6 +8,7 @@ import { connectAsRoot } from '../../../../wizard/client/client.js';
 import { fallbackLogin } from '../../../../wizard/dir/admin-login.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, plannedCluster, rootClient } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { testWorkspace } from '../../../support/workspace.js';
@@ -136,6 +137,7 @@ for (const engine of ['included', 'etcd'] as const)
   );
 
 test('verification fails if a user lacks planned permissions or auth is disabled', async (t) => {
+  endsBroken(t, 'auth stays disabled');
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');

@@ -7,6 +7,7 @@ import { applyChanges, planApply } from '../../../../wizard/operations/apply/app
 import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operations/member-state/live.js';
 import { reopenWorkspace } from '../../../../wizard/workspace.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
@@ -17,6 +18,7 @@ const asRoot = (cluster: TestCluster, ...words: string[]): Promise<string> =>
   etcdctlFor(asUser(cluster, 'root'))(...words);
 
 withEtcdctl.test('apply takes a permission away even while a member is unavailable', async (t) => {
+  endsBroken(t, 'm3 has lost its data');
   const cluster = await plannedCluster(t, { count: 3 });
   t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
   const pid = cluster.pid('m3') ?? Number.NaN;

@@ -9,6 +9,7 @@ import { removeMember } from '../../../../wizard/operations/members/remove.js';
 import { replaceMember } from '../../../../wizard/operations/recovery/replace-member.js';
 import { withoutUser } from '../../../../wizard/plan/edit-text.js';
 import { defaultPortal } from '../../../../wizard/plan/values.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { shared } from '../../../support/shared-fixture.js';
 import { testWorkspace } from '../../../support/workspace.js';
@@ -17,6 +18,7 @@ import { readPlan } from '../../decisions/fixtures.js';
 type Edit = (plan: string) => string;
 
 const clusterOf = shared(async (t) => {
+  endsBroken(t, 'the last test stops two members');
   const { cluster, run, runOk } = await prepared(t, { count: 3, keyType: 'ecdsa-p256' });
   const snapshot = cluster.at('../saved.db');
   for (const line of ['up --detach', 'user add ann --role writer', `snapshot save ${snapshot}`]) await runOk(line);

@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { memberFolder } from '../../../../wizard/dir/layout.js';
 import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
@@ -12,6 +13,7 @@ import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 
 const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
+  endsBroken(t, 'm4 has lost its data');
   const cluster = await appliedCluster(t, { engine, count: 3 });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);

@@ -2,6 +2,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { bothEngines } from '../../../support/engines.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { until } from '../../../support/wait.js';
@@ -59,6 +60,7 @@ for (const engine of bothEngines)
 
 for (const engine of bothEngines)
   test(`${engine}: down and up take names, and down keeps the quorum`, async (t) => {
+    endsBroken(t, 'm2 has lost its data');
     const cluster = await appliedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
     const run = async (line: string, code: number, running: string, said = /^/): Promise<void> => {
       const ended = await cluster.run(line.split(' '));

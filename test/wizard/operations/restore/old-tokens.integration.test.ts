@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { fetchPage } from '../../../../wizard/client/pages.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 
 requires('etcd').serial('after each restore, etcd rejects earlier tokens, and has a higher term', async (t) => {
+  endsBroken(t, 'its member is stopped, and left to the user');
   const { cluster, runOk } = await prepared(t, { engine: 'etcd' });
   await runOk('up -d');
   await runOk('user add pg --for patroni');

@@ -5,6 +5,7 @@ import { connect } from 'node:tls';
 import test from 'ava';
 import { createAuthority } from '#pki';
 import { nextCaName } from '../../../../wizard/certificates/ca.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
@@ -68,6 +69,7 @@ test('a CA is rotated in stages, after which its certificates are rejected', asy
 });
 
 test('a revoked certificate stays rejected during and after a rotation', async (t) => {
+  endsBroken(t, 'the kit of app stays revoked');
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const revoked = kitOf(cluster, 'app');
@@ -198,6 +200,7 @@ test('apply completes a swap of CA folders that was interrupted between its rena
 });
 
 test('a rotation does not proceed while a member is stopped', async (t) => {
+  endsBroken(t, 'm2 stays stopped');
   const cluster = await appliedCluster(t, { count: 3 });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   process.kill(cluster.pid('m2') ?? 0, 'SIGKILL');

@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostRemedy, lastExitReason, meansLostData } from '../../../../wizard/runtime/log-patterns.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 
@@ -12,6 +13,7 @@ const metaBytes = 2 * 4096;
 requires('etcd', 'setpriv').test(
   'a crash on bad pages counts as damage, and an unreadable database does not',
   async (t) => {
+    endsBroken(t, 'the database stays damaged');
     const { cluster, run, runOk } = await prepared(t, { engine: 'etcd' });
     await runOk('up -d');
     await runOk('down');

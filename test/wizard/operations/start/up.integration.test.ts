@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import test from 'ava';
 import { mayBeAlive, processIdentity } from '../../../../wizard/dir/process-identity.js';
 import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
@@ -73,6 +74,7 @@ test.serial(
 );
 
 test.serial('up in the foreground starts what is missing and on Ctrl-C stops only that', async (t) => {
+  endsBroken(t, 'Ctrl-C has stopped m2');
   const cluster = await appliedCluster(t, { count: 3 });
   t.is((await cluster.run(['up', '--detach'])).code, 0);
   const [pid1, pid2] = [cluster.pid('m1'), cluster.pid('m2')];
@@ -223,6 +225,7 @@ test('if a member exits during the first start, up reports why and stops the oth
 });
 
 test.serial('up restarts an existing cluster if a majority can run, and otherwise stops all members', async (t) => {
+  endsBroken(t, 'two members have a damaged file, and all are stopped');
   const cluster = await appliedCluster(t, { count: 3 });
   const spoil = (name: string): void =>
     writeFileSync(cluster.at(`members/${name}/etc/quorate/initial-access.json`), 'no JSON');
@@ -318,6 +321,7 @@ test('a member that was started on another machine is neither started nor stoppe
 });
 
 test('down also stops a member that the plan does not name any more, and works when the plan is refused', async (t) => {
+  endsBroken(t, "the plan's version is unknown");
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   cluster.writePlan((plan) => plan.replace('name: m1', 'name: other').replace('version: 1', 'version: 2'));

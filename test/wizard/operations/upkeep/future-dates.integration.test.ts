@@ -14,7 +14,7 @@ test('a backup dated in the future is reported, and does not count as due, kept 
   await run('up', '-d');
   const [oldest = '', old = '', future = ''] = [-4, -3, 90].map((days) => snapshotName('demo', inDays(days)));
   mkdirSync(cluster.at('backups'));
-  for (const name of [oldest, old, future]) writeFileSync(cluster.at(`backups/${name}`), '');
+  for (const name of [oldest, old, future]) writeFileSync(cluster.at(`backups/${name}`), '', { mode: 0o600 });
 
   await run('cert', 'renew', '--check', '--metrics-file', cluster.at('../metrics'));
   const metric = /^quorate_backup_timestamp_seconds\S* (\d+)$/m.exec(readFileSync(cluster.at('../metrics'), 'utf8'));

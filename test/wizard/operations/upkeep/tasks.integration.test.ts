@@ -10,6 +10,7 @@ import { type IssueArguments, parseIssueArguments } from '../../../../wizard/cer
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { daysAgo } from '../../../support/dates.js';
 import { etcdutl } from '../../../support/etcdctl.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, isAlive, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { execute } from '../../../support/programs.js';
 import { requires } from '../../../support/required-tools.js';
@@ -109,6 +110,7 @@ test('a certificate that only others can renew is reported until it was replaced
 });
 
 test('one failed renewal does not prevent the others', async (t) => {
+  endsBroken(t, 'a certificate stays unreadable');
   const cluster = await running(t, '', daysAgo(340));
   // The certificate signing request of app is lost.
   cluster.writePlan((text) => text.replace('{ name: app,', '{ name: app, key: elsewhere,'));
