@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { connectAsRoot } from '../../../../wizard/client/client.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
+import { endsBroken } from '../../../support/final-checks/index.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
@@ -260,6 +261,7 @@ const fill = fileURLToPath(new URL('fill-disk.js', import.meta.url));
 withMountNamespace().test(
   'a member stops on a full disk with the reason, and restarts with all acknowledged writes',
   async (t) => {
+    endsBroken(t, 'the data vanishes with the mount namespace');
     const cluster = await appliedCluster(t);
     mkdirSync(cluster.at('data'), { recursive: true });
     const script = `mount -t tmpfs -o size=64m tmpfs "$0/data" && head -c 61M /dev/zero > "$0/data/other" || exit 99
