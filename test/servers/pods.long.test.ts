@@ -7,7 +7,7 @@ import { adminAt, adminIn } from './quorate.js';
 import { bootServers, onServersWith } from './servers.js';
 import { refused } from './site.js';
 
-/** The etcd in PATH is 3.4, without the /readyz that the kubelet asks for. */
+/** Debian 12's etcd is 3.4, without the /readyz that the kubelet asks for. */
 const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5');
 
 for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:3.5']) {

@@ -5,6 +5,7 @@ import { releaseInstallPath, writeReleaseFile } from '../../wizard/packaging/arc
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
+import { binaryOf, withVersions } from '../support/etcd-releases.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { adminOf } from './quorate.js';
@@ -91,11 +92,12 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
   );
 });
 
-/** The etcd in PATH is 3.4. This is the next one. */
-onServersWith('etcd-3.5').test('etcd is upgraded by one minor version under load, and not back', async (t) => {
+const withTwoVersions = withVersions(['3.4'], onServersWith('etcd-3.5'));
+
+withTwoVersions.test('etcd is upgraded by one minor version under load, and not back', async (t) => {
   const servers = await bootServers(t, 3);
   const { dir, quorate, runOk } = await adminOf(t, servers, 'etcd');
-  const [older, newer] = [(await findInPath('etcd')) ?? '', (await findInPath('etcd-3.5')) ?? ''];
+  const [older, newer] = [binaryOf('3.4'), (await findInPath('etcd-3.5')) ?? ''];
   await runOk('deploy', '--yes', '--etcd', older);
   await underLoad(t, servers, dir, async () => {
     await runOk('deploy', '--yes', '--etcd', newer);

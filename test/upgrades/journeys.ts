@@ -7,6 +7,7 @@ import type { Cluster } from '../edits/cluster.js';
 import { set } from '../edits/edit.js';
 import { checkOneCluster, oldKit, processIds, request } from '../edits/observe.js';
 import type { SiteKind } from '../edits/site.js';
+import { withAllVersions } from '../support/etcd-releases.js';
 import type { Requirement } from '../support/required-tools.js';
 import {
   besideWriter,
@@ -19,7 +20,6 @@ import {
   isReported,
   startWith,
   upgradeByHand,
-  withAllVersions,
 } from './versions.js';
 
 /** Writes until the members have saved a Raft snapshot, for which the plan has a low `snapshot-count`. */

@@ -1,18 +1,10 @@
 import { checkOneCluster } from '../edits/observe.js';
+import { withAllVersions } from '../support/etcd-releases.js';
 import { main } from '../support/quorate.js';
 import { requires } from '../support/required-tools.js';
 import { openPane } from '../support/tmux.js';
 import { testUpgrades } from './journeys.js';
-import {
-  changeTo,
-  curl,
-  expectNoPanic,
-  expectVersion,
-  install,
-  startWith,
-  upgradeByHand,
-  withAllVersions,
-} from './versions.js';
+import { changeTo, curl, expectNoPanic, expectVersion, install, startWith, upgradeByHand } from './versions.js';
 
 const tools = requires('etcdctl', 'curl');
 

@@ -1,50 +1,20 @@
 // Changes the version of etcd in a cluster of three, as its administrator would, and checks the result with etcdctl.
 
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFile, mkdir, readFile, rm, symlink } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import satisfies from 'semver/functions/satisfies.js';
-import which from 'which';
 import { Cluster } from '../edits/cluster.js';
 import { set } from '../edits/edit.js';
 import { clientUrl, oldKit, request } from '../edits/observe.js';
 import type { SiteKind } from '../edits/site.js';
+import { binaryOf, type Minor } from '../support/etcd-releases.js';
 import { main } from '../support/quorate.js';
-import { type Requirement, unavailable } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
-
-/** The name of each minor version in PATH, and the releases from which the next one can be reached. */
-const programs = {
-  '3.4': ['etcd', '~3.4.0'],
-  '3.5': ['etcd-3.5', '~3.5.32'],
-  '3.6': ['etcd-3.6', '~3.6.11'],
-  '3.7': ['etcd-3.7', '~3.7.0'],
-} as const;
-
-export type Minor = keyof typeof programs;
-
-function find([name, range]: readonly [string, string]): string | undefined {
-  const printed = (file: string): string => execFileSync(file, ['--version'], { encoding: 'utf8' });
-  const files = which.sync(name, { all: true, nothrow: true }) ?? [];
-  return files.find((file) => satisfies(/Version: (\S+)/.exec(printed(file))?.[1] ?? '', range));
-}
-
-const binaries = new Map(Object.entries(programs).map(([minor, program]) => [minor, find(program)]));
-
-const binaryOf = (minor: Minor): string => binaries.get(minor) ?? assert.fail(`no etcd ${minor}`);
-
-/** Debian has only some of these versions, so CI may lack them. */
-export function withAllVersions(tools: Requirement): Requirement {
-  const missing = Object.entries(programs).flatMap(([minor, program]) =>
-    binaries.get(minor) ? [] : program.join(' '),
-  );
-  return missing.length === 0 ? tools : unavailable(`not on PATH: ${missing.join(', ')}`, true);
-}
 
 /**
  * Selects a version. On this machine it replaces the etcd in PATH, as a package manager does.

@@ -1,16 +1,16 @@
 import { connect } from '../../../cluster/client/client.js';
+import { binaryOf, withVersions } from '../../support/etcd-releases.js';
 import { requires } from '../../support/required-tools.js';
 import { until } from '../../support/wait.js';
 import { etcdCluster } from '../../wizard/operations/restore/etcd-data.js';
 
-// The etcd in PATH is 3.4.
-const withTools = requires('etcd', 'etcd-3.5', 'etcdctl');
+const withTools = withVersions(['3.4'], requires('etcd-3.5', 'etcdctl'));
 
 withTools.test('asking for the auth status during an upgrade from 3.4 to 3.5 stops no member', async (t) => {
   const cluster = await etcdCluster(t, 3);
-  const stopOld = await cluster.start('etcd');
+  const stopOld = await cluster.start(binaryOf('3.4'));
   await stopOld();
-  const stopMixed = await cluster.start('etcd-3.5', 'etcd');
+  const stopMixed = await cluster.start('etcd-3.5', binaryOf('3.4'));
   const clients = cluster.endpoints.map((endpoint) => connect({ endpoints: [endpoint] }));
   t.teardown(() => Promise.all(clients.map((client) => client.close())));
 
