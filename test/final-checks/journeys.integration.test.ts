@@ -5,7 +5,7 @@ import test, { type ExecutionContext } from 'ava';
 import { bootServers, onServers } from '../servers/servers.js';
 import { succeed } from '../support/filled-clusters.js';
 import { findDoctorErrors } from '../support/final-checks/doctor.js';
-import { endsBroken } from '../support/final-checks/index.js';
+import { allowDoctorErrors, endsBroken } from '../support/final-checks/index.js';
 import { appliedCluster, isAlive, rootClient } from '../support/local-cluster.js';
 import { Teardowns } from '../support/teardowns.js';
 
@@ -35,12 +35,13 @@ test('a journey fails if a certificate differs from the plan, and its member is 
 });
 
 test('the final checks report an error of doctor', async (t) => {
-  endsBroken(t, 'auth is disabled');
+  allowDoctorErrors(t, 'auth-off');
   const cluster = await appliedCluster(t);
   await succeed(t, cluster.run(['up', '--detach']));
   t.deepEqual(await findDoctorErrors(cluster.run), []);
   await rootClient(t, cluster).auth.disable();
-  t.regex((await findDoctorErrors(cluster.run, 0)).join('\n'), /^doctor finds auth-off/m);
+  const errors = await findDoctorErrors(cluster.run, { settleMs: 0, allowed: ['chain-incomplete'] });
+  t.regex(errors.join('\n'), /^doctor finds auth-off/m);
 });
 
 onServers.test("a journey fails if a host has a secret that is not only its service's", async (t) => {

@@ -13,20 +13,30 @@ interface Finding {
 
 const pauseMs = 1_000;
 
-async function readErrors(run: RunCommand): Promise<string[]> {
+async function readErrors(run: RunCommand, allowed: readonly string[]): Promise<string[]> {
   const { code, stdout, stderr } = await run(['doctor', '--json']);
   if (code === 0 || code === 2) return [];
   const { found = [] }: { found?: readonly Finding[] } = JSON.parse(stdout || '{}');
   const errors = found.filter(({ severity }) => severity === 'error');
   if (errors.length === 0) return [`doctor exits with ${code}: ${stdout}${stderr}`];
-  return errors.map((error) => `doctor finds ${error.code}: ${error.where}: ${error.what}`);
+  const unexpected = errors.filter((error) => !allowed.includes(error.code));
+  return unexpected.map((error) => `doctor finds ${error.code}: ${error.where}: ${error.what}`);
 }
 
-/** @param settleMs - How long errors may last. A journey can end while members still start, or elect a leader. */
-export async function findDoctorErrors(run: RunCommand, settleMs = 30_000): Promise<string[]> {
+interface Tolerance {
+  /** How long errors may last. A journey can end while members still start, or elect a leader. */
+  readonly settleMs?: number;
+  /** The codes of errors to omit. */
+  readonly allowed?: readonly string[];
+}
+
+export async function findDoctorErrors(
+  run: RunCommand,
+  { settleMs = 30_000, allowed = [] }: Tolerance = {},
+): Promise<string[]> {
   const deadline = performance.now() + settleMs;
   for (;;) {
-    const errors = await readErrors(run);
+    const errors = await readErrors(run, allowed);
     if (errors.length === 0 || performance.now() > deadline) return errors;
     await delay(pauseMs);
   }

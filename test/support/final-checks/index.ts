@@ -15,6 +15,7 @@ export interface Journey {
 
 const broken = new WeakSet<Journey>();
 const exposing = new WeakSet<Journey>();
+const expectedErrors = new WeakMap<Journey, readonly string[]>();
 
 /**
  * Declares that a journey's cluster is unhealthy at the end, or does not match its plan. Its secrets are still checked.
@@ -22,6 +23,13 @@ const exposing = new WeakSet<Journey>();
  * endsBroken(t, 'm3 stays down');
  */
 export const endsBroken = (t: Journey, _reason: string): void => void broken.add(t);
+
+/**
+ * Declares the codes of errors that `doctor` may find at the end. Everything else is still checked.
+ * @example
+ * allowDoctorErrors(t, 'auth-off');
+ */
+export const allowDoctorErrors = (t: Journey, ...codes: readonly string[]): void => void expectedErrors.set(t, codes);
 
 /** Declares that a journey itself makes a key or password readable for other accounts, which `doctor` reports too. */
 export function exposesSecrets(t: Journey, reason: string): void {
@@ -52,13 +60,17 @@ function hasCluster(dir: string): boolean {
 }
 
 /** Checks the certificates, and runs `doctor`. Call it before the cluster is stopped. */
-export async function requireSoundCluster(dir: string, run: RunCommand): Promise<void> {
+export async function requireSoundCluster(
+  dir: string,
+  run: RunCommand,
+  allowed: readonly string[] = [],
+): Promise<void> {
   if (!hasCluster(dir)) return;
-  const faults = [...findWrongCertificates(dir), ...(await findDoctorErrors(run))];
+  const faults = [...findWrongCertificates(dir), ...(await findDoctorErrors(run, { allowed }))];
   requireNone('the cluster ends broken, and the test does not say so with endsBroken', faults);
 }
 
 /** `requireSoundCluster`, unless the journey has failed or is meant to end broken. */
 export async function checkCluster(t: Journey, dir: string, run: RunCommand): Promise<void> {
-  if (t.passed !== false && !broken.has(t)) await requireSoundCluster(dir, run);
+  if (t.passed !== false && !broken.has(t)) await requireSoundCluster(dir, run, expectedErrors.get(t));
 }
