@@ -1,10 +1,14 @@
-// Clusters in the styles of common guides. Each has ca.crt, server.crt, server.key and revoked.crl in /etc/etcd.
+// Clusters in the styles of common guides. Each has ca.crt, server.crt, server.key, and a CRL as revoked.pem
+// and revoked.crl (DER) in /etc/etcd.
 
+import type { Minor } from '../support/etcd-releases.js';
 import type { Server } from './servers.js';
 
 export interface TakeoverCase {
   readonly title: string;
   readonly count: number;
+  /** By default the first etcd in PATH. */
+  readonly etcd?: Minor;
   /**
    * The files of a member, by path.
    * @param cluster - the value of --initial-cluster
@@ -76,6 +80,8 @@ export const takeoverCases: readonly TakeoverCase[] = [
   {
     title: 'for Patroni: a packaged unit with an environment file, and the v2 API',
     count: 1,
+    // 3.6 has no v2 API.
+    etcd: '3.4',
     files: ({ name, address }) => ({
       '/usr/lib/systemd/system/etcd.service': unit('$DAEMON_ARGS', 'EnvironmentFile=-/etc/default/etcd\nNice=5'),
       '/etc/default/etcd': `ETCD_NAME=${name}
@@ -134,12 +140,14 @@ client-transport-security: { cert-file: server.crt, key-file: server.key, truste
   {
     title: 'hardened: a drop-in with cipher suites and a CRL, and a second trusted CA',
     count: 1,
+    // 3.6 reads a CRL only as DER.
+    etcd: '3.4',
     files: (server, cluster) => ({
       [unitPath]: unit(`${peers(server, cluster)} ${tls.replace('ca.crt', 'both.crt')} --data-dir=/var/lib/etcd
         --listen-client-urls https://0.0.0.0:2379 --advertise-client-urls https://${server.address}:2379`),
       [`${unitPath}.d/hardening.conf`]: `[Service]
 Environment=ETCD_CIPHER_SUITES=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 ETCD_PEER_CERT_ALLOWED_CN=server
-Environment=ETCD_CLIENT_CRL_FILE=/etc/etcd/revoked.crl
+Environment=ETCD_CLIENT_CRL_FILE=/etc/etcd/revoked.pem
 `,
     }),
     kept: ['app', 'secondAddress'],

@@ -3,10 +3,14 @@ import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
 import { findInPath } from '../../wizard/util/find-in-path.js';
+import { binaryOf, withVersions } from '../support/etcd-releases.js';
 import { showsNoAccess } from '../support/etcdctl.js';
+import { allowDoctorErrors } from '../support/final-checks/index.js';
 import { temporaryFolder } from '../support/folders.js';
 import { OpensslCa } from '../support/openssl-ca.js';
+import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { etcdPath } from '../support/required-tools.js';
 import { openPane } from '../support/tmux.js';
 import { readPlan } from '../wizard/decisions/fixtures.js';
 import { eventually } from './node.js';
@@ -17,10 +21,14 @@ import { refused, stateOf } from './site.js';
 import type { TakeoverCase } from './takeover-cases.js';
 import { clients, quickStartUnit, secondAddress, takeoverCases, unitPath } from './takeover-cases.js';
 
-const { serial } = onServersWith('etcdctl', 'openssl', 'curl', 'tmux');
+const { serial } = withVersions(['3.4'], onServersWith('etcdctl', 'openssl', 'curl', 'tmux'));
 
 /** Starts the cluster, adopts it, and imports its CA. The CRL is only on the hosts. */
-async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<TakeoverCase, 'count' | 'files'>) {
+async function adoptOnServers(
+  t: ExecutionContext,
+  { count, etcd, files }: Pick<TakeoverCase, 'count' | 'etcd' | 'files'>,
+) {
+  allowDoctorErrors(t, 'auth-off');
   const booted = count === 1 ? await bootServers(t, 1) : await bootServers(t, 3);
   const { servers } = booted;
   const [first] = servers;
@@ -30,13 +38,14 @@ async function adoptOnServers(t: ExecutionContext, { count, files }: Pick<Takeov
   ca.issue('server', { names: `${names},IP:${secondAddress},IP:127.0.0.1` });
   for (const name of ['admin', 'app', 'revoked']) ca.issue(name);
   other.issue('stranger');
-  ca.revoke('revoked', other.path('revoked.crl'));
+  ca.revoke('revoked', other.path('revoked.pem'));
+  await execute('openssl', 'crl -in revoked.pem -outform DER -out revoked.crl'.split(' '), { cwd: other.folder });
   await writeFile(other.path('both.crt'), await Promise.all([ca, other].map((each) => readFile(each.path('ca.crt')))));
   await first.run(`ip address add ${secondAddress}/16 dev host0`);
   const cluster = servers.map(({ name, address }) => `${name}=https://${address}:2380`).join(',');
   for (const server of servers) {
     for (const each of [other, ca]) await cp(each.folder, join(server.disk, 'etc/etcd'), { recursive: true });
-    await cp((await findInPath('etcd')) ?? '', join(server.disk, 'usr/local/bin/etcd'));
+    await cp(etcd === undefined ? etcdPath : binaryOf(etcd), join(server.disk, 'usr/local/bin/etcd'));
     for (const [path, text] of Object.entries(files(server, cluster))) {
       await mkdir(dirname(join(server.disk, path)), { recursive: true });
       await writeFile(join(server.disk, path), text);
