@@ -137,6 +137,8 @@ async function undoRound(cluster: Cluster, { before, after }: Revision): Promise
   if (isRefused) return checkUnchanged();
   await cluster.expectPlannedMembers();
   await preview.checkApplied();
+  // `apply` never replaces a key.
+  if (`${stdout}${stderr}`.includes('--new-key')) await cluster.followHints(stdout + stderr, 'cert renew');
 }
 
 async function isRefusedBy(cluster: Cluster): Promise<boolean> {

@@ -19,7 +19,9 @@ onServers.test(`unfit hosts are named before any is changed, and a script needs 
   const [unit, program] = [serviceName({ engine }), programOf(engine)];
   const [h1, h2, h3] = servers.servers;
   const data = `/var/lib/${unit}`;
-  await h1.run(`mkdir ${data} && mount -t tmpfs -o size=64k full ${data} && touch ${data}/something`);
+  await h1.run(
+    `mkdir ${data} && mount -t tmpfs -o size=64k full ${data} && install -m 600 /dev/null ${data}/something`,
+  );
   await h1.run('nohup python3 -m http.server 2379 >/dev/null 2>&1 &');
   // A disk of its own has this folder.
   await h2.run(`mkdir -p ${data}/lost+found`);

@@ -51,6 +51,8 @@ portal: { host: ${address}, member: m1 }`,
   const portal = servedCase('members/m1/etc/quorate/portal/server', 'portal/server');
   for (const each of [...dirCases, ...memberCases('m1'), fileCase('m1/admin'), portal, caCase])
     await checkExpiryCase(t, site, each);
+  // The rotation leaves the certificate in DIR/issued to this command.
+  await runOk('cert', 'renew');
 });
 
 onKubernetes.serial('every report names a certificate that is due, and its hint renews it: static pod', async (t) => {
@@ -89,6 +91,7 @@ members: [{ name: demo-0, host: demo-0.demo.default.svc }]`,
   };
   await runOk('apply');
   await deliver();
+  await runOk('bootstrap');
   let applied = '';
   const rotate = (line: string) =>
     eventually(async () => {
