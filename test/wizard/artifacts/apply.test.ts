@@ -215,6 +215,22 @@ test("a generated password is stored only in the kit, and its hash in every memb
   t.true(await compare(password, users[3].passwordHash));
 });
 
+test('the access file omits roles with an end date, because the first start may come after it', async (t) => {
+  const { run, dir } = session(t);
+  const users = [
+    { name: 'permanent', roles: ['app-writer', 'odd'] },
+    { name: 'mixed', roles: ['app-writer', 'odd'], until: { odd: '2099-01-31' } },
+    { name: 'temporary', roles: ['root'], until: { root: '2099-01-31' } },
+    { name: 'expired', roles: ['odd'], until: { odd: '2029-01-31' } },
+  ];
+  await run(parsePlan({ ...plan, access: { ...plan.access, users } }, 'a case').plan);
+  const written = JSON.parse(readFileSync(join(dir, 'members/m1/etc/quorate/initial-access.json'), 'utf8'));
+  t.deepEqual(
+    written.users.map(({ name, roles }: { name: string; roles: string[] }) => [name, ...roles].join(' ')),
+    ['root root', 'permanent app-writer odd', 'mixed app-writer', 'temporary', 'expired'],
+  );
+});
+
 test('a supplied password is used, and hashed again after it is edited in the kit', async (t) => {
   const { run, outstanding, dir } = session(t);
   await run(plan, new Map([['backup', 'correct horse']]));
