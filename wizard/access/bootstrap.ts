@@ -6,7 +6,7 @@ import type { Workspace } from '../workspace.js';
 import { type AccessFacts, planFacts } from './desired/facts.js';
 import { openWritingSite } from './dir-writer.js';
 import { canEnableAuth, enableAuth, recordAdditions, settleAuth } from './enable-auth.js';
-import { recordDeclaredAccess } from './ever-declared.js';
+import { readDeclaredAccessWith, recordDeclaredAccess } from './ever-declared.js';
 import { findPasswordDifferences, updatePasswords } from './passwords.js';
 import { describeRestoredAccess, formatAccessSteps } from './step-lines.js';
 import { flattenPhases } from './steps.js';
@@ -55,7 +55,7 @@ export async function bootstrapUsersAndRoles(
   const { enabled } = await auth.status({ signal });
   const startsAuth =
     !enabled && (enablesAuth === 'if-safe' ? await canEnableAuth(client, workspace) : enablesAuth === 'confirmed');
-  const override = { plan: planFacts(plan.access, await recordDeclaredAccess(dir, plan.access)) };
+  const override = { plan: planFacts(plan.access, await readDeclaredAccessWith(dir, plan.access)) };
   const isRestored = await hasRestoredAccess(dir);
   const site = await openWritingSite(client, workspace, { override, recordsEndDates: true });
   const update = await planAccessUpdate(site, { level: isRestored && !(await isAdopted(dir)) ? 'restored' : level });
@@ -63,6 +63,7 @@ export async function bootstrapUsersAndRoles(
   const steps = formatAccessSteps(flattenPhases(update.phases), update.facts.store);
   const { facts } = await applyAccessUpdate(site, update, {
     async onStart() {
+      await recordDeclaredAccess(dir, plan.access);
       for (const line of summary) announce(line);
       for (const line of steps) announceStep(line);
       if (startsAuth) await recordAdditions(dir, flattenPhases(update.phases));

@@ -51,16 +51,22 @@ async function usersOfRetiredKits(dir: string): Promise<UsersAndRoles> {
   return { roles: new Map(), users: new Map(names.map((name) => [name, []])) };
 }
 
+async function additionsOf(dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> {
+  const withExpired = toUsersAndRoles(declared, new Date(0));
+  return mergeDeclared(withExpired, await usersOfRetiredKits(dir));
+}
+
 /**
  * Adds what the plan declares now to the record of everything that it has ever granted.
- * @returns The whole record.
  * @throws {@link WizardError} `files-refused` if DIR's state file is damaged.
  */
-export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> {
-  const withExpired = toUsersAndRoles(declared, new Date(0));
-  const added = mergeDeclared(withExpired, await usersOfRetiredKits(dir));
+export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess): Promise<void> {
+  const added = await additionsOf(dir, declared);
   await history.update(dir, (saved) => toSaved(mergeDeclared(fromSaved(saved), added)));
-  return fromSaved(await history.read(dir));
 }
 
 export const readDeclaredAccess = async (dir: string): Promise<UsersAndRoles> => fromSaved(await history.read(dir));
+
+/** Returns the record as `recordDeclaredAccess` would leave it, and writes nothing. */
+export const readDeclaredAccessWith = async (dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> =>
+  mergeDeclared(await readDeclaredAccess(dir), await additionsOf(dir, declared));

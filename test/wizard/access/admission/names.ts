@@ -18,7 +18,8 @@ import {
 
 function addToPlan({ dir }: World, names: readonly string[]): void {
   const plan = readPlan(dir);
-  const users = [...plan.access.users, ...names.map((name) => ({ name, roles: ['dev'], password: false }))];
+  // The removed user had another role, so it shows if a refused command records this one.
+  const users = [...plan.access.users, ...names.map((name) => ({ name, roles: ['root'], password: false }))];
   writePlan(dir, { ...plan, access: { ...plan.access, users } });
 }
 
@@ -46,14 +47,18 @@ const removals = {
   },
 } satisfies Record<string, (world: World) => Promise<void>>;
 
+/** Runs a command while the plan has an entry for `sam`. */
+function attemptWithEntry(world: World, line: string): Promise<string> {
+  const plan = readPlan(world.dir);
+  addToPlan(world, ['sam']);
+  return attempt(world, line).finally(() => writePlan(world.dir, plan));
+}
+
 const routes: Record<string, (world: World) => Promise<unknown>> = {
   request: (world) => joinByRequest(world, 'sam', newKey()),
   'single sign-on': (world) => joinBySignIn(world, 'sam', newKey()),
-  'access apply': async (world) => {
-    const plan = readPlan(world.dir);
-    addToPlan(world, ['sam']);
-    return attempt(world, 'access apply').finally(() => writePlan(world.dir, plan));
-  },
+  'access apply': (world) => attemptWithEntry(world, 'access apply'),
+  bootstrap: (world) => attemptWithEntry(world, 'bootstrap'),
   'user add': (world) => attempt(world, 'user add sam --role dev'),
   'user approve': (world) => approveCsr(world, 'sam', newKey()),
   invitation: (world) => joinByInvitation(world, 'sam', newKey()),
@@ -71,7 +76,8 @@ export function testName(ending: keyof typeof removals): void {
     const failed: string[] = [];
     for (const [name, route] of Object.entries(routes)) {
       const outcome = await outcomeOf(route(world));
-      if ((await world.root.auth.userList()).includes('sam')) {
+      const isPlanned = readPlan(world.dir).access.users.some((user) => user.name === 'sam');
+      if (isPlanned || (await world.root.auth.userList()).includes('sam')) {
         failed.push(name);
         world = await prepare();
       } else t.regex(outcome, /the name sam can't be used again/, name);

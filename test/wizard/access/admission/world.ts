@@ -1,5 +1,6 @@
 // A DIR with a store and a portal in this process. Like an adopted etcd, the store reads no revocation list.
 
+import { AssertionError } from 'node:assert';
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -113,5 +114,9 @@ export async function joinByToken({ portal, sign }: World, key: KeyObject): Prom
 export const outcomeOf = (work: Promise<unknown>): Promise<string> =>
   work.then(
     (result) => (typeof result === 'string' ? result : 'accepted'),
-    (error: Error & { details?: { reason?: string } }) => `${error.message}: ${error.details?.reason}`,
+    (error: Error & { details?: { reason?: string } }) => {
+      // `runHere` throws this if a refused command has changed DIR. Its message quotes the refusal.
+      if (error instanceof AssertionError) throw error;
+      return `${error.message}: ${error.details?.reason}`;
+    },
   );
