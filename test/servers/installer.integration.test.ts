@@ -1,5 +1,7 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { ExecutionContext } from 'ava';
 import { findUnguarded, guardedCommands } from '../commands/guarded.js';
 import type { Etcdctl } from '../support/etcdctl.js';
@@ -55,11 +57,60 @@ async function checkUnfitHost(t: ExecutionContext, admin: Admin, host: Server): 
   await checkRefusal(t, admin, move, /2481.* in use/);
 }
 
+/** Listens on the host until the socket unit `occupied` is stopped. */
+const occupyClientPort = (host: Server): Promise<string> =>
+  host.run('systemd-run --quiet --unit occupied --socket-property=ListenStream=2379 sleep infinity');
+
+async function checkUnfitInstall(t: ExecutionContext, host: Server): Promise<void> {
+  await occupyClientPort(host);
+  await t.throwsAsync(host.run('sh install.sh'), { message: /port 2379 is in use by another program/ });
+  await host.run('systemctl stop occupied.socket');
+}
+
+/** A new member's host is checked before the cluster gets the member. It leaves that member in the plan. */
+async function checkUnfitNewHost(t: ExecutionContext, admin: Admin, spare: Server, asRoot: Etcdctl): Promise<void> {
+  await occupyClientPort(spare);
+  const before = await asRoot('member', 'list');
+  const isRefused = async (...words: readonly string[]): Promise<void> => {
+    await checkRefusal(t, admin, [...words, '--yes', ...programOf('etcd')], /port 2379 is in use/);
+    t.is(await asRoot('member', 'list'), before, words.join(' '));
+  };
+  await isRefused('member', 'add', 'm2', spare.address);
+  const plan = join(admin.dir, 'quorate.yaml');
+  const entry = `  - { name: m2, host: ${spare.address}, joins: true }\n`;
+  await writeFile(plan, (await readFile(plan, 'utf8')).replace(/^access:/m, `${entry}$&`));
+  await isRefused('apply', '--live');
+  t.false(existsSync(join(admin.dir, 'members/m2')), 'nothing is issued for it');
+  await isRefused('deploy');
+}
+
+/** The plan must have a second member. */
+async function checkPartialRestore(t: ExecutionContext, admin: Admin): Promise<void> {
+  const snapshot = join(temporaryFolder(t), 'saved.db');
+  await admin.runOk('snapshot', 'save', snapshot);
+  await admin.quorate('snapshot', 'restore', snapshot);
+  const { stderr } = await admin.quorate('deploy', 'm1', '--restore', '--yes');
+  t.regex(stderr, /^error: a restored snapshot replaces the data of all members at once/m);
+  await rm(join(admin.dir, 'restored'), { recursive: true });
+}
+
+/** `cert issue` changes nothing on the members, so only the hosts' copy of DIR shows it. */
+async function checkSharedDir(t: ExecutionContext, network: Servers<1>, admin: Admin): Promise<void> {
+  const key = await identityToRecipient(await generateX25519Identity());
+  await appendFile(join(admin.dir, 'quorate.yaml'), `admins: [{ name: ops, key: ${key} }]\n`);
+  await admin.runOk('deploy', '--yes');
+  const colleague = await copyOf(t, network, admin);
+  await admin.runOk('cert', 'issue', 'client', 'job');
+  await checkRefusal(t, colleague, ['cert', 'issue', 'client', 'other'], /outdated copy: .* changed the cluster at /);
+}
+
 onServers.test('a host refuses older and foreign folders, and changes that it is unfit for', async (t) => {
-  const network = withCommandHost(t, await bootServers(t, 1));
-  const [host] = network.servers;
+  const booted = withCommandHost(t, await bootServers(t, 2));
+  const [host, spare] = booted.servers;
+  const network: Servers<1> = { ...booted, servers: [host] };
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });
   await copyInstaller(admin, host, 'install.sh', ...programOf('etcd'));
+  await checkUnfitInstall(t, host);
   await installAsPredicted(t, host);
   const old = await copyOf(t, network, admin);
   const revocation = await admin.quorate('cert', 'revoke', 'eve', '--yes');
@@ -77,10 +128,14 @@ onServers.test('a host refuses older and foreign folders, and changes that it is
   await copyInstaller(old, host, 'install.sh');
   await t.throwsAsync(host.run('sh install.sh'), { message: /deployed from a newer copy/ });
   await host.run('sh install.sh --recover');
-  await checkKeptAccess(t, old, await clientOf(t, network, old, 'root'));
+  const asRoot = await clientOf(t, network, old, 'root');
+  await checkKeptAccess(t, old, asRoot);
   await checkOutdatedCopy(t, network, old);
   await checkOtherCluster(t, network);
   await checkUnfitHost(t, old, host);
+  await checkSharedDir(t, network, old);
+  await checkUnfitNewHost(t, old, spare, asRoot);
+  await checkPartialRestore(t, old);
 
   await copyInstaller(await folderWithPlan(t, network, { engine: 'etcd' }), host, 'fresh.sh');
   await host.run('sh fresh.sh --replace-ca && sh fresh.sh --uninstall');

@@ -51,13 +51,15 @@ requires('etcd', 'etcdctl', 'openssl').test(
     await execute('sh', ['-c', undo]);
     t.true(await writes());
 
-    // Starting the members is no reason to enable it either.
     await stop();
+    t.teardown(() => attempt('down'));
+    t.regex((await attempt('up', '-d')).stderr, /their data is not in this folder/);
+
+    // Starting the members is no reason to enable it either.
     for (const at of [0, 1, 2]) {
       await mkdir(join(dir, `data/n${at}`), { recursive: true });
       await rename(join(folder, `data${at}/member`), join(dir, `data/n${at}/member`));
     }
-    t.teardown(() => attempt('down'));
     t.regex(await run('up', '-d'), /auth is disabled/);
     t.true(await writes());
 

@@ -5,6 +5,7 @@ import { connect as connectTls, createServer as createTlsServer } from 'node:tls
 import test, { type ExecutionContext } from 'ava';
 import type { EtcdClient } from '#cluster';
 import {
+  canEnableAuth,
   enableAuth,
   isEnablingAuth,
   recordAdditions,
@@ -179,3 +180,12 @@ for (const { run, key, auth, isNeeded } of [
       }
     },
   );
+
+test.serial('auth is not enabled automatically beside Kubernetes data, unless the API server is root', async (t) => {
+  const { root } = await startStore(t, copyDir(t));
+  await root.put('/registry/pods/a', '');
+  for (const { users, hasAccess } of apiServerCases) {
+    const plan = createPlan({ access: { roles: [{ name: 'reader' }], users } });
+    t.is(await canEnableAuth(root, testWorkspace(temporaryFolder(t), plan)), hasAccess, JSON.stringify(users));
+  }
+});

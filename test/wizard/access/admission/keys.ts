@@ -10,6 +10,7 @@ import { deviceIdOf } from '../../../../wizard/access/records/devices.js';
 import { withDirLedgers } from '../../../../wizard/dir/authority.js';
 import { openAuthority } from '../../../../wizard/library/authority.js';
 import { mergeRevocations } from '../../../../wizard/operations/sharing/revocations.js';
+import { issueUserCertificate } from '../../../../wizard/portal/issuing.js';
 import { callerFromCertificate } from '../../../../wizard/portal/renewal.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { quorate, runHere } from '../../../support/quorate.js';
@@ -174,6 +175,9 @@ export function testKeyAtPortal(ending: keyof typeof portalCompromises): void {
       request: () => joinByRequest(world, 'rob', key),
       invitation: () => joinByInvitation(world, 'ivy', key),
       'user approve': () => approveCsr(world, 'eve', key),
+      // The other routes check earlier too, but a key may be revoked while a request waits for its turn.
+      issuing: () =>
+        issueUserCertificate(world.portal, { name: 'ann', at: new Date().toISOString() }, createPublicKey(key)),
     };
     const failed: string[] = [];
     for (const [name, route] of Object.entries(routes))

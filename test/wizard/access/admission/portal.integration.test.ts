@@ -169,7 +169,8 @@ test.serial("the name of a portal's user, or one like it, is not given to a user
   const world = await worldOf(t);
   await joinByRequest(world, 'kim', newKey());
   const looksAlike = /Kim looks like that of the user kim/;
-  t.regex(await attempt(world, 'user add Kim --role dev'), looksAlike);
+  for (const line of ['user add Kim --role dev', 'invite Kim --role dev --yes'])
+    t.regex(await attempt(world, line), looksAlike, line);
   const plan = readPlan(world.dir);
   t.teardown(() => writePlan(world.dir, plan));
   for (const [name, refusal] of [
@@ -180,4 +181,13 @@ test.serial("the name of a portal's user, or one like it, is not given to a user
     writePlan(world.dir, { ...plan, access: { ...plan.access, users } });
     t.regex(await attempt(world, 'apply --yes'), refusal);
   }
+});
+
+test.serial('an earlier certificate does not get the access of an invitation with its name', async (t) => {
+  const world = await worldOf(t);
+  await run(t, world.dir, 'cert issue client val');
+  // The invitation revokes it, but this store reads no revocation list.
+  const outcome = await outcomeOf(joinByInvitation(world, 'val', newKey()));
+  t.regex(outcome, /a revoked certificate with that name is still accepted/);
+  t.false((await world.root.auth.userList()).includes('val'));
 });

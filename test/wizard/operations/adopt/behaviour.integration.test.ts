@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import type { Plan } from '../../../../wizard/plan/plan.js';
 import { quorate, runHere } from '../../../support/quorate.js';
-import { createPlan, writeDir } from '../../decisions/fixtures.js';
+import { createPlan, readPlan, writeDir, writePlan } from '../../decisions/fixtures.js';
 import { adopted, handMade, test } from './adopted.js';
 
 test('an etcd with passwords and server TLS only is managed with the password of its adoption', async (t) => {
@@ -65,6 +65,17 @@ test("a cluster is not adopted into a folder that has another cluster's CA", asy
   await mkdir(dir);
   await writeDir(dir, createPlan());
   await rm(join(dir, 'quorate.yaml'));
+  t.regex(await run(1, ...cluster.adoption().args), /--cacert is a different CA than/);
+});
+
+test("a repeated adopt refuses a folder that has another cluster's CA", async (t) => {
+  const { cluster, dir, run } = await handMade(t, { key: 'missing' });
+  await run(2, ...cluster.adoption().args, '--external');
+  const plan = readPlan(dir);
+  await rm(dir, { recursive: true });
+  await mkdir(dir);
+  await writeDir(dir, createPlan());
+  writePlan(dir, plan);
   t.regex(await run(1, ...cluster.adoption().args), /--cacert is a different CA than/);
 });
 

@@ -53,12 +53,14 @@ test('apply leaves auth disabled if it would lock out a Kubernetes API server', 
   await root.put('/registry/pods/a', '');
   await root.auth.disable();
   cluster.writePlan((text) => text.replace('readwrite', 'read'));
-  for (const [line, code] of [
-    ['apply --live --yes', 2],
-    ['up -d', 0],
-    ['bootstrap', 1],
+  for (const [line, code, says] of [
+    ['apply --live --yes', 2, /may lock out clients/],
+    ['up -d', 0, /auth is disabled/],
+    ['bootstrap', 1, /would reject the Kubernetes API server/],
   ] as const) {
-    t.like(await run(line), { code }, line);
+    const ended = await run(line);
+    t.is(ended.code, code, line);
+    t.regex(ended.stdout + ended.stderr, says, line);
     t.like(await root.auth.status(), { enabled: false }, line);
   }
   await runOk('bootstrap --yes');

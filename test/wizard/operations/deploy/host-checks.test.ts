@@ -307,20 +307,17 @@ test(restore, '3.7.0', '3.6.14', /^the snapshot is from etcd 3\.7, .*from before
 test(restore, '3.8.0', '3.7.1', /^the snapshot is from etcd 3\.8, /);
 
 const takeOver: Setup = { engine: 'etcd', version: '3.6.0', isAdopted: true };
-test(
-  refuses,
-  'to take over an etcd that is too old',
-  'foreign /srv/etcd\nforeign-version 3.4.23\n',
-  /can't be upgraded from etcd 3\.4\.23 to 3\.6\.0/,
-  takeOver,
-);
-test(
-  refuses,
-  'to take over an etcd whose log is elsewhere',
-  'foreign /srv/etcd\nforeign-version 3.5.32\nforeign-log elsewhere\n',
-  /write-ahead log is in a separate folder/,
-  takeOver,
-);
+const foreignAt = (version: string): string => `foreign /srv/etcd\nforeign-version ${version}\n`;
+const foreign = foreignAt('3.5.32');
+for (const [what, lines, expected] of [
+  ['a host without etcd', '', /^no etcd runs there that could be taken over/],
+  ['an etcd that is too old', foreignAt('3.4.23'), /can't be upgraded from etcd 3\.4\.23 to 3\.6\.0/],
+  ['an etcd whose log is elsewhere', `${foreign}foreign-log elsewhere\n`, /write-ahead log is in a separate folder/],
+  ['an etcd whose data is on another disk', `${foreign}foreign-disk other\n`, /data is on a separate disk/],
+] as const)
+  test(refuses, `to take over ${what}`, lines, expected, takeOver);
+const otherInPath = `${foreign}program /usr/bin/etcd\nversion 3.5.33\n`;
+test(refuses, 'to take over with another etcd', otherInPath, /in PATH is 3\.5\.33/, { ...keepsEtcd, isAdopted: true });
 test(upgrade, '3.6.4', '3.7.1', /needs 3\.6\.11 or later/);
 
 test('versions of etcd that do not enforce all permissions get a warning', (t) => {

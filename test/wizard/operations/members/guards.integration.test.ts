@@ -9,6 +9,7 @@ import { removeMember } from '../../../../wizard/operations/members/remove.js';
 import { replaceMember } from '../../../../wizard/operations/recovery/replace-member.js';
 import { withoutUser } from '../../../../wizard/plan/edit-text.js';
 import { defaultPortal } from '../../../../wizard/plan/values.js';
+import { rememberMembers } from '../../../../wizard/runtime/local/known-members.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { shared } from '../../../support/shared-fixture.js';
@@ -114,6 +115,17 @@ test.serial("the portal's host leaves the cluster neither by a removal nor by a 
   const refusal = { message: 'the portal runs on the host of m1' };
   await t.throwsAsync(removeMember(workspace, 'm1'), refusal);
   await t.throwsAsync(replaceMember(workspace, elsewhere, { review: async () => {}, onRestored: () => {} }), refusal);
+});
+
+test.serial('members do not move once this machine has lost their peer address', async (t) => {
+  const { cluster, run } = await edited(t, (plan) => plan);
+  const { members } = readPlan(cluster.dir);
+  const atLostAddress = members.map((member) => ({ ...member, host: '192.0.2.1', peerHost: '192.0.2.1' }));
+  await rememberMembers(cluster.dir, atLostAddress);
+  t.teardown(() => rememberMembers(cluster.dir, members));
+  const before = cluster.pid('m1');
+  t.regex((await run('apply --live --yes')).stderr, /^error: this machine no longer has the address 192\.0\.2\.1/m);
+  t.is(cluster.pid('m1'), before);
 });
 
 // It stops two of the shared members, so it comes last.

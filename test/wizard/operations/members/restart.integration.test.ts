@@ -1,11 +1,15 @@
 import { readFileSync, rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
+import { rollOut, startsMember } from '../../../../wizard/rollout/rollout.js';
+import { changeScopes } from '../../../../wizard/runtime/driver.js';
 import { bothEngines } from '../../../support/engines.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { until } from '../../../support/wait.js';
+import { testWorkspace } from '../../../support/workspace.js';
+import { readPlan } from '../../decisions/fixtures.js';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 
@@ -96,16 +100,37 @@ for (const engine of bothEngines)
   });
 
 test('restart and down stop no member while running members are slow to respond', async (t) => {
+  endsBroken(t, 'm3 stays down');
   const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
   await cluster.run(['up', '--detach']);
   const before = pidsOf(cluster);
   const slow = before.slice(1).map(Number);
   for (const pid of slow) process.kill(pid, 'SIGSTOP');
-  const { code, stderr } = await cluster.run(['restart']);
+  t.teardown(() => {
+    for (const pid of slow.filter(isAlive)) process.kill(pid, 'SIGCONT');
+  });
+  const checkRestartIsRefused = async (): Promise<void> => {
+    const { code, stderr } = await cluster.run(['restart']);
+    t.is(code, 1, stderr);
+    t.regex(stderr, /no majority of the members is known to serve/);
+  };
+
+  // `restart` has a second check, so only the rollout itself shows what other commands would do.
+  const plan = readPlan(cluster.dir);
+  const request = { members: plan.members, scopes: new Set(changeScopes), restart: 'settings' } as const;
+  const [{ phases }] = await Promise.all([
+    rollOut(testWorkspace(cluster.dir, plan), request, { dryRun: true }),
+    checkRestartIsRefused(),
+  ]);
+  t.deepEqual(phases.flat().filter(startsMember), []);
   t.like(await cluster.run(['down', 'm1', 'm2']), { code: 1 });
-  for (const pid of slow.filter(isAlive)) process.kill(pid, 'SIGCONT');
-  t.is(code, 1, stderr);
-  t.regex(stderr, /no majority of the members is known to serve/);
+  t.deepEqual(pidsOf(cluster), before);
+
+  // Without m3, a rollout would restart the other two together.
+  const killed = Number(cluster.pid('m3'));
+  process.kill(killed, 'SIGKILL');
+  await until('m3 has exited', () => !isAlive(killed));
+  await checkRestartIsRefused();
   t.deepEqual(pidsOf(cluster), before);
 });
 

@@ -81,6 +81,12 @@ test('a revoked certificate stays rejected during and after a rotation', async (
   t.false(await isAdmitted(cluster, { ...revoked, ca: kitOf(cluster, 'app').ca }));
   t.true(await isAdmitted(cluster, kitOf(cluster, 'root')));
   t.is(read(cluster, 'users/app/app.crt'), revoked.cert, 'a revoked certificate stays revoked with the new CA');
+
+  // A member with a revoked certificate would never switch to the new CA.
+  const { serialNumber } = new X509Certificate(read(cluster, 'members/m1/etc/quorate/peer.crt'));
+  t.like(await cluster.run(['cert', 'revoke', serialNumber, '--yes']), { code: 0 });
+  t.regex((await cluster.run(['cert', 'rotate-ca', '--finish'])).stderr, /of members are revoked: m1\/peer/);
+  t.like(await cluster.run(['cert', 'renew', 'm1/peer', '--new-key']), { code: 0 });
   const finished = await cluster.run(['cert', 'rotate-ca', '--finish']);
   t.is(finished.code, 0, finished.stderr);
   t.is((await cluster.run(['apply'])).code, 0);

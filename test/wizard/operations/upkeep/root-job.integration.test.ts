@@ -1,16 +1,21 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { templateFile } from '#templates';
+import { portalLink } from '../../../../wizard/operations/portal/contact.js';
 import { scheduleRenewal } from '../../../../wizard/operations/timer/renewal.js';
 import { checkRootJobDir, checkRootJobInput } from '../../../../wizard/operations/timer/root-job.js';
-import { joinCluster } from '../../../../wizard/portal/client/join.js';
+import { confirmJoinedKit, joinCluster } from '../../../../wizard/portal/client/join.js';
 import { runReloadCommand, saveReloadCommand } from '../../../../wizard/portal/client/reload.js';
 import { finishKeyReplacement } from '../../../../wizard/portal/client/replace-key.js';
+import { servePortal } from '../../../../wizard/portal/server/server.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { freePort } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { execute } from '../../../support/programs.js';
+import { runHere } from '../../../support/quorate.js';
 import { asRoot } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
+import { createWorld } from '../../access/admission/world.js';
 import { readPlan, signal } from '../../decisions/fixtures.js';
 
 const { test } = asRoot();
@@ -85,4 +90,30 @@ test('a kit in a shared folder gets no script or key that another user has put t
   await t.throwsAsync(joinCluster({ ...invitation, ...device }), refusal);
   const files = { ca: at('ca.crt'), certificate: at('ann.crt'), key: at('ann.key'), shellFile: 'ann.env' };
   await t.throwsAsync(finishKeyReplacement({ name: 'ann', folder, endpoints: [], ...files }), refusal);
+
+  for (const name of ['ann.env', 'ann.key']) writeFileSync(at(name), '', { mode: 0o600 });
+  writeFileSync(at('portal.url'), `${invitation.target.url}\n`);
+  await t.throwsAsync(confirmJoinedKit({ ...invitation, ...device }), refusal);
+  writeFileSync(at('renew.sh'), templateFile('kit/renew.sh'));
+  t.regex((await shell(`sh ${at('renew.sh')}`)).stderr, /on-renew\.sh belongs to another account/);
+
+  // Root has a stricter check of the reload command, so this runs as a third user.
+  const reload = `const { runReloadCommand } = await import(process.argv[1]);
+    process.setuid(${nobody - 1});
+    await runReloadCommand(process.argv[2]);`;
+  const module = new URL('../../../../wizard/portal/client/reload.js', import.meta.url).href;
+  await t.throwsAsync(execute(process.execPath, ['--input-type=module', '-e', reload, module, folder]), refusal);
+});
+
+test("a job's kit gets no script that another user has put in its folder", async (t) => {
+  const { portal, sign } = await createWorld(t);
+  t.teardown(await servePortal(portal));
+  const folder = temporaryFolder(t);
+  chmodSync(folder, 0o1777);
+  writeFileSync(join(folder, 'on-renew.sh'), '');
+  chownSync(join(folder, 'on-renew.sh'), nobody, 0);
+  process.env.JOB_TOKEN = await sign();
+  const link = portalLink(portal.files.contact, '/');
+  const { stderr } = await runHere(['join', link, '--token-env', 'JOB_TOKEN', '--out', folder]);
+  t.regex(stderr, /on-renew\.sh belongs to another account/);
 });
