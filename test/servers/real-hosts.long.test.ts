@@ -32,6 +32,7 @@ onServers.serial(`a blocked peer port is found first, and SSH is enough to reach
   await admin.runOk('kv', 'put', '/app/a', '2', '--as', 'ann');
   t.regex(await refused(t, admin, 'user', 'remove', 'ann', '--yes'), /changes stay pending for m1/);
   await h1.boot();
+  await h1.run(blockPort('add', 2379, '10.78.0.1'));
   t.regex(
     await admin.runOk('deploy', '--certificates', '--yes', '--verbose'),
     /m1: upload \d+ files? \(certificates\)/,
