@@ -200,7 +200,7 @@ const catalogue = {
     examples: {
       'quorate upkeep': 'exit code 1 if a task failed; the other tasks still run',
       'quorate upkeep --install': 'on the machine with DIR; installs a system timer as root, otherwise a user timer',
-      'quorate upkeep --status': 'exit code 1 if a task failed or has not run',
+      'quorate upkeep --status': 'exit code 1 if a task failed, or has missed two runs',
     },
     // `upkeep` sets no `changesDir`, because it calls the guard itself. It can then pull and retry if DIR is outdated.
     planView: 'tolerant',
