@@ -76,6 +76,7 @@ function installParagraphs({ members, release, firstOptions }: InstallGuide): re
   ]);
   return [
     '## 1. Write the installers',
+    'Skip this step if `quorate init` has just written them into this folder.',
     codeBlock(writeCommand(firstOptions)),
     release,
     '## 2. Run one on each host',
