@@ -57,7 +57,7 @@ export function desiredAccess(facts: AccessFacts, filter: AccessFilter): Desired
     const logged = resolveUser(facts, name, context.exists);
     const { user, events } = withGroupRoles(logged, context);
     decisions.push(...events);
-    const held = isDeleted(user, context) ? undefined : rolesOf(user, user !== logged, context);
+    const held = isDeleted(user, context) ? undefined : rolesOf(user, user !== logged, events, context);
     if (held !== undefined) decisions.push(...unloggedGrants(logged, held, context));
     if (held === undefined) target.delete(name);
     else target.set(name, held.filter(context.exists));
@@ -116,12 +116,22 @@ function isDeleted(user: ResolvedUser, { facts: { plan }, filter }: Context): bo
   return filter.removals === true && user.removal?.fromStore === true && user.claim === undefined;
 }
 
-/** Returns the roles that the store should give a user, or undefined if the store should not have that user. */
-function rolesOf(user: ResolvedUser, hasNewGroupRoles: boolean, context: Context): readonly string[] | undefined {
+/**
+ * Returns the roles that the store should give a user, or undefined if the store should not have that user.
+ * @param groupEvents - The events for the new group roles. They may also revoke roles that no group has given.
+ */
+function rolesOf(
+  user: ResolvedUser,
+  hasNewGroupRoles: boolean,
+  groupEvents: readonly NewAccessEvent[],
+  context: Context,
+): readonly string[] | undefined {
   const { facts, exists } = context;
   const held = facts.store.users.get(user.name);
   const wanted = user.grants.flatMap((grant) => (hasEnded(grant, facts.now) || !exists(grant.role) ? [] : grant.role));
-  const wasDecided = (role: string): boolean => hasNewGroupRoles && user.record?.roles.includes(role) === true;
+  const wasDecided = (role: string): boolean =>
+    (hasNewGroupRoles && user.record?.roles.includes(role) === true) ||
+    groupEvents.some((event) => event.kind === 'revoked' && event.role === role);
   const kept = (held ?? []).filter(
     (role) => wanted.includes(role) || !(wasDecided(role) || isRevoked(user, role, context)),
   );

@@ -6,7 +6,7 @@ import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/
 import { testEngine } from '../../../support/engines.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { startProgram } from '../../../support/programs.js';
-import { main } from '../../../support/quorate.js';
+import { main, runHere } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
 import {
@@ -30,7 +30,7 @@ const { serial } = requires('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' 
 
 serial(`${engine}: revocations and changed roles of groups are in force when the command ends`, async (t) => {
   const { directory, signIn } = await runningProvider(t, false);
-  const portal = await runningPortal(t, { engine, signIn });
+  const portal = await runningPortal(t, { engine, signIn, prepare: () => ({ requests: { roles: ['root'] } }) });
   const { cluster, url } = portal;
   for (const name of ['ann', 'bob', 'vic']) directory.set(name, { groups: ['ops'] });
   const [ann, vic] = [await signedIn(t, portal, 'ann'), await signedIn(t, portal, 'vic')];
@@ -49,9 +49,12 @@ serial(`${engine}: revocations and changed roles of groups are in force when the
     new RegExp(`ann +${userInfo().username} +revoked role root`),
   );
   t.true(await canRenew(ann));
-  await signedIn(t, portal, 'bob');
+  const bob = await signedIn(t, portal, 'bob');
   for (const name of ['ann', 'bob']) t.deepEqual(await auth.userGet(name), ['writer']);
 
+  t.like(await runHere(['user', 'request', bob.folder, '--role', 'root', '--reason', 'on call']), { code: 0 });
+  await runOk(t, cluster, 'user', 'approve', 'bob');
+  t.deepEqual(await auth.userGet('bob'), ['root', 'writer']);
   cluster.writePlan((text) => text.replace('"roles":{', '"blocked":["bob","nna"],$&'));
   t.regex(await runOk(t, cluster, 'apply'), / blocked bob\n.*nobody has signed in as nna;/ms);
   t.deepEqual(await auth.userGet('bob'), []);
