@@ -70,6 +70,11 @@ test('a limited number of leases expires at a time', (t) => {
   );
 });
 
+test('checkpoints count towards that limit', (t) => {
+  const { pass } = leading(...Array.from({ length: 1001 }, (_, at) => lease(at + 1, 1000)));
+  t.is(pass(300).checkpoints.length, 1000);
+});
+
 test('a new leader extends the remaining time of each lease by an election timeout', (t) => {
   const { deadlines } = leading();
   deadlines.lead([lease(1, 5), lease(2, 1000, 700)], 1000);
@@ -97,6 +102,23 @@ test('a checkpoint must be reset before a lease gets its full TTL again', (t) =>
   t.deepEqual(deadlines.takeCheckpointed([id(1)]), []);
   deadlines.giveBackCheckpointed([id(1)]);
   t.deepEqual(deadlines.takeCheckpointed([id(1)]), [id(1)]);
+});
+
+test('a lease that is revoked while its proposal is pending stays gone when that fails', (t) => {
+  const { deadlines, pass } = leading(lease(1, 5));
+  deadlines.revoked(id(1));
+  deadlines.postpone([id(1)], 1000);
+  deadlines.giveBackCheckpointed([id(1)]);
+  t.deepEqual(pass(10), nothing);
+});
+
+test('a member has no deadlines before it leads, nor after a snapshot has replaced its leases', (t) => {
+  const deadlines = new LeaseDeadlines(() => 0);
+  deadlines.granted(lease(1, 5));
+  t.is(deadlines.remainingMs(id(1)), undefined);
+  deadlines.lead([lease(1, 5)], 0);
+  deadlines.replaced();
+  t.is(deadlines.remainingMs(id(1)), undefined);
 });
 
 test('a follower has no deadlines', (t) => {
