@@ -55,6 +55,8 @@ test('GHSA-xg4h-6gfc-h4m8: permission for one key does not include the keys afte
   t.is(readable('\0', '\0'), 'permission-denied');
 });
 
+const alarm = { kind: 'alarm', member: memberId(1n), alarm: 'no-space' } as const;
+
 const administration: readonly Action[] = [
   { kind: 'compact', revision: revision(1) },
   op.enable,
@@ -69,6 +71,7 @@ const administration: readonly Action[] = [
   op.permit('app', 'read', '\0', '\0'),
   op.unpermit('app', 'x'),
   { kind: 'bootstrap', access: undefined },
+  { ...alarm, change: 'activate' },
 ];
 
 for (const action of administration) {
@@ -155,6 +158,8 @@ test('with auth disabled everything is allowed', (t) => {
     verdict(() => permissions.checkAdmin(undefined)),
     'allowed',
   );
+  t.notThrows(() => permissions.checkTxn(undefined, txn({ success: [range('a')] })));
+  t.notThrows(() => permissions.checkRoleGet(undefined, 'app'));
 });
 
 test('a login fails if users or roles changed after the password was checked', (t) => {
@@ -214,6 +219,12 @@ test('members’ own proposals need no user: their attributes, and a repeated bo
     verdict(() => permissions.checkAction(undefined, bootstrap)),
     'allowed',
   );
+});
+
+test('members compact and raise alarms without a user', (t) => {
+  const { permissions } = fixture();
+  t.notThrows(() => permissions.checkAction(undefined, { kind: 'compact', revision: revision(1), own: true }));
+  t.notThrows(() => permissions.checkAction(undefined, { ...alarm, change: 'raise' }));
 });
 
 test('a caller from before auth was enabled must authenticate afterwards', (t) => {

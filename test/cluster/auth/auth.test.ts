@@ -1,5 +1,6 @@
 import test from 'ava';
 import { Auth } from '../../../cluster/auth/auth.js';
+import { checkAccessDeclaration } from '../../../cluster/auth/declaration.js';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
 import { authRevision } from '../../../cluster/numbers.js';
@@ -93,9 +94,10 @@ test('permissions are listed by key, and granting a range again replaces its acc
     permit('r', 'write', 'd', 'f'),
     permit('r', 'readwrite', 'd'),
     permit('r', 'write', 'm'),
+    permit('r', 'read', 'd', 'f'),
   ]);
   t.deepEqual(auth.role('r')?.permissions, [
-    permission('write', 'd', 'f'),
+    permission('read', 'd', 'f'),
     permission('readwrite', 'd'),
     permission('write', 'm'),
   ]);
@@ -113,6 +115,20 @@ test('deleting a role removes it from all users', (t) => {
     [[], []],
   );
   t.false(auth.mayRead('ann', keys('b')));
+});
+
+for (const operation of [revoke('ann', 'reader'), deleteRole('reader')])
+  test(`${operation.kind} takes away the permissions of one role, and leaves the user's others`, (t) => {
+    const writer = [addRole('writer'), permit('writer', 'write', 'x'), grant('ann', 'writer')];
+    const { auth } = authAfter([...ann, ...writer, operation]);
+    t.deepEqual(auth.user('ann')?.roles, ['writer']);
+    t.false(auth.mayRead('ann', keys('b')));
+    t.true(auth.mayWrite('ann', keys('x')));
+  });
+
+test('a new password replaces the old one', (t) => {
+  const { auth } = authAfter([addUser('ann'), changePassword('ann')]);
+  t.like(auth.user('ann'), { passwordHash: 'new hash', noPassword: false });
 });
 
 test('a user without a password has none after one is set', (t) => {
@@ -176,6 +192,7 @@ test('a bootstrap creates users, roles and auth in one change, and only once', (
   t.is(auth.revision, authRevision(2));
   t.true(auth.enabled && auth.mayWrite('ann', keys('/app/x')) && auth.isRoot('root'));
   t.like(auth.user('root'), { noPassword: true });
+  t.like(auth.user('ann'), { passwordHash: 'hash', noPassword: false });
   t.deepEqual(
     auth.roles().map(({ name }) => name),
     ['app', 'root'],
@@ -184,6 +201,21 @@ test('a bootstrap creates users, roles and auth in one change, and only once', (
   const once = shown(reopened);
   reopened.bootstrap({ ...plan, users: [...plan.users, { name: 'eve', roles: ['root'], passwordHash: '' }] });
   t.deepEqual(shown(reopened), once);
+});
+
+test("a bootstrap may leave auth off, without root, and sorts a user's roles", (t) => {
+  const { auth } = authAfter([]);
+  const roles = ['b', 'a'].map((name) => ({ name, permissions: [] }));
+  auth.bootstrap({ roles, users: [{ name: 'ann', roles: ['b', 'a', 'b'], passwordHash: '' }], enable: false });
+  t.false(auth.enabled);
+  t.is(auth.role('root'), undefined);
+  t.deepEqual(auth.user('ann')?.roles, ['a', 'b']);
+});
+
+test('a bootstrap may declare role root', (t) => {
+  const { auth } = authAfter([]);
+  auth.bootstrap({ ...plan, roles: [...plan.roles, { name: 'root', permissions: [] }] });
+  t.true(auth.isRoot('root'));
 });
 
 test('an empty bootstrap only prevents a later one', (t) => {
@@ -197,7 +229,7 @@ test('an empty bootstrap only prevents a later one', (t) => {
 const faultyPlan = test.macro({
   title: (name) => `an invalid bootstrap is refused completely: ${name}`,
   exec(t, change: Partial<AccessDeclaration>, expected: ClusterErrorCode) {
-    const { auth } = authAfter([addUser('old')]);
+    const { auth } = authAfter([addUser('old'), addRole('old')]);
     const before = shown(auth);
     t.is(
       refusal(() => auth.bootstrap({ ...plan, ...change })),
@@ -213,6 +245,12 @@ test('root without role root', faultyPlan, { users: [user('root', 'app')] }, 'ro
 test('an unknown role', faultyPlan, { users: [user('root', 'root', 'nope')] }, 'role-not-found');
 test('a user twice', faultyPlan, { users: [...plan.users, user('ann')] }, 'user-already-exists');
 test('a user who exists', faultyPlan, { users: [...plan.users, user('old')] }, 'user-already-exists');
+test(
+  'a role that exists',
+  faultyPlan,
+  { roles: [...plan.roles, { name: 'old', permissions: [] }] },
+  'role-already-exists',
+);
 test('a role twice', faultyPlan, { roles: [...plan.roles, ...plan.roles] }, 'role-already-exists');
 test('a role without a name', faultyPlan, { roles: [...plan.roles, { name: '', permissions: [] }] }, 'role-empty');
 test(
@@ -221,3 +259,9 @@ test(
   { roles: [{ name: 'app', permissions: [permission('read', 'b', 'a')] }] },
   'invalid-auth-management',
 );
+
+test('a declaration with an empty name is rejected before it is proposed', (t) => {
+  const roles = [...plan.roles, { name: '', permissions: [] }];
+  t.throws(() => checkAccessDeclaration({ ...plan, roles }), { code: 'role-empty' });
+  t.throws(() => checkAccessDeclaration({ ...plan, users: [...plan.users, user('')] }), { code: 'user-empty' });
+});

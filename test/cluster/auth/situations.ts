@@ -61,6 +61,7 @@ export const situations: readonly Situation[] = [
     ...situation('user-add of a name over 1900 bytes is refused', [], addUser('é'.repeat(951)), 'invalid-argument'),
     oursAlone: 'a name is a key of the table',
   },
+  situation('user-add of a name of 1900 bytes counts', [], addUser('é'.repeat(950)), 'counts'),
   situation('user-delete counts', ann, deleteUser('ann'), 'counts'),
   situation('user-delete of nobody is refused', [], deleteUser('ann'), 'user-not-found'),
   situation('user-delete of root is refused while enabled', withRoot, deleteUser('root'), 'invalid-auth-management'),
@@ -92,6 +93,11 @@ export const situations: readonly Situation[] = [
   situation('role-add counts', [], addRole('reader'), 'counts'),
   situation('role-add without a name is refused', [], addRole(''), 'role-empty'),
   situation('role-add of a known name is refused', reader, addRole('reader'), 'role-already-exists'),
+  {
+    ...situation('role-add of a name over 1900 bytes is refused', [], addRole('é'.repeat(951)), 'invalid-argument'),
+    oursAlone: 'a name is a key of the table',
+  },
+  situation('role-add of a deleted name counts', [...reader, deleteRole('reader')], addRole('reader'), 'counts'),
   situation('role-delete counts', ann, deleteRole('reader'), 'counts'),
   situation('role-delete of an unknown role is refused', [], deleteRole('reader'), 'role-not-found'),
   situation(
@@ -101,6 +107,7 @@ export const situations: readonly Situation[] = [
     'invalid-auth-management',
   ),
   situation('role-grant-permission counts', reader, permit('reader', 'write', 'x'), 'counts'),
+  situation('role-grant-permission from a key on counts', reader, permit('reader', 'write', 'x', '\0'), 'counts'),
   situation('role-grant-permission again counts', reader, permit('reader', 'read', 'a', 'm'), 'counts'),
   situation('role-grant-permission to an unknown role is refused', [], permit('b', 'read', 'a'), 'role-not-found'),
   {

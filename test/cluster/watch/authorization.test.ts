@@ -46,6 +46,30 @@ function createScene() {
   return { grants, stream, watchIfPermitted, apply };
 }
 
+const watchers: Record<string, readonly [changes: readonly AuthOperation[], stays: boolean]> = {
+  'a user stays if another is added': [[op.addUser('ben')], true],
+  'a user ends if the role is revoked': [[op.revoke('ann', 'reader')], false],
+  'a user ends if the password is changed': [[op.changePassword('ann')], false],
+  'a user stays if the role is revoked while auth is off': [[op.disable, op.revoke('ann', 'reader')], true],
+};
+
+for (const [title, [changes, stays]] of Object.entries(watchers))
+  test(`the watcher of ${title}`, (t) => {
+    const { stream, watchIfPermitted, apply } = createScene();
+    watchIfPermitted('ann');
+    for (const change of changes) apply(change);
+    t.is([...stream.watchers].length, stays ? 1 : 0);
+  });
+
+test('a watcher without a user ends when auth is enabled', (t) => {
+  const { stream, watchIfPermitted, apply } = createScene();
+  apply(op.disable);
+  watchIfPermitted(undefined);
+  t.is([...stream.watchers].length, 1);
+  apply(op.enable);
+  t.is([...stream.watchers].length, 0);
+});
+
 const anyChange = fc.constantFrom(
   op.addUser('ann'),
   op.deleteUser('ann'),
