@@ -74,6 +74,49 @@ test("a unit keeps keys from the member's disk rights, restarts it, and lets V8 
   t.false(text.includes('MemoryDenyWriteExecute'));
 });
 
+const account = { user: 'svc', group: 'staff' };
+
+/** The lines of the unit that match the pattern. */
+const variations: Record<string, readonly [fields: Partial<MemberUnit>, pattern: RegExp, lines: readonly string[]]> = {
+  'an account and its group': [{ account }, /^(User|Group)=/, ['User=svc', 'Group=staff']],
+  'an account that a directory service may have': [{ account }, /nss-user/, ['After=nss-user-lookup.target']],
+  "a data folder for an account's primary group": [
+    { account: { user: 'svc' }, dataFolder: '/srv/etcd' },
+    /^ExecStartPre=.*(mkdir|install)/,
+    ['ExecStartPre=+install -d -m 0700 -o svc /srv/etcd'],
+  ],
+  'a data folder whose parent may be missing': [
+    { account, dataFolder: '/srv/data/etcd' },
+    /^ExecStartPre=.*(mkdir|install)/,
+    [
+      'ExecStartPre=+sh -c "umask 022 && mkdir -p /srv/data"',
+      'ExecStartPre=+install -d -m 0700 -o svc -g staff /srv/data/etcd',
+    ],
+  ],
+};
+
+for (const [title, [fields, pattern, expected]] of Object.entries(variations))
+  test(`a member's unit with ${title}`, (t) => {
+    const lines = memberUnit({ ...unit, ...fields }).split('\n');
+    t.deepEqual(
+      lines.filter((line) => pattern.test(line)),
+      expected,
+    );
+  });
+
+test("a member's unit with only the required options runs only its command", (t) => {
+  const { description, command, environmentFile, user } = unit;
+  t.deepEqual(memberUnit({ description, command, environmentFile, user }).match(/^Exec.*/gm), [
+    'ExecStart=quorate serve',
+  ]);
+});
+
+test("every line of a member's unit is a directive, a section or a comment", (t) => {
+  const directives = { Service: { Type: 'notify' } };
+  const text = memberUnit({ ...unit, command: ['/opt/etcd'], dataFolder: '/srv/etcd', directives });
+  t.notRegex(text, /^(?![#[]|\w+=)./m);
+});
+
 for (const value of ['a\nExecStartPre=/bin/id', 'a\0', 'a\r']) {
   test(`${JSON.stringify(value)} cannot add a line to a unit`, (t) => {
     t.throws(() => memberUnit({ ...unit, description: value }), { instanceOf: TemplateError });
