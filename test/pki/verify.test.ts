@@ -40,6 +40,7 @@ const untouched = async (): Promise<void> => {};
 
 test(finding, 'a certificate that expired', untouched, ['expired'], later(365));
 test(finding, 'a certificate that expires in 29 days', untouched, ['expires-soon'], later(336));
+test(finding, 'a certificate that expires in exactly 30 days', untouched, ['expires-soon'], later(335));
 test(finding, 'a clock that is behind', untouched, ['not-yet-valid'], later(-1));
 test(finding, 'an authority that expired', untouched, ['expired', 'authority-expired'], later(3650));
 test(finding, 'a missing certificate', ({ certificate }) => rm(certificate), ['certificate-missing']);
