@@ -52,6 +52,28 @@ const rows: readonly (readonly [title: string, before: Given, after: Given, ...l
     annHas('ops'),
     'ann keeps read prefix /ops/ without an end date, instead of until 2031-01-31',
   ],
+  [
+    'another time on the same day',
+    annHas('ops 2031-01-31T10:00:00Z'),
+    annHas('ops 2031-01-31T10:00:30Z'),
+    'ann keeps read prefix /ops/ until 2031-01-31 10:00:30 UTC, instead of until 2031-01-31 10:00 UTC',
+  ],
+  ['a grant of root', annHas(''), annHas('root 2031-01-31'), 'ann gains the role root until 2031-01-31'],
+  [
+    'a grant of root beside a permanent role',
+    annHas(''),
+    annHas('root 2031-01-31, ops'),
+    'ann gains the role root until 2031-01-31',
+    'ann gains read prefix /ops/',
+  ],
+  ['the loss of root', annHas('root 2031-01-31'), annHas(''), 'ann loses the role root'],
+  [
+    'root in the place of a permanent role',
+    annHas('ops'),
+    annHas('root 2031-01-31'),
+    "warning: ann's read prefix /ops/ had no end date, and now ends on 2031-01-31",
+    'ann gains the role root until 2031-01-31',
+  ],
   ['the date of another role', { ...annHas('ops'), events: [{ ...logged, role: 'copy' }] }, annHas('ops')],
 ];
 

@@ -1,5 +1,6 @@
+import test from 'ava';
 import { decideGrant, decideRevocation, type GrantRequest } from '../../../wizard/operations/users/grant-decisions.js';
-import { type Given, listIn, permissionsIn, testDecisions } from './access-state.js';
+import { type Given, listIn, permissionsIn, stateOf, testDecisions } from './access-state.js';
 
 /** `ann: team, read /c/ until 2031-01-31` */
 function requestOf(text: string): GrantRequest {
@@ -38,6 +39,11 @@ const onlyInStore: Given = { storedUsers: { old: 'team' } };
 const partOfTeam: Given = { storedRoles: { team: 'read /b/' } };
 /** The plan has lost ann's role, and the store has not. */
 const leftover: Given = { storedRoles: { 'ann-reader': 'read /c/' }, storedUsers: { ann: 'team, ann-reader' } };
+/** Ann does not have her own role yet, but the role team gives her the same access. */
+const pendingCopy = (team: string): Given => ({
+  ...reader('read /b/', `${team}, ann-reader`),
+  storedUsers: { ann: 'team' },
+});
 
 testDecisions('grant', (state, text: string) => decideGrant(state, requestOf(text)), [
   ['root is refused', {}, 'root: team', /always has all permissions/],
@@ -182,6 +188,27 @@ testDecisions('grant', (state, text: string) => decideGrant(state, requestOf(tex
     'ann: read /d/',
     { store: 'ann-reader: read /d/; ann + ann-reader' },
   ],
+  [
+    'so is a pending role with access that the user has as long',
+    pendingCopy('team'),
+    'ann: read /d/',
+    { plan: 'ann-reader: read /b/, read /d/', store: 'ann-reader: read /b/, read /d/; ann + ann-reader' },
+  ],
+  [
+    'but not if that access ends sooner',
+    pendingCopy('team 2031-01-31'),
+    'ann: read /d/',
+    {
+      plan: 'ann-reader2: read /d/; ann: team 2031-01-31, ann-reader, ann-reader2',
+      store: 'ann-reader2: read /d/; ann + ann-reader2',
+    },
+  ],
+  [
+    'nor a pending role that the store has with other access',
+    { ...reader('read /c/'), storedUsers: { ann: '' } },
+    'ann: read /d/',
+    { plan: 'ann-reader2: read /d/; ann: ann-reader, ann-reader2', store: 'ann-reader2: read /d/; ann + ann-reader2' },
+  ],
   ['a half-created role is completed', partOfTeam, 'ann: team', { store: 'team: read /b/, readwrite /a/; ann + team' }],
   [
     'a role with another holder is not completed',
@@ -200,12 +227,42 @@ testDecisions('grant', (state, text: string) => decideGrant(state, requestOf(tex
   ],
 ]);
 
+/** A pending edit has deleted the end date of ann's role. */
+const undated: Given = {
+  ...reader('read /c/'),
+  events: [{ kind: 'granted', user: 'ann', role: 'ann-reader', source: 'plan', until: '2031-02-01T00:00:00.000Z' }],
+};
+
+testDecisions(
+  'grant with the recorded end dates',
+  (state, text: string) => decideGrant({ ...state, facts: { ...state.facts, redated: new Map() } }, requestOf(text)),
+  [
+    [
+      'a role with a pending edit of its date is not extended',
+      undated,
+      'ann: read /d/ until 2031-01-31',
+      {
+        plan: 'ann-reader2: read /d/; ann: ann-reader, ann-reader2 2031-01-31',
+        store: 'ann-reader2: read /d/; ann + ann-reader2',
+      },
+    ],
+  ],
+);
+
+test('user grant may change the recorded end dates of only the roles that it grants', (t) => {
+  t.deepEqual([...decideGrant(stateOf({}), requestOf('ann: ops')).redated], [['ann', ['ops']]]);
+});
+
 const left = (role: string): string => `the role ${role} is unchanged; ann no longer has it`;
 const copiedTo = (role: string): string =>
   `${left('team')}, and keeps the other permissions in ${role}; later changes of the role don't apply to them`;
 const teamWithdrawn: Given = {
   storedUsers: { ann: 'team' },
   events: [{ kind: 'granted', user: 'ann', role: 'team', source: 'plan' }],
+};
+const entryDeleted: Given = {
+  ...onlyInStore,
+  events: [{ kind: 'granted', user: 'old', role: 'team', source: 'plan' }],
 };
 
 testDecisions('revoke', (state, text: string) => decideRevocation(state, requestOf(text)), [
@@ -232,7 +289,20 @@ testDecisions('revoke', (state, text: string) => decideRevocation(state, request
     /no role/,
   ],
   ['a role of a user whom only the store has', onlyInStore, 'old: team', { store: 'old - team' }],
-  ['a part of such a role', onlyInStore, 'old: read /b/', /can only lose whole roles/],
+  [
+    'a role of a user whose entry was deleted',
+    entryDeleted,
+    'old: team',
+    { store: 'old - team', events: 'revoked old team' },
+  ],
+  [
+    'the same without the store',
+    { ...entryDeleted, storedUsers: {}, unreachable: 'down' },
+    'old: team',
+    { store: 'old - team', events: 'revoked old team' },
+  ],
+  ['an unknown user without the store', { unreachable: 'down' }, 'xavier: team', /no user "xavier"/],
+  ['a part of a role of a user whom only the store has', onlyInStore, 'old: read /b/', /can only lose whole roles/],
   ['the role of a group', signedIn, 'sam: team', /follow their groups/],
   ['a requested role beside it', signedIn, 'sam: ops', { store: 'sam - ops', events: 'revoked sam ops' }],
   ['a prefix of root', { users: { ann: 'root' } }, 'ann: read /a/', /role root, which can't be divided/],

@@ -3,7 +3,7 @@ import type { WizardError } from '../../../wizard/errors/errors.js';
 import { decideNewUsers, parseApplication, type UserRequest } from '../../../wizard/operations/users/new-user.js';
 import type { AccessState } from '../../../wizard/operations/users/state.js';
 import type { User } from '../../../wizard/plan/plan.js';
-import { type Given, permissionsIn, testDecisions } from './access-state.js';
+import { type Given, permissionsIn, stateOf, testDecisions } from './access-state.js';
 
 const addBoth = (state: AccessState, fields: Partial<UserRequest>) =>
   decideNewUsers(state, { name: 'bob', roles: ['ops'], permissions: [], ...fields }, ['bob', 'eve'], {});
@@ -124,6 +124,47 @@ testDecisions('the access of an application', addOne, [
   ['none without an application', {}, {}, { plan: 'bob: none', store: 'bob + none' }],
 ]);
 
+/** The plan has bob with the usual role and a pending one, and the store has bob without roles. */
+const halfAdded = (application: 'coredns' | 'kubernetes', role: string): Given => ({
+  roles: { coredns: 'read /skydns/' },
+  users: { bob: `${role}, ops` },
+  fields: { bob: { application } },
+  storedUsers: { bob: '' },
+});
+const halfDns = halfAdded('coredns', 'coredns');
+
+testDecisions('repeating user add without access', addOne, [
+  ["an interrupted run gets only the application's role", halfDns, forDns, { store: 'bob + coredns' }],
+  [
+    'for Kubernetes, that is root',
+    halfAdded('kubernetes', 'root'),
+    { application: 'kubernetes' },
+    { store: 'bob + root' },
+  ],
+  [
+    'a user whom the history has gets nothing',
+    { ...halfDns, events: [{ kind: 'granted', user: 'bob', role: 'team', source: 'plan' }] },
+    forDns,
+    { store: 'bob + none' },
+  ],
+  [
+    'a user whom the store lacks gets all roles',
+    { ...halfDns, storedUsers: { bob: null } },
+    forDns,
+    { store: 'bob + coredns, ops' },
+  ],
+]);
+
+test('a new HTTP client has to name its access', (t) => {
+  t.throws(() => addOne(stateOf({}), { application: 'http' }), { code: 'usage', message: /needs permissions/ });
+});
+
+test('user add may change recorded end dates only if it names one', (t) => {
+  const redatedBy = (fields: Partial<UserRequest>) => [...addOne(stateOf({}), { roles: ['ops'], ...fields }).redated];
+  t.deepEqual(redatedBy({}), []);
+  t.deepEqual(redatedBy({ until: '2031-01-31' }), [['bob', ['ops']]]);
+});
+
 const bob = (fields: Partial<User> = {}, grants = 'team'): Given => ({
   users: { bob: grants },
   fields: { bob: fields },
@@ -156,6 +197,8 @@ testDecisions('adding an existing user', again, [
   ],
   ['Patroni gets a password', bob(), { application: 'patroni' }, becomes('team application=patroni password=true')],
   ['an adopted client gets a kit', bob({ key: 'existing' }, 'team 2031-01-31'), {}, becomes('team 2031-01-31')],
+  ['an adopted client keeps its prefix', bob({ key: 'existing', prefix: '/a/' }), {}, becomes('team prefix=/a/')],
+  ['an adopted client gets its first role', bob({ key: 'existing' }, ''), {}, becomes('team')],
   ['an adopted client with other roles', bob({ key: 'existing' }), { roles: ['ops'] }, /with the roles team/],
 ]);
 

@@ -46,6 +46,7 @@ testDecisions('role add', (state, text: string) => decideRoleAddition(state, rol
 const widen = (state: AccessState, text: string): AccessDecision => decideRoleWidening(state, roleOf(text));
 
 testDecisions('role grant', widen, [
+  ['a role that only the store has', unplanned, 'old: read /c/', /no role "old"/],
   ['a permission that it has', {}, 'team: read /b/', { store: 'team: readwrite /a/, read /b/' }],
   [
     'read and write for one prefix are merged',
