@@ -1,7 +1,13 @@
 import test from 'ava';
 import { desiredAccess as decide } from '../../../wizard/access/desired/desired.js';
 import { declarationOnly } from '../../../wizard/access/desired/facts.js';
-import { type AccessPhase, type AccessStep, flattenPhases, orderSteps } from '../../../wizard/access/steps.js';
+import {
+  type AccessPhase,
+  type AccessStep,
+  flattenPhases,
+  orderSteps,
+  planUserSteps,
+} from '../../../wizard/access/steps.js';
 import { effectiveUserPermissions, type UsersAndRoles } from '../../../wizard/access/users-and-roles.js';
 import {
   arePermissionsEqual,
@@ -145,4 +151,67 @@ test('a permission that a role has before and after a change is kept at every st
     { numRuns: 3000 },
   );
   t.pass();
+});
+
+const read = (key: string): Permission => ({ access: 'read', key });
+const write = (key: string): Permission => ({ access: 'write', key });
+
+type Described = readonly [roles: Record<string, readonly Permission[]>, users?: Record<string, readonly string[]>];
+
+const accessOf = ([roles, users = {}]: Described): UsersAndRoles => ({
+  roles: new Map(Object.entries(roles)),
+  users: new Map(Object.entries(users)),
+});
+
+const formatStep = (step: AccessStep): string =>
+  'permission' in step
+    ? `${step.does} ${step.permission.access} ${step.permission.key}`
+    : Object.values(step).join(' ');
+
+const examples: Record<string, readonly [live: Described, wanted: Described, steps: string]> = {
+  'a role and a user are created before they are used': [
+    [{}, { root: ['root'], bob: [] }],
+    [{ r1: [read('a')] }, { root: ['root'], bob: [], ann: ['r1'] }],
+    'add-role r1, add-user ann, give-role ann r1, grant read a',
+  ],
+  'the role root is created for its first user': [
+    [{}, { root: [] }],
+    [{ root: [] }, { root: ['root'] }],
+    'add-role root, give-role root root',
+  ],
+  'the role root is not created if a user already has it': [
+    [{}, { root: ['root'], bob: [] }],
+    [{ root: [] }, { root: ['root'], bob: [] }],
+    '',
+  ],
+  'a user gets an equal role before losing the old one': [
+    [{ r1: [read('a')], r2: [read('a')] }, { ann: ['r1'] }],
+    [{ r1: [read('a')], r2: [read('a')] }, { ann: ['r2'] }],
+    'give-role ann r2, take-role ann r1',
+  ],
+  'only a missing permission is granted': [[{ r1: [read('a')] }], [{ r1: [read('a'), read('b')] }], 'grant read b'],
+  'a permission that is listed twice is not widened': [[{ r1: [] }], [{ r1: [read('a'), read('a')] }], 'grant read a'],
+  'one of two permissions for a range is granted again': [
+    [{ r1: [read('a'), write('a')] }],
+    [{ r1: [read('a')] }],
+    'revoke write a, grant read a',
+  ],
+};
+
+for (const [title, [live, wanted, steps]] of Object.entries(examples))
+  test(title, (t) => {
+    t.is(
+      flattenPhases(orderSteps(accessOf(live), accessOf(wanted)))
+        .map(formatStep)
+        .join(', '),
+      steps,
+    );
+  });
+
+test("a single user's steps create the user, or revoke roles before they grant others", (t) => {
+  t.deepEqual(planUserSteps('ann', undefined, ['r1']).map(formatStep), ['add-user ann', 'give-role ann r1']);
+  t.deepEqual(planUserSteps('ann', ['r1', 'r2'], ['r2', 'r3']).map(formatStep), [
+    'take-role ann r1',
+    'give-role ann r3',
+  ]);
 });
