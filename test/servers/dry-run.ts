@@ -1,4 +1,5 @@
 import type { ExecutionContext } from 'ava';
+import { until } from '../support/wait.js';
 import type { Server } from './servers.js';
 
 /** `PATH INODE CHANGE-TIME` of each file and link that a member has in /etc. */
@@ -13,19 +14,24 @@ const listFiles = async (host: Server): Promise<string[]> =>
 
 const readProcess = (host: Server): Promise<string> => host.run('systemctl show -p InvocationID quorate etcd');
 
-const readHost = (host: Server): Promise<string> =>
-  host.run(
-    "find /etc /opt /usr/local /run/quorate* -printf '%p %C@\\n' | sha256sum; ls -A /tmp /var/tmp /var/lib | grep -v systemd",
-  );
+const stampFile = '/root/before-dry-run';
+
+const listChanged = (host: Server): Promise<string> =>
+  host.run(`find /etc /opt /usr/local /run/quorate* -cnewer ${stampFile} 2>/dev/null || test -e ${stampFile}`);
+
+const listScratch = (host: Server): Promise<string> => host.run('ls -A /tmp /var/tmp /var/lib | grep -v systemd');
 
 /**
  * Runs install.sh with and without --dry-run, and asserts that the first predicts the second.
  * @returns the prediction
  */
 export async function installAsPredicted(t: ExecutionContext, host: Server): Promise<string> {
-  const [files, invocation, whole] = await Promise.all([listFiles(host), readProcess(host), readHost(host)]);
+  // A second after a change in /etc/quorate, a unit copies the certificates again.
+  await until('systemd is idle', async () => (await host.run('systemctl list-jobs --no-legend')) === '');
+  const [files, invocation, scratch] = await Promise.all([listFiles(host), readProcess(host), listScratch(host)]);
+  await host.run(`touch ${stampFile}`);
   const prediction = await host.run('sh install.sh --dry-run 2>&1');
-  t.deepEqual([await readHost(host), await readProcess(host)], [whole, invocation]);
+  t.deepEqual([await listChanged(host), await listScratch(host), await readProcess(host)], ['', scratch, invocation]);
   t.notRegex(prediction, /PRIVATE KEY|[A-Za-z0-9+/]{64}/);
 
   const output = await host.run('sh install.sh');
