@@ -19,6 +19,8 @@ export interface Film {
 export const withoutChances = (screen: string): string =>
   screen
     .replace(/(?:leader|follower) +(https:\S+)(?: +\d+)+ +[\d.]+ MB/g, 'LEADER OR NOT  $1  AND SO ON')
+    // The leader restarts last.
+    .replace(/(?<=restarted )m\d(, m\d)+/g, (names) => names.split(', ').sort().join(', '))
     .replace(/\b[1-9]\d* KB\b/g, 'SIZE')
     .replaceAll(`  ${version()}`, '  VERSION')
     .replace(/\b[0-9a-f]{32}\b/g, 'SERIAL')
