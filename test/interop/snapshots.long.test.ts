@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { everything } from '#cluster';
+import { etcdMinorVersion } from '../support/etcd.js';
 import { mountNamespace, withMountNamespace } from '../support/mounts.js';
 import { execute } from '../support/programs.js';
 import { type Ended, main, runHere, start } from '../support/quorate.js';
@@ -122,7 +123,9 @@ etcd.serial('what a real etcd had, ours has: from the same command', async (t) =
   await fill(theirs, 'theirs');
   const path = file('theirs.db');
   succeeded(t, await theirs.quorate('snapshot', 'save', path));
-  t.like(JSON.parse(succeeded(t, await runHere(['snapshot', 'status', path, '--json']))), { version: '', totalKey: 4 });
+  // etcd records the version of its data from 3.6 on.
+  const version = etcdMinorVersion() < 6 ? '' : `3.${etcdMinorVersion()}.0`;
+  t.like(JSON.parse(succeeded(t, await runHere(['snapshot', 'status', path, '--json']))), { version, totalKey: 4 });
   await replaceBy(t, ours, path);
   t.deepEqual(await kept(ours), await kept(theirs));
 });
