@@ -58,6 +58,11 @@ serial(`${engine}: revocations and changed roles of groups are in force when the
   cluster.writePlan((text) => text.replace('"roles":{', '"blocked":["bob","nna"],$&'));
   t.regex(await runOk(t, cluster, 'apply'), / blocked bob\n.*nobody has signed in as nna;/ms);
   t.deepEqual(await auth.userGet('bob'), []);
+  // Up to 0.8.0, the requested role stayed, and was recorded as a direct grant.
+  await auth.userGrantRole('bob', 'root');
+  await runOk(t, cluster, 'apply');
+  await runOk(t, cluster, 'access', 'apply', '--yes');
+  t.deepEqual(await auth.userGet('bob'), []);
 
   // A portal that runs from a copy of its folder gets no updates.
   await portal.stop();
