@@ -38,7 +38,7 @@ export async function startApiServer(
   const [port, token] = [await freePort(), randomUUID()];
   const [key, tokens] = [join(folder, 'accounts.key'), join(folder, 'tokens.csv')];
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  writeFileSync(key, privateKey.export({ type: 'pkcs1', format: 'pem' }));
+  writeFileSync(key, privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 });
   writeFileSync(tokens, `${token},admin,1,system:masters\n`);
   const flags = Object.entries({
     'etcd-servers': store.endpoints.map((endpoint) => `https://${endpoint}`).join(),

@@ -125,7 +125,7 @@ const clients: Readonly<Record<string, readonly [string, (site: Site, t: Executi
     async (site, t) => {
       const { kit } = site;
       const port = await freePort();
-      await run(site, 'cat root.crt root.key >combined.pem');
+      await run(site, 'umask 077 && cat root.crt root.key >combined.pem');
       const server = `server m1 127.0.0.1:${site.port} ssl verify required ca-file ${kit}/ca.crt crt ${kit}/combined.pem`;
       writeFileSync(join(kit, 'haproxy.cfg'), `listen store\n  mode http\n  bind 127.0.0.1:${port}\n  ${server}\n`);
       startProgram(t, ['haproxy', '-f', join(kit, 'haproxy.cfg')]);

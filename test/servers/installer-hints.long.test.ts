@@ -32,7 +32,7 @@ onServers.serial(`a noexec mount, and a data folder with other files: ${engine}`
   await host.run('mount -t tmpfs -o noexec,mode=755 disk /opt');
   await host.run(await hintedCommand(t, host, '--dry-run', /\/opt is mounted noexec/, /hint: .*?(mount [^;]*);/));
 
-  await host.run(`useradd --system --create-home --home-dir /var/lib/${unit} ${unit}`);
+  await host.run(`useradd --system --create-home --key HOME_MODE=0700 --home-dir /var/lib/${unit} ${unit}`);
   const edit = await hintedCommand(t, host, '', /has other files.*\.bashrc/, /hint: .*?quorate (apply --set \S+)/);
   const { code, stderr } = await admin.quorate(...edit.split(' '), '--yes');
   t.not(code, 1, stderr);

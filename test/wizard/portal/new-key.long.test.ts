@@ -1,6 +1,7 @@
 import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { curlOptions } from '../../../wizard/operations/portal/script.js';
+import { endsBroken } from '../../support/final-checks/index.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { type PortalHere, portalHere } from './here.js';
@@ -13,6 +14,7 @@ const { test } = requires('curl', 'openssl');
  * @returns a function that moves one of them into the portal's folder
  */
 async function newKeyPair(t: ExecutionContext, { cluster, home }: PortalHere) {
+  endsBroken(t, "the portal's certificate is not that of the plan");
   const key = `-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout ${home}/server.key`;
   t.false((await shell(`openssl req -x509 ${key} -subj /CN=localhost -days 9 -out ${home}/server.crt`)).failed);
   return (file: 'server.crt' | 'server.key'): void => renameSync(`${home}/${file}`, cluster.at(`portal/${file}`));

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findInPath } from '../../../wizard/util/find-in-path.js';
+import { exposesSecrets } from '../../support/final-checks/index.js';
 import { executeOnline } from '../../support/programs.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
@@ -11,6 +12,7 @@ import { fileOf, jsonOf, writes } from './kits.js';
 // node.exe is conda-forge's Node.js 22 for Windows: Wine 8 does not run Node.js 24.
 
 requires('wine', 'node.exe', 'etcdctl').test('join and renewal run on Node.js for Windows, under Wine', async (t) => {
+  exposesSecrets(t, 'Windows has no file modes, so Wine uses its default');
   const here = await portalHere(t);
   const { cluster, home } = here;
   const environment = { WINEPREFIX: join(home, 'wine'), WINEDEBUG: '-all' };

@@ -2,6 +2,7 @@
 
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { allowDoctorErrors } from '../../../support/final-checks/index.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { main } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
@@ -62,6 +63,7 @@ requires('etcdctl').test('a leaked password is replaced once, also if the cluste
 });
 
 requires('etcdctl').test('a leaked password is replaced although it is not in DIR any more', async (t) => {
+  allowDoctorErrors(t, 'certificate-missing', 'authority-unreadable', 'key-missing');
   const cluster = await appliedCluster(t);
   const clients = new TestClients(t, cluster);
   await runOk(t, cluster, 'up', '-d');
