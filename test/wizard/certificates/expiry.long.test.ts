@@ -32,6 +32,8 @@ requires('openssl').serial('every report names a certificate that is due, and it
   const site = siteAt(dir);
   for (const line of ['cert renew', 'up --detach']) t.is((await site.run(line)).code, 0);
   for (const each of [...dirCases, fileCase('m1/server'), caCase]) await checkExpiryCase(t, site, each);
+  // The rotation leaves the certificate in DIR/issued to this command.
+  t.is((await site.run('cert renew')).code, 0);
 });
 
 requires('openssl').serial(

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { CompanyPki } from '../../../support/company-pki.js';
 import { testEngine } from '../../../support/engines.js';
+import { allowDoctorErrors } from '../../../support/final-checks/index.js';
 import { canWrite, copyKit, exits, kitIn } from '../../../support/kit-copies.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { quorate, runHere } from '../../../support/quorate.js';
@@ -14,6 +15,7 @@ const rotateCa = ['cert', 'rotate-ca'];
 const cancel = [...rotateCa, '--cancel', '--yes'];
 
 test(`a cancelled CA under the same root is rejected, and revocations stay: ${engine}`, async (t) => {
+  allowDoctorErrors(t, 'revoked');
   const cluster = await plannedCluster(t, { engine });
   const pki = new CompanyPki(cluster.at('..'));
   const [, certificate = '', , ...keyAndRoot] = pki.issue('first');
