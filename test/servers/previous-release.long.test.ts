@@ -129,7 +129,7 @@ onServers.serial(`0.2.0 with a portal, timers and two administrators upgrades un
   // Bob updates his copy of Quorate later than Ann.
   await machine.run('cp -a /opt/quorate previous');
   await install(t, booted, machine, main);
-  await machine.run('cp -a previous/* /opt/quorate/');
+  await machine.run('mv previous/* /opt/quorate/');
   const oldBob = (words: string) => machine.run(`/opt/quorate/0.2.0*/bin/quorate --dir bob ${words} 2>&1`);
   const bob = (words: string) => ann(`--dir bob ${words}`);
   await underLoad(t, hosts, dir, async () => {
