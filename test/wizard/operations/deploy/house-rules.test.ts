@@ -98,7 +98,7 @@ test.serial('the dry run of deploy --script names the files and the users that i
   writeFileSync(planFile, plan);
   const { code, stderr } = await dryRun();
   t.is(code, 0, stderr);
-  t.regex(stderr, /^would make 1 change in .*users\/leaver.*would remove leaver from the cluster.*would write/s);
+  t.regex(stderr, /^would make 1 change in .*users\/leaver.*would remove leaver from the cluster.*would write/ms);
   t.notRegex(stderr, /missing from the plan/);
 });
 
