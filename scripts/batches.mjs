@@ -32,7 +32,7 @@ const runsAlone = (files) => files.some((file) => needs(file, 'the whole machine
  * @returns {string}
  */
 function batchKey(file) {
-  if (needs(file, 'its own process')) return file;
+  if (needs(file, 'its own process') || runsAlone([file])) return file;
   const suite = suiteOf(file);
   return [suite, ...dirname(testName(file)).split('/', suites[suite].folderDepth)].join('/');
 }

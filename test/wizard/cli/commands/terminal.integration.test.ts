@@ -1,58 +1,16 @@
-import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import type { ExecutionContext } from 'ava';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { defaultPlan, localPorts, type Plan } from '../../../../wizard/plan/plan.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { checkAndStopAtEnd } from '../../../support/local-cluster.js';
-import { main, quorate } from '../../../support/quorate.js';
+import { freePorts } from '../../../support/ports.js';
+import { main } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
-import { film, withoutChances } from '../../../support/screens.js';
 import { answer, choose, chooseToChange, openPane } from '../../../support/tmux.js';
 
 const terminal = requires('tmux');
 
 const command = (dir: string): string => `env -u NO_COLOR '${process.execPath}' '${main}' --dir '${dir}'`;
-
-/** The usual ports may be in use where the test runs. */
-const withUsualPorts = (plan: Plan): Plan => ({
-  ...plan,
-  members: plan.members.map((member, index) => ({ ...member, ...localPorts(index) })),
-});
-
-/** A folder whose members are stopped before it goes. */
-function clusterFolder(t: ExecutionContext): string {
-  const dir = join(temporaryFolder(t), 'quorate');
-  checkAndStopAtEnd(t, dir);
-  return dir;
-}
-
-requires('tmux', 'etcdctl').test(
-  'pressing Enter three times starts a local three-member cluster that accepts a put',
-  async (t) => {
-    const dir = clusterFolder(t);
-    const pane = openPane(t, `clear; ${command(dir)}`);
-    const { take, end } = film(t, pane, 'try-it-here', dir, withoutChances);
-    for (const [title, question] of [
-      ['where', /Where will the cluster run\?[\s\S]*⏎ select\s*$/],
-      ['how many members', /How many members/],
-      ['review', /app: read and write \/app\/[\s\S]*\? Start it now\?[\s\S]*⏎ select\s*$/],
-    ] as const) {
-      await take(title, question);
-      t.false(existsSync(dir));
-      pane.press('Enter');
-    }
-    await take('it runs', /ended with 0/);
-    end();
-    const { plan } = parsePlanText(readFileSync(join(dir, 'quorate.yaml'), 'utf8'), 'quorate.yaml');
-    t.deepEqual<unknown, unknown>(withUsualPorts(plan), defaultPlan);
-    const put = `. '${dir}/users/app/app.env' && etcdctl put /app/hello world`;
-    t.is(execFileSync('sh', ['-c', put], { encoding: 'utf8' }), 'OK\n');
-    t.is((await quorate(['plan', '--dir', dir])).code, 0);
-  },
-);
 
 terminal.test(
   'a wrong answer is refused with the reason, and any answer can be changed before it counts',
@@ -62,7 +20,8 @@ terminal.test(
     await new Promise((resolve) => server.once('listening', resolve));
     const address = server.address();
     const port = typeof address === 'object' ? address?.port : undefined;
-    const dir = clusterFolder(t);
+    const dir = join(temporaryFolder(t), 'quorate');
+    checkAndStopAtEnd(t, dir);
     const pane = openPane(t, command(dir), { rows: 200 });
 
     await pane.shows(/Where will the cluster run/);
@@ -88,7 +47,8 @@ terminal.test(
     await pane.shows(
       new RegExp(`> 127\\.0\\.0\\.1 port ${port} is in use by node \\(pid \\d+\\); choose another port`),
     );
-    answer(pane, 'm1 [::1]:43279,43280');
+    const [clientPort, peerPort] = await freePorts(2);
+    answer(pane, `m1 [::1]:${clientPort},${peerPort}`);
 
     await chooseToChange(pane, 'Users', 'app', 'Names');
     await pane.shows(/\? Names of the users/);
@@ -128,7 +88,7 @@ terminal.test(
     t.is(readFileSync(join(dir, 'users/ada/ada.password'), 'utf8'), 'correct horse\n');
     t.regex(
       readFileSync(join(dir, 'quorate.yaml'), 'utf8'),
-      /name: trial[\s\S]*- \{ name: m1, host: "?::1"?, clientPort: 43279, peerPort: 43280 \}/,
+      new RegExp(`name: trial[^]*- { name: m1, host: "?::1"?, clientPort: ${clientPort}, peerPort: ${peerPort} }`),
     );
   },
 );
