@@ -11,6 +11,7 @@ import { suiteOf, suites, testName } from './suites.mjs';
 /** Tests spend much of their time waiting for elections and timeouts. */
 const batchesAtOnce = 2 * availableParallelism();
 const passedRecord = 'dist/passed-tests.txt';
+const maxDetailLines = 60;
 
 /**
  * Whether a comment of the file says so.
@@ -84,7 +85,18 @@ export async function runBatches(batches, resumes, run) {
 }
 
 /**
- * Names the failures again, and ends with `N passed, N failed`.
+ * What AVA prints below the list of tests: each failure's assertion or error. If it has crashed, the output's end.
+ * @param {Result} result
+ * @returns {string[]}
+ */
+function detailsOf({ output }) {
+  const lines = output.split('\n').filter((line) => line.trim() !== '');
+  const rule = lines.indexOf('  ─');
+  return rule < 0 ? lines.slice(-maxDetailLines) : lines.slice(rule + 1, rule + 1 + maxDetailLines);
+}
+
+/**
+ * Repeats the failures, since a CI service may show only the end of a log, and ends with `N passed, N failed`.
  * @param {readonly Result[]} results
  * @returns {string}
  */
@@ -96,6 +108,7 @@ export function summarize(results) {
   const failed = failures.reduce((sum, result) => sum + Math.max(1, linesOf(result, '✘').length), 0);
   const skipped = count('- [skip]');
   return [
+    ...failures.flatMap(detailsOf),
     ...failures.flatMap((result) => [`failed: npm test -- ${result.files.join(' ')}`, ...linesOf(result, '✘')]),
     ...(failed > 0 ? ['to repeat only these, add --resume'] : []),
     `${count('✔')} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}\n`,
