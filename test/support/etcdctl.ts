@@ -49,9 +49,9 @@ const handshakeFailed =
   /(failed to connect to .* Err|latest balancer error): (?!all SubConns|.*(while dialing|context|timeout|timed out|use of closed)).*\n/;
 /**
  * All that 3.4 logs if the member closes the connection after the client's handshake: with TLS 1.3 or a revocation
- * list.
+ * list. The second form appears if gRPC notices that before it has sent its first frames.
  */
-const closedAfterHandshake = /loopyWriter\.run returning/;
+const closedAfterHandshake = /loopyWriter\.run returning|Err: (.*failed to write .*)?use of closed/;
 const acceptedOrSilent = /Connectivity change to READY|didn't receive server preface in time/;
 const allEndpointsFailed = 'Channel Connectivity change to TRANSIENT_FAILURE';
 const closedByClient = 'Channel Connectivity change to SHUTDOWN';
