@@ -138,7 +138,7 @@ async function undoRound(cluster: Cluster, { before, after }: Revision): Promise
   await cluster.expectPlannedMembers();
   await preview.checkApplied();
   // `apply` never replaces a key.
-  if (`${stdout}${stderr}`.includes('--new-key')) await cluster.followHints(stdout + stderr, 'cert renew');
+  if (/--new-key\b/.test(stdout + stderr)) await cluster.followHints(stdout + stderr, 'cert renew');
 }
 
 async function isRefusedBy(cluster: Cluster): Promise<boolean> {
