@@ -72,7 +72,7 @@ const waitForPage = (site: Site, line: string): Promise<string> =>
 
 /** Each returns a text that matches `healthy` once it has been served. */
 const clients: Readonly<Record<string, readonly [string, (site: Site, t: ExecutionContext) => Promise<string>]>> = {
-  'etcdctl 3.4': ['etcdctl', endpointHealth('etcdctl')],
+  etcdctl: ['etcdctl', endpointHealth('etcdctl')],
   'etcdctl 3.5': ['etcdctl-3.5', endpointHealth('etcdctl-3.5')],
   curl: ['curl', (site) => run(site, `curl -sS --cacert ca.crt --cert root.crt --key root.key ${site.url}/health`)],
   'grpc-js': [

@@ -78,9 +78,9 @@ export const takeoverCases: readonly TakeoverCase[] = [
     lost: { plain: /h1 loses --listen-client-urls=http:\/\/127\.0\.0\.1:2379: clients without TLS/ },
   },
   {
-    title: 'for Patroni: a packaged unit with an environment file, and the v2 API',
+    title: 'for Patroni: a packaged unit with an environment file, the v2 API, and a CRL as PEM',
     count: 1,
-    // 3.6 has no v2 API.
+    // 3.6 has no v2 API, and reads a CRL only as DER.
     etcd: '3.4',
     files: ({ name, address }) => ({
       '/usr/lib/systemd/system/etcd.service': unit('$DAEMON_ARGS', 'EnvironmentFile=-/etc/default/etcd\nNice=5'),
@@ -89,6 +89,7 @@ ETCD_DATA_DIR=/var/lib/etcd/default
 ETCD_LISTEN_CLIENT_URLS="https://${address}:2379,https://${secondAddress}:2379,https://localhost:2379"
 ETCD_ADVERTISE_CLIENT_URLS=https://${address}:2379
 ETCD_ENABLE_V2=true
+ETCD_CLIENT_CRL_FILE=/etc/etcd/revoked.pem
 ETCD_ELECTION_TIMEOUT=5000
 ETCD_HEARTBEAT_INTERVAL=1000
 ETCD_ROOT_PASSWORD=top-secret
@@ -96,7 +97,7 @@ GOMAXPROCS=2
 DAEMON_ARGS="${tls}"
 `,
     }),
-    kept: ['app', 'secondAddress', 'v2', 'revoked'],
+    kept: ['app', 'secondAddress', 'v2'],
     variables: ['GOMAXPROCS=2', 'ETCD_HEARTBEAT_INTERVAL=1000', 'ETCD_ELECTION_TIMEOUT=5000'],
     warnings: [/loses ETCD_ROOT_PASSWORD/, /keeps: .*Nice= in the unit/],
   },
@@ -140,15 +141,14 @@ client-transport-security: { cert-file: server.crt, key-file: server.key, truste
   {
     title: 'hardened: a drop-in with cipher suites and a CRL, and a second trusted CA',
     count: 1,
-    // 3.6 reads a CRL only as DER.
-    etcd: '3.4',
     files: (server, cluster) => ({
       [unitPath]: unit(`${peers(server, cluster)} ${tls.replace('ca.crt', 'both.crt')} --data-dir=/var/lib/etcd
         --listen-client-urls https://0.0.0.0:2379 --advertise-client-urls https://${server.address}:2379`),
       [`${unitPath}.d/hardening.conf`]: `[Service]
 Environment=ETCD_CIPHER_SUITES=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 ETCD_PEER_CERT_ALLOWED_CN=server
-Environment=ETCD_CLIENT_CRL_FILE=/etc/etcd/revoked.pem
+EnvironmentFile=/etc/etcd/crl.env
 `,
+      '/etc/etcd/crl.env': 'ETCD_CLIENT_CRL_FILE=/etc/etcd/revoked.crl\n',
     }),
     kept: ['app', 'secondAddress'],
     lost: { otherCa: /will no longer have the CA other-ca/ },
