@@ -1,20 +1,16 @@
 // Runs programs with their clock some days in the past. Containers share the kernel's clock, which a test must not set.
 
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fakeTime } from '../support/fake-time.js';
 import type { Server } from './servers.js';
 
 const daySeconds = 86_400;
 
-/** For programs that use the C library, such as Node.js, curl and openssl. */
 export const fakeTimeVariables = (daysAgo: number): Readonly<Record<string, string>> => ({
-  LD_PRELOAD: execFileSync('faketime', ['-m', '-f', '+0', 'printenv', 'LD_PRELOAD'], { encoding: 'utf8' }).trim(),
+  ...fakeTime,
   FAKETIME: `-${daysAgo}d`,
-  FAKETIME_DONT_FAKE_MONOTONIC: '1',
-  FAKETIME_DISABLE_SHM: '1',
-  NO_FAKE_STAT: '1',
 });
 
 /** Go's `time.Now` adds this to the kernel's time, because it counts from 1885. */

@@ -1,9 +1,9 @@
 // The year ends today, so that etcdctl, whose clock libfaketime can't set, judges the result.
 
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { fakeTime } from '../../support/fake-time.js';
 import { plannedCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
 import { startProgram } from '../../support/programs.js';
@@ -30,16 +30,7 @@ requires('faketime', 'curl', 'openssl', 'etcdctl').test(
       writeFileSync(`${clockFile}.new`, `-${days - day}d\n`);
       renameSync(`${clockFile}.new`, clockFile);
     };
-    const library = execFileSync('faketime', ['-m', '-f', '+0', 'sh', '-c', 'echo $LD_PRELOAD'], {
-      encoding: 'utf8',
-    }).trim();
-    const then = {
-      LD_PRELOAD: library,
-      FAKETIME_TIMESTAMP_FILE: clockFile,
-      FAKETIME_CACHE_DURATION: '1',
-      FAKETIME_DONT_FAKE_MONOTONIC: '1',
-      NO_FAKE_STAT: '1',
-    };
+    const then = { ...fakeTime, FAKETIME_TIMESTAMP_FILE: clockFile, FAKETIME_CACHE_DURATION: '1' };
     const admin = async (line: string, expected = 0) => {
       const result = await cluster.run(line.split(' '), then);
       t.is(result.code, expected, `${line}: ${result.stderr}`);

@@ -1,12 +1,12 @@
 // The members and the scheduled job share a clock that libfaketime moves. The administrator never acts.
 
-import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dayMs } from '#pki';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
+import { fakeTime } from '../../../support/fake-time.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { quorate } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
@@ -28,13 +28,7 @@ requires('faketime', 'openssl').test(
       writeFileSync(`${clockFile}.new`, `+${day}d\n`);
       renameSync(`${clockFile}.new`, clockFile);
     };
-    const environment = {
-      LD_PRELOAD: execFileSync('faketime', ['-m', '-f', '+0', 'sh', '-c', 'echo $LD_PRELOAD']).toString().trim(),
-      FAKETIME_TIMESTAMP_FILE: clockFile,
-      FAKETIME_NO_CACHE: '1',
-      FAKETIME_DONT_FAKE_MONOTONIC: '1',
-      NO_FAKE_STAT: '1',
-    };
+    const environment = { ...fakeTime, FAKETIME_TIMESTAMP_FILE: clockFile, FAKETIME_NO_CACHE: '1' };
     const run = (...words: string[]) => quorate([...words, '--dir', dir], '', environment);
     setDay(0);
     t.teardown(async () => void (await stopAllMembers(dir)));
