@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { execute } from '../support/programs.js';
+import { until } from '../support/wait.js';
 import { adminOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
@@ -7,6 +8,16 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
   const booted = await bootServers(t, 3);
   const { quorate, runOk } = await adminOf(t, booted, 'included');
   const link = (state: 'up' | 'down') => execute(...booted.admin('ip', 'link', 'set', 'vb-h2', state));
+  const isReachable = (): Promise<boolean> =>
+    execute(...booted.admin('bash', '-c', `: < /dev/tcp/${booted.servers[1]?.address}/22`)).then(
+      () => true,
+      () => false,
+    );
+  // An ARP lookup that began during the cut can still fail, and with it each connection that waits for it.
+  const reconnect = async (): Promise<void> => {
+    await link('up');
+    await until('h2 is reachable', isReachable);
+  };
   const cutAfter = async (ms: number, ...words: readonly string[]): Promise<void> => {
     const deploy = quorate('deploy', '--yes', ...words);
     await pause(ms);
@@ -18,7 +29,7 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
   // While it looks, and while it copies.
   for (const ms of [500, 2000]) {
     await cutAfter(ms);
-    await link('up');
+    await reconnect();
   }
   await runOk('deploy', '--yes');
   // While members restart. The others serve.
@@ -28,7 +39,7 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
   for (const ms of [0.2, 0.35].map((share) => Math.round(share * restartMs))) {
     await cutAfter(ms, '--restart');
     t.is((await quorate('kv', 'put', '/app/x', `${ms}`)).code, 0);
-    await link('up');
+    await reconnect();
     await runOk('deploy', '--yes');
   }
   t.is((await quorate('status')).code, 0);
