@@ -53,8 +53,7 @@ requires('etcd').test(
     };
     const app = connect('app');
     await app.put('/app/kept', 'one');
-    for (const name of ['m1', 'm2', 'm3']) process.kill(cluster.pid(name) ?? 0, 'SIGKILL');
-    await eventually('all are gone', async () => ((await cluster.run(['status'])).code === 1 ? true : undefined));
+    await cluster.kill('m1', 'm2', 'm3');
 
     const forced = await startWith(t, cluster, 'm1', '--force-new-cluster');
     await eventually('it serves alone', async () => {

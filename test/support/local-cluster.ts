@@ -13,6 +13,7 @@ import { checkCluster } from './final-checks/index.js';
 import { temporaryFolder } from './folders.js';
 import { freePort } from './ports.js';
 import { type Ended, quorate, type Running, runHere, start } from './quorate.js';
+import { until } from './wait.js';
 import { testWorkspace } from './workspace.js';
 
 /** False for a zombie, too: who has lost its parent waits for an init that may take its time. */
@@ -42,6 +43,8 @@ export interface TestCluster {
   start(args: readonly string[], environment?: NodeJS.ProcessEnv): Running;
   /** From the pid file; undefined when there is none. */
   pid(member: string): number | undefined;
+  /** Kills members at once, and waits for their exit: until then, their ports still accept connections. */
+  kill(...members: readonly string[]): Promise<void>;
   writePlan(change: (text: string) => string): void;
 }
 
@@ -83,6 +86,16 @@ async function memberPorts(): Promise<{ readonly clientPort: number; readonly pe
 const runsOn = ([command, ...options]: readonly string[]): boolean =>
   command === 'serve' || (command === 'up' && !options.some((option) => ['-d', '--detach'].includes(option)));
 
+async function killMembers(cluster: TestCluster, names: readonly string[]): Promise<void> {
+  const pids = names.map((name) => {
+    const pid = cluster.pid(name);
+    if (pid === undefined) throw new Error(`${name} is not running`);
+    return pid;
+  });
+  for (const pid of pids) process.kill(pid, 'SIGKILL');
+  await until(`the exit of ${names.join(', ')}`, () => !pids.some(isAlive));
+}
+
 /** Ends a journey on this machine: runs the final checks, and then stops the portal and the members. */
 export function checkAndStopAtEnd(t: ExecutionContext, dir: string): void {
   t.teardown(async () => void (await Promise.all([stopBackgroundPortal(dir), stopAllMembers(dir)])));
@@ -115,6 +128,7 @@ export async function plannedCluster(
         return undefined;
       }
     },
+    kill: (...names) => killMembers(cluster, names),
     writePlan: (change) => writeFileSync(plan, change(readFileSync(plan, 'utf8'))),
   };
   checkAndStopAtEnd(t, dir);

@@ -37,7 +37,7 @@ const isBrokenOff = (engine: 'included' | 'etcd') => async (t: ExecutionContext)
   const before = await created();
   const applying = cluster.start(apply);
   await eventually('more are there', async () => (await created()) > before || undefined);
-  for (const name of ['m2', 'm3']) process.kill(cluster.pid(name) ?? 0, 'SIGKILL');
+  await cluster.kill('m2', 'm3');
   const { code, stderr } = await applying.ended;
   t.is(code, 1, stderr);
   t.regex(

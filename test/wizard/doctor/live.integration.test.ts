@@ -83,7 +83,7 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
 
   await etcdctl('auth', 'disable');
   t.true(short(await look(cluster)).includes('auth-off the cluster'));
-  process.kill(cluster.pid('m3') ?? 0, 'SIGKILL');
+  await cluster.kill('m3');
   const seenByOne = await cluster.run(byOneMember);
   t.regex(seenByOne.stdout, new RegExp(`error .*:${cluster.members[2]?.clientPort}: .*refused`));
   const { stdout: oneDown } = await cluster.run(['doctor']);
@@ -92,7 +92,7 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
     /client port of m3: connection refused\n.*peer port of m3: .*\n.*\n +next: quorate recover --dry-run --dir /,
   );
   t.notRegex(oneDown + seenByOne.stdout, /certificate of m3|certificate cannot be checked/);
-  process.kill(cluster.pid('m2') ?? 0, 'SIGKILL');
+  await cluster.kill('m2');
   const broken = short(await look(cluster));
   for (const port of [cluster.members[1]?.clientPort, cluster.members[2]?.peerPort])
     t.true(broken.includes(`unreachable 127.0.0.1:${port}`), broken.join('\n'));

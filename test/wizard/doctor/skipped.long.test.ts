@@ -174,7 +174,7 @@ test.serial('doctor names what it could not check in DIR, in text and in JSON', 
   t.regex(withoutRoot, /what only root may read/);
   t.regex(withoutRoot, /comparison of its data|status, data and metrics/);
 
-  process.kill(cluster.pid('m3') ?? 0, 'SIGKILL');
+  await cluster.kill('m3');
   const down = await skipped();
   t.regex(down, new RegExp(`:${cluster.members[2]?.clientPort}: status, data and metrics`));
   t.regex(down, new RegExp(`:${cluster.members[2]?.peerPort}: certificate and TLS settings`));

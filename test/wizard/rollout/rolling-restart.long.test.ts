@@ -20,7 +20,7 @@ test('a restart is refused if the leader has failed since it was planned, and th
     (leads) => observed.find(({ isLeader }) => isLeader === leads)?.name ?? '',
   ) as [string, string];
   const pid = cluster.pid(next);
-  process.kill(Number(cluster.pid(leader)), 'SIGKILL');
+  await cluster.kill(leader);
   const restart = () =>
     executor.run({ phases: [[{ kind: 'restart', member: next, scope: 'settings' }]], deferred: [] });
   await t.throwsAsync(restart, {

@@ -122,7 +122,7 @@ test('a watch continues at another member when its own one is killed, and misses
       seen.push(...events.map(({ kv }) => Buffer.from(kv.key).toString()));
   })();
   await eventually('the first event', () => seen.length === 1 || undefined);
-  process.kill(cluster.pid(first?.name ?? '') ?? 0, 'SIGKILL');
+  await cluster.kill(first?.name ?? '');
   for (const key of ['/app/1', '/app/2']) await eventually(key, () => writer.put(key, '').catch(() => undefined));
   await eventually('all events', () => seen.includes('/app/2') || undefined);
   t.deepEqual([...new Set(seen)], ['/app/0', '/app/1', '/app/2']);

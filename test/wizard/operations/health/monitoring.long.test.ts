@@ -263,7 +263,7 @@ for (const engine of ['included', 'etcd'] as const) {
       await eventually('no other alert', async () =>
         (await alerts()).every((alert) => /Disk/.test(alert)) ? true : delay(300),
       );
-      process.kill(cluster.pid('m2') ?? 0, 'SIGKILL');
+      await cluster.kill('m2');
       await eventually('Prometheus sees that m2 is down', async () =>
         (await alerts()).includes('MemberDown m2') ? true : delay(300),
       );

@@ -40,7 +40,7 @@ const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =
 
   const more = 'addresses: [m3.example.org]';
   cluster.writePlan((text) => text.replace(/(name: m3, host: 127\.0\.0\.1)/, `$1, ${more}`));
-  process.kill(cluster.pid('m3') ?? 0, 'SIGKILL');
+  await cluster.kill('m3');
   const replaced = await cluster.run(['member', 'replace', 'm3', '--yes']);
   t.is(replaced.code, 0, replaced.stderr);
   t.regex(readFileSync(cluster.at('quorate.yaml'), 'utf8'), /name: m3, .*m3\.example\.org/, 'it keeps its other names');
@@ -62,7 +62,7 @@ const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =
 
   await takesOutWhatNeverStarted(t, cluster);
 
-  process.kill(cluster.pid('m4') ?? 0, 'SIGKILL');
+  await cluster.kill('m4');
   rmSync(cluster.at('data/m4'), { recursive: true });
   const refused = await cluster.run(['member', 'remove', 'm2', '--yes']);
   t.is(refused.code, 1);

@@ -7,7 +7,6 @@ import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
 import { testWorkspace } from '../../../support/workspace.js';
 import { readPlan } from '../../decisions/fixtures.js';
 
@@ -51,9 +50,7 @@ for (const engine of bothEngines)
     t.is(fewest, 2);
     t.false(pidsOf(cluster).some((pid) => before.includes(pid)));
 
-    const stopped = Number(cluster.pid('m3'));
-    process.kill(stopped, 'SIGKILL');
-    await until('m3 has exited', () => !isAlive(stopped));
+    await cluster.kill('m3');
     const survivor = cluster.pid('m1');
     t.like(await cluster.run(['restart', 'm1']), { code: 1 });
     t.is(cluster.pid('m1'), survivor);
@@ -127,9 +124,7 @@ test('restart and down stop no member while running members are slow to respond'
   t.deepEqual(pidsOf(cluster), before);
 
   // Without m3, a rollout would restart the other two together.
-  const killed = Number(cluster.pid('m3'));
-  process.kill(killed, 'SIGKILL');
-  await until('m3 has exited', () => !isAlive(killed));
+  await cluster.kill('m3');
   await checkRestartIsRefused();
   t.deepEqual(pidsOf(cluster), before);
 });

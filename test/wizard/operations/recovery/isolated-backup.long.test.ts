@@ -27,7 +27,7 @@ for (const engine of ['included', 'etcd'] as const)
       await backUp(5);
       const good = await goodBackup.read(dir);
       await client.put('/app/a', 'last');
-      for (const name of ['m2', 'm3']) process.kill(Number(cluster.pid(name)), 'SIGKILL');
+      await cluster.kill('m2', 'm3');
       await eventually('m1 has no leader', async () => (await status()).leader === 0n || undefined);
       for (const daysAgo of [4, 3, 2]) await backUp(daysAgo);
       t.is(readdirSync(folder).filter((name) => name.endsWith('.db')).length, 2);

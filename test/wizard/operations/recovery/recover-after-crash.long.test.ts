@@ -17,8 +17,8 @@ for (const engine of engineNames)
       await runOk('up -d');
       await rootClient(t, cluster).put('/app/last', 'acknowledged');
       await delay(storeCommitMs);
-      for (const { name } of cluster.members) process.kill(cluster.pid(name) ?? Number.NaN, 'SIGKILL');
-      rmSync(cluster.at('data/m2'), { recursive: true, maxRetries: 3 });
+      await cluster.kill(...cluster.members.map(({ name }) => name));
+      rmSync(cluster.at('data/m2'), { recursive: true });
       await runOk('recover --yes');
       for (const { name, clientPort } of cluster.members) {
         const get = `ETCDCTL_ENDPOINTS=https://127.0.0.1:${clientPort} etcdctl get --print-value-only /app/last`;

@@ -185,10 +185,7 @@ tools.serial('--finish changes nothing while a member is down', async (t) => {
   await exits(t, cluster, 0, 'up', '-d');
   const old = copyKit(cluster, 'app');
   await exits(t, cluster, 2, ...rotateCa);
-  const pid = cluster.pid('m3');
-  if (pid === undefined) return t.fail('m3 is not running');
-  process.kill(pid, 'SIGKILL');
-  await eventually('m3 has exited', () => (isAlive(pid) ? undefined : true));
+  await cluster.kill('m3');
   t.regex((await exits(t, cluster, 1, ...finish)).stderr, /m3 is stopped/);
   await exits(t, cluster, 0, 'up', '-d');
   t.true(await canWrite(cluster, old));

@@ -4,10 +4,9 @@ import { join } from 'node:path';
 import test from 'ava';
 import { createAuthority } from '#pki';
 import { canWrite, copyKit, copyOut, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
-import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { requires } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
 
 const tools = requires('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];
@@ -103,10 +102,7 @@ for (const [engine, when] of [
 test('--new-keys is remembered after an interruption, and replaces a new CA that was not in use yet', async (t) => {
   const cluster = await appliedCluster(t, { count: 3 });
   await exits(t, cluster, 0, 'up', '-d');
-  const pid = cluster.pid('m3');
-  if (pid === undefined) return t.fail('m3 is not running');
-  process.kill(pid, 'SIGKILL');
-  await eventually('m3 has exited', () => (isAlive(pid) ? undefined : true));
+  await cluster.kill('m3');
   // As a rotation leaves it that is killed after its first step.
   const next = { folder: cluster.at('pki-next'), commonName: 'demo CA 2', days: 3650, now: new Date() };
   await (await createAuthority({ ...next, keyType: 'ecdsa-p384' })).close();

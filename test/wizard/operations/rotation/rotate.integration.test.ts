@@ -209,8 +209,7 @@ test('a rotation does not proceed while a member is stopped', async (t) => {
   endsBroken(t, 'm2 stays stopped');
   const cluster = await appliedCluster(t, { count: 3 });
   t.is((await cluster.run(['up', '-d'])).code, 0);
-  process.kill(cluster.pid('m2') ?? 0, 'SIGKILL');
-  await eventually('it is gone', async () => ((await cluster.run(['status'])).code === 0 ? undefined : true));
+  await cluster.kill('m2');
   const stopped = await cluster.run(['cert', 'rotate-ca']);
   t.is(stopped.code, 1);
   t.regex(stopped.stderr, /error: m2 is stopped.*\nhint: quorate up --detach/);

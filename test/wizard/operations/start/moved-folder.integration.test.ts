@@ -3,9 +3,8 @@ import test from 'ava';
 import { defaultKeyType } from '#pki';
 import { readProcessEnv } from '../../../../wizard/dir/process-identity.js';
 import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
-import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { runHere } from '../../../support/quorate.js';
-import { eventually } from '../../../support/wait.js';
 
 /** Changes a line of a pid file: 1 is the host, 2 the boot and the tick of the start. */
 function rewritePid({ at }: TestCluster, member: string, line: 1 | 2, change: (text: string) => string): void {
@@ -48,9 +47,7 @@ test('a member that runs is still known after its host was renamed', async (t) =
 test('status says that members ended with a restart of the machine, and what starts them now and at every boot', async (t) => {
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
-  const pid = cluster.pid('m1') ?? 0;
-  process.kill(pid, 'SIGKILL');
-  await eventually('m1 is gone', () => (isAlive(pid) ? undefined : true));
+  await cluster.kill('m1');
   const killed = await cluster.run(['status']);
   t.regex(killed.stdout, /^demo \(included\): not running\n[\s\S]*m1 +not running .* killed/);
   t.true(killed.stderr.endsWith(`hint: quorate up --detach --dir ${cluster.dir}\n`), killed.stderr);

@@ -78,8 +78,7 @@ test.serial('up in the foreground starts what is missing and on Ctrl-C stops onl
   const cluster = await appliedCluster(t, { count: 3 });
   t.is((await cluster.run(['up', '--detach'])).code, 0);
   const [pid1, pid2] = [cluster.pid('m1'), cluster.pid('m2')];
-  process.kill(pid2 ?? 0, 'SIGKILL');
-  await eventually('m2 is gone', () => (isAlive(pid2 ?? 0) ? undefined : true));
+  await cluster.kill('m2');
   const child = spawn(process.execPath, [main, 'up', '--dir', cluster.dir]);
   const said = text(child.stderr);
   await once(child.stdout, 'data');
@@ -167,7 +166,7 @@ test.serial('up does not start a member again that stops just after it was ready
 test('up in the foreground reports a killed member, and exits when none is left', async (t) => {
   const cluster = await appliedCluster(t);
   const up = await attending(cluster);
-  process.kill(cluster.pid('m1') ?? Number.NaN, 'SIGKILL');
+  await cluster.kill('m1');
   const { code, stderr } = await up.ended;
   t.is(code, 1);
   t.regex(

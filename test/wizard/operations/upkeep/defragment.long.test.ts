@@ -43,9 +43,7 @@ const frees = (engine: 'included' | 'etcd', count: number) => async (t: Executio
 
 /** A member that is defragmented does not serve: with another one down, the cluster could lose its majority. */
 async function refusesWithout(t: ExecutionContext, cluster: TestCluster, position: number): Promise<void> {
-  const pid = cluster.pid(`m${position + 1}`);
-  t.truthy(pid);
-  process.kill(Number(pid), 'SIGKILL');
+  await cluster.kill(`m${position + 1}`);
   const { code, stdout, stderr } = await cluster.run(['upkeep']);
   t.is(code, 1);
   t.notRegex(stdout, /defragmented/);

@@ -75,7 +75,7 @@ test('every host saves a backup, one uploads it, and status counts only those of
   const { installation } = hosts[0] ?? t.fail();
   const { command: _, ...backups } = installation.upkeep.backups;
   const withoutCommand = { ...installation, upkeep: { ...installation.upkeep, backups } };
-  process.kill(Number(cluster.pid('m3')), 'SIGKILL');
+  await cluster.kill('m3');
   const upkeep = await eventually('m3 is down', async () => {
     const { members, hostUpkeep } = await collectEndpointStatus(
       client,
