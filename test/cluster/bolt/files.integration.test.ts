@@ -72,10 +72,9 @@ test('no branch page has a single child, from which bbolt could not delete', asy
     const file = await readFile(path);
     for (let at = 0; at < file.length; at += 512) {
       const { kind, count: children } = readPageHeader(file.subarray(at));
-      if (kind === pageKinds.branch && children < 2) t.fail(`${count} rows, page ${at / 512}`);
+      if (kind === pageKinds.branch) t.true(children >= 2, `${count} rows, page ${at / 512}`);
     }
   }
-  t.pass();
 });
 
 test('any rows are read back', async (t) => {
