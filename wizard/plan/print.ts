@@ -78,9 +78,10 @@ function comment(document: Document, path: readonly string[], text: string): voi
 }
 
 function planDocument(plan: Plan): Document {
-  const { version, cluster, members, pki, access, upkeep, admins, portal, controlPlane } = plan;
+  const { version, revision, cluster, members, pki, access, upkeep, admins, portal, controlPlane } = plan;
   const document = new Document({
     version,
+    ...(revision === undefined ? {} : { revision }),
     cluster,
     members: members.map(memberValue),
     pki: pkiValue({ ...defaultPki, ...pki }),

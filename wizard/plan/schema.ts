@@ -254,6 +254,8 @@ export const pkiSchema = z.strictObject({
 
 export const planSchema = z.strictObject({
   version: z.literal(planVersion),
+  /** Raised by every command that edits the plan, so that an older copy of the file is recognized. */
+  revision: z.int().min(0).exactOptional(),
   cluster: clusterSchema,
   members: z.array(memberSchema).min(1),
   pki: pkiSchema.prefault({}),
