@@ -89,6 +89,7 @@ const layersByFolder = {
     ['apply'],
     ['recovery'],
     ['guard'],
+    ['migrations'],
     ['upkeep', 'members', 'takeover'],
     ['kubernetes'],
     ['users'],
@@ -161,7 +162,7 @@ module.exports = {
       from: {
         path: '^wizard/',
         pathNot:
-          '^wizard/(runtime/|(cli/commands|operations/apply/scoped)/(up|down)\\.ts$|operations/(start|apply/member-phase)/local\\.ts$)',
+          '^wizard/(runtime/|(cli/commands|operations/apply)/(up|down)\\.ts$|operations/(start|apply/member-phase)/local\\.ts$)',
       },
       to: matching('^wizard/runtime/local/'),
     },
@@ -172,7 +173,7 @@ module.exports = {
       from: {
         path: '^wizard/',
         pathNot:
-          '^wizard/(certificates/ca|operations/(change-plan|adopt/refresh|member-state/added|recovery/runner))\\.ts$',
+          '^wizard/(certificates/ca|operations/(change-plan|adopt/refresh|apply/apply|apply/undo-edit|recovery/runner))\\.ts$',
       },
       to: matching('^wizard/dir/plan-write'),
     },

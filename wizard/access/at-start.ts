@@ -1,11 +1,6 @@
-import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
-import { pathExists } from '#pki';
-import { kitFiles } from '../dir/layout.js';
 import { hasRestoredAccess } from '../dir/restore-record.js';
-import type { Plan } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { type Workspace, withPlan } from '../workspace.js';
+import type { Workspace } from '../workspace.js';
 import { bootstrapUsersAndRoles } from './bootstrap.js';
 import { canEnableAuth, isEnablingAuth, settleAuth } from './enable-auth.js';
 
@@ -32,8 +27,7 @@ export async function applyAccessAtStart(
   report.progress(`applying users and roles${enablesAuth ? ', enabling auth' : ''}`);
   // Do not print a line for each user and role of a new cluster.
   const isQuiet = enablesAuth && begins && !isRestored;
-  const applicable = await withoutMissingPasswords(client, workspace);
-  await bootstrapUsersAndRoles(client, withPlan(workspace, applicable), {
+  await bootstrapUsersAndRoles(client, workspace, {
     enablesAuth: enablesAuth ? 'if-safe' : 'never',
     announce: isQuiet ? () => {} : report.say,
     ...(isRestored && { announceStep: (line: string) => report.detail(line) }),
@@ -56,16 +50,4 @@ async function shouldEnableAuth(client: EtcdClient, workspace: Workspace): Promi
   if (workspace.engine.readsInitialAccess || (await client.auth.status({ signal: workspace.signal })).enabled)
     return false;
   return canEnableAuth(client, workspace);
-}
-
-/**
- * Returns the plan without the new users whose password `quorate apply` has not generated yet. Such a user must not
- * keep the members from starting.
- */
-async function withoutMissingPasswords(client: EtcdClient, { plan, dir, signal }: Workspace): Promise<Plan> {
-  const known = new Set(await client.auth.userList({ signal }));
-  const users = await mapConcurrent(plan.access.users, async (user) =>
-    !user.password || known.has(user.name) || (await pathExists(join(dir, kitFiles(user.name).password))) ? [user] : [],
-  );
-  return { ...plan, access: { ...plan.access, users: users.flat() } };
 }

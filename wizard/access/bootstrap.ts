@@ -1,18 +1,21 @@
 import type { EtcdClient } from '#cluster';
+import { currentUsername } from '#pki';
 import { isAdopted } from '../dir/adoption.js';
 import { hasRestoredAccess, recordAccessReconciled } from '../dir/restore-record.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
 import type { Workspace } from '../workspace.js';
 import { type AccessFacts, planFacts } from './desired/facts.js';
+import { roleRemovalEvents } from './desired/roles.js';
 import { openWritingSite } from './dir-writer.js';
 import { canEnableAuth, enableAuth, recordAdditions, settleAuth } from './enable-auth.js';
 import { readDeclaredAccessWith, recordDeclaredAccess } from './ever-declared.js';
 import { findPasswordDifferences, updatePasswords } from './passwords.js';
 import { describeRestoredAccess, formatAccessSteps } from './step-lines.js';
 import { flattenPhases } from './steps.js';
+import type { AccessSite, AccessUpdate } from './sync.js';
 import { applyAccessUpdate, planAccessUpdate } from './sync.js';
 
-interface BootstrapOptions {
+export interface BootstrapOptions {
   /**
    * When disabled auth is enabled:
    * - `if-safe`, the default: only if that is known to lock out no client.
@@ -20,8 +23,10 @@ interface BootstrapOptions {
    * - `never`
    */
   readonly enablesAuth?: 'if-safe' | 'confirmed' | 'never';
-  /** `exact` also revokes the grants that were made directly in the store. The default is `update`. */
-  readonly level?: 'update' | 'exact';
+  /** `AccessFilter` describes the levels. The default is `update`. */
+  readonly level?: 'update' | 'exact' | 'prune' | undefined;
+  /** Supplies the passwords of new users, instead of their kits. */
+  readonly passwordsOf?: AccessSite['passwordsOf'];
   /**
    * Receives each output line. User and role changes are announced before they are made, so an interruption hides none.
    */
@@ -38,6 +43,14 @@ interface BootstrapOutcome {
   readonly authIsOn: boolean;
 }
 
+/** Adds the events for the roles that have left the plan, so that neither a restore nor a new role revives a grant. */
+function withRoleRemovals(update: AccessUpdate): AccessUpdate {
+  const { facts, decisions } = update;
+  const deleted = facts.formerRoles?.filter((role) => facts.store.roles.has(role)) ?? [];
+  const events = deleted.flatMap((role) => roleRemovalEvents(facts, role, currentUsername()));
+  return { ...update, decisions: [...decisions, ...events] };
+}
+
 /**
  * Applies the plan's users and roles, and then enables auth. It grants what the plan declares, and revokes what the
  * plan no longer declares; `AccessFilter` describes what is kept. It is safe to run again.
@@ -47,8 +60,15 @@ interface BootstrapOutcome {
 export async function bootstrapUsersAndRoles(
   client: EtcdClient,
   workspace: Workspace,
-  { enablesAuth = 'if-safe', level = 'update', announce = () => {}, announceStep = announce }: BootstrapOptions = {},
+  options: BootstrapOptions = {},
 ): Promise<BootstrapOutcome> {
+  const {
+    enablesAuth = 'if-safe',
+    level = 'update',
+    passwordsOf,
+    announce = () => {},
+    announceStep = announce,
+  } = options;
   const { auth } = client;
   const { plan, dir, signal } = workspace;
   await settleAuth(client, workspace);
@@ -57,8 +77,10 @@ export async function bootstrapUsersAndRoles(
     !enabled && (enablesAuth === 'if-safe' ? await canEnableAuth(client, workspace) : enablesAuth === 'confirmed');
   const override = { plan: planFacts(plan.access, await readDeclaredAccessWith(dir, plan.access)) };
   const isRestored = await hasRestoredAccess(dir);
-  const site = await openWritingSite(client, workspace, { override, recordsEndDates: true });
-  const update = await planAccessUpdate(site, { level: isRestored && !(await isAdopted(dir)) ? 'restored' : level });
+  const ofDir = await openWritingSite(client, workspace, { override, recordsEndDates: true });
+  const site = { ...ofDir, ...(passwordsOf && { passwordsOf }) };
+  const repairsRestore = isRestored && level !== 'prune' && !(await isAdopted(dir));
+  const update = withRoleRemovals(await planAccessUpdate(site, { level: repairsRestore ? 'restored' : level }));
   const summary = isRestored ? describeRestoredAccess(update) : [];
   const steps = formatAccessSteps(flattenPhases(update.phases), update.facts.store);
   const { facts } = await applyAccessUpdate(site, update, {

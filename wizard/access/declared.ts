@@ -7,7 +7,7 @@ import { generatePassword, readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
 import { pluralize } from '../util/format.js';
 import type { AccessFacts } from './desired/facts.js';
-import { findPasswordDifferences, type PasswordDifference, toPasswordChanges, updatePasswords } from './passwords.js';
+import { findPasswordDifferences, type PasswordDifference, toPasswordChanges } from './passwords.js';
 import { previewAccess, type UserOrRoleChange } from './preview.js';
 import { interruptedRunError } from './reconcile.js';
 import { type AccessStep, flattenPhases } from './steps.js';
@@ -30,7 +30,7 @@ interface CompareOptions {
   readonly signal: AbortSignal;
 }
 
-interface Compared {
+export interface Compared {
   readonly update: AccessUpdate;
   readonly changes: readonly UserOrRoleChange[];
   readonly passwords: readonly PasswordDifference[];
@@ -62,17 +62,20 @@ export async function planDeclaredAccess(options: CompareOptions): Promise<Compa
 const passwordsOf = ({ site, declared, dir, isOfDir, signal }: CompareOptions) =>
   findPasswordDifferences(site.client.auth, isOfDir ? declared.users : [], dir, signal);
 
-interface ApplyOptions extends CompareOptions {
+interface PasswordOptions extends Pick<CompareOptions, 'declared' | 'dir'> {
   /** Whether the passwords of new users are in the client kits. */
   readonly hasKits: boolean;
   /** Where to write generated passwords, instead of printing them. */
   readonly passwordsFile: string | undefined;
   readonly say: (text: string) => void;
+}
+
+interface ApplyOptions extends CompareOptions, PasswordOptions {
   readonly progress: (text: string) => void;
 }
 
 /**
- * Applies a declaration to the cluster, and verifies the result.
+ * Applies a declaration from a file to the cluster, and verifies the result.
  * @returns The number of steps taken, and the facts afterwards.
  * @throws {@link WizardError} `plan-differs` if another client changes users or roles at the same time.
  * @throws {@link WizardError} `cancelled` if it is interrupted, or `not-running` if the connection is lost.
@@ -80,19 +83,17 @@ interface ApplyOptions extends CompareOptions {
  */
 export async function applyDeclaredAccess(
   options: ApplyOptions,
-  { update, passwords, stepCount }: Compared,
+  { update, stepCount }: Compared,
 ): Promise<{ readonly steps: number; readonly after: AccessFacts }> {
-  const { dir, signal } = options;
+  const { signal } = options;
   const site = { ...options.site, passwordsOf: () => newPasswords(options, flattenPhases(update.phases)) };
   const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
   await applyAccessUpdate(site, update, { progress });
-  // Compare the passwords again, because the steps may have added users.
-  const changed = await updatePasswords(site.client.auth, await passwordsOf(options), dir, signal);
   const { facts: after, phases } = await planUpdate(options).catch((error: unknown) => {
     throw interruptedRunError(error, 'all changes were made, but not verified', signal);
   });
   const { length: left } = flattenPhases(phases);
-  if (left === 0) return { steps: stepCount - passwords.length + changed.length, after };
+  if (left === 0) return { steps: stepCount, after };
   const what = `${pluralize(left, 'difference')} left: another client is changing users or roles at the same time`;
   throw new WizardError('plan-differs', what, { hint: 'run the same command again' });
 }
@@ -101,7 +102,10 @@ export async function applyDeclaredAccess(
  * Returns the passwords of the users who will be added. They are read from the client kits where possible. The rest are
  * generated, and are written or printed before the first step, so that none is lost.
  */
-async function newPasswords(options: ApplyOptions, steps: readonly AccessStep[]): Promise<ReadonlyMap<string, string>> {
+export async function newPasswords(
+  options: PasswordOptions,
+  steps: readonly AccessStep[],
+): Promise<ReadonlyMap<string, string>> {
   const { declared, dir, hasKits } = options;
   const added = new Set(steps.flatMap((step) => (step.does === 'add-user' ? [step.user] : [])));
   const passwords = new Map<string, string>();
@@ -119,7 +123,7 @@ async function newPasswords(options: ApplyOptions, steps: readonly AccessStep[])
  * Generates passwords and writes them to a file or prints them once. Reuses those that an interrupted run has written.
  */
 async function makePasswords(
-  { passwordsFile: file, say }: ApplyOptions,
+  { passwordsFile: file, say }: PasswordOptions,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
   const before = file === undefined ? undefined : await writtenBefore(file);

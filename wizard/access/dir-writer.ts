@@ -12,6 +12,7 @@ import { type User, usersOf } from '../plan/plan.js';
 import type { Workspace } from '../workspace.js';
 import { type DirSiteOptions, openDirSite } from './dir-site.js';
 import { publishEndDatesFromDir } from './end-dates.js';
+import { recordDeletedRoles } from './ever-declared.js';
 import { unknownAuthor } from './history/events.js';
 import { openHistoryFile } from './history/file.js';
 import type { HistorySummary } from './history/log.js';
@@ -52,6 +53,8 @@ export async function openWritingSite(
   return {
     ...site,
     async afterUpdate({ update, facts }) {
+      const deleted = facts.formerRoles?.filter((role) => !facts.store.roles.has(role)) ?? [];
+      if (deleted.length > 0) await recordDeletedRoles(dir, deleted);
       // The first update records all users, without knowing who granted their existing roles.
       const { log } = hasBegun ? facts : (await syncAccess(site, { level: 'decisions' })).facts;
       await publishEndDatesFromDir(site, workspace, log);

@@ -22,6 +22,9 @@ type SavedAccess = z.infer<typeof shape>;
 
 const history = new StateSection('accessHistory', shape);
 
+/** The roles that have left the plan, and were then deleted. A later role with such a name is not the plan's. */
+const deletedRoles = new StateSection('deletedRoles', z.array(z.string()));
+
 const toSaved = ({ roles, users }: UsersAndRoles): SavedAccess => ({
   roles: [...roles].map(([name, permissions]) => ({ name, permissions: [...permissions] })),
   users: [...users].map(([name, held]) => ({ name, roles: [...held] })),
@@ -63,6 +66,7 @@ async function additionsOf(dir: string, declared: DeclaredAccess): Promise<Users
 export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess): Promise<void> {
   const added = await additionsOf(dir, declared);
   await history.update(dir, (saved) => toSaved(mergeDeclared(fromSaved(saved), added)));
+  await deletedRoles.update(dir, (names) => names?.filter((name) => !added.roles.has(name)));
 }
 
 export const readDeclaredAccess = async (dir: string): Promise<UsersAndRoles> => fromSaved(await history.read(dir));
@@ -70,3 +74,12 @@ export const readDeclaredAccess = async (dir: string): Promise<UsersAndRoles> =>
 /** Returns the record as `recordDeclaredAccess` would leave it, and writes nothing. */
 export const readDeclaredAccessWith = async (dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> =>
   mergeDeclared(await readDeclaredAccess(dir), await additionsOf(dir, declared));
+
+/** Returns the roles that have left the plan, and that have not been deleted from the store since. */
+export async function readFormerRoles(dir: string, { roles }: DeclaredAccess): Promise<readonly string[]> {
+  const others = new Set([...roles.map(({ name }) => name), ...((await deletedRoles.read(dir)) ?? [])]);
+  return ((await history.read(dir))?.roles ?? []).flatMap(({ name }) => (others.has(name) ? [] : name));
+}
+
+export const recordDeletedRoles = (dir: string, names: readonly string[]): Promise<void> =>
+  deletedRoles.update(dir, (known = []) => [...new Set([...known, ...names])]);

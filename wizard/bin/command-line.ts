@@ -169,7 +169,7 @@ function addCommand(
     const named = parser.registeredArguments
       .map((argument, index) => [argument.name(), parser.processedArgs[index]] as const)
       .filter(([name]) => !options.has(name));
-    const context = { ...(await contextOf(invocation, given)), planView: command.planView };
+    const context = { ...(await contextOf(invocation, given)), isUrgent: command.isUrgent };
     const all = { ...given, ...Object.fromEntries(named) };
     // QUORATE_DIR may have been set for this command only.
     const dir = given.dir || invocation.environment.QUORATE_DIR || undefined;

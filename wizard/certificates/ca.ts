@@ -118,7 +118,7 @@ async function adaptPlanFile(dir: string, plan: Plan | undefined): Promise<reado
   const notes = omittedNameNotes(fitted, ca);
   const { peerDomain } = fitted.pki;
   if (fitted === plan || peerDomain === undefined) return notes;
-  await editPlan(dir, (text) => withPeerDomain(text, peerDomain));
+  await editPlan({ dir }, (text) => withPeerDomain(text, peerDomain));
   return [...notes, `the plan now has pki.peerDomain: ${peerDomain}, so that etcd members recognize each other`];
 }
 

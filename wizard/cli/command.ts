@@ -1,4 +1,4 @@
-import type { PlanView, Session } from '../dir/session.js';
+import type { Session } from '../dir/session.js';
 import type { ExitCode } from '../errors/errors.js';
 import type { GuardOptions } from '../runtime/runtime.js';
 import { passphraseVariable, passwordVariable } from './given-secrets.js';
@@ -56,8 +56,13 @@ export interface CommandEntry<Option extends string, Argument extends string> ex
    * no hosts, or has to work even if DIR is outdated or has no CA.
    */
   readonly hosts?: (given: OptionValues<Option>) => GuardOptions['hosts'];
-  /** Which view of the plan the command reads. By default, it ignores edits to members that are not applied yet. */
-  readonly planView?: PlanView;
+  /**
+   * Whether the command applies the edited plan, or a part of it. Only such commands and urgent ones work in a DIR that
+   * has no record of the applied plan.
+   */
+  readonly applies?: (given: OptionValues<Option>) => 'plan' | 'part';
+  /** Whether the command ends access, saves a backup or repairs the cluster. The plan file can't stop it. */
+  readonly isUrgent?: true;
   /** Whether the command copies the running Node.js binary to other machines. */
   readonly copiesNode?: true;
 }

@@ -72,7 +72,7 @@ const skipsEndDates = /^(init|upkeep)$/;
 /** Matches the commands that name outdated installers in their own result. */
 const reportsInstallers = /^(init|apply)$/;
 
-type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts'>;
+type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts' | 'applies'>;
 
 /** The options that the guard honours, in any command that has them. */
 type GuardedOptions = GlobalOptions & Pick<Options<'deploy'>, 'dryRun' | 'replaceCa'> & Pick<Options<'apply'>, 'json'>;
@@ -86,6 +86,7 @@ const effectsOf = (entry: Effects, given: GuardedOptions): ChangeEffects => ({
   changesCluster: applies(entry.changesCluster, given),
   changesLedger: entry.changesLedger === true,
   hosts: entry.hosts?.(given),
+  applies: entry.applies?.(given),
   dryRun: given.dryRun === true,
   replaceCa: given.replaceCa === true,
 });

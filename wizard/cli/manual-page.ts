@@ -45,6 +45,7 @@ const exitCodes: HelpTexts = {
 
 const files: HelpTexts = {
   'DIR/quorate.yaml': 'the plan: members, users, roles',
+  'DIR/applied.yaml': 'the plan as it was last applied',
   'DIR/pki/': 'the CA and its key',
   'DIR/members/NAME/': 'files for the host of a member',
   'DIR/users/NAME/': 'client kit of a user: certificate, key and settings',

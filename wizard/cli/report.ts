@@ -34,7 +34,10 @@ export function printPlanFinding(terminal: Terminal, finding: PlanFinding): void
   else terminal.sayOnce(text);
 }
 
-const hintLine = (terminal: Terminal, hint: string): string => `${terminal.paint('cyan', 'hint:')} ${hint}`;
+export const warningLine = (terminal: Terminal, text: string): string =>
+  `${terminal.paint('yellow', 'warning:')} ${text}`;
+
+export const hintLine = (terminal: Terminal, hint: string): string => `${terminal.paint('cyan', 'hint:')} ${hint}`;
 
 /** The maximum number of findings printed: a large plan often repeats the same error on every line. */
 const maxFindings = 50;

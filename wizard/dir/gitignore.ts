@@ -31,6 +31,7 @@ export const generatedPaths: readonly string[] = [
   'issued',
   'retired',
   'backups',
+  layout.appliedPlanFile,
   layout.stateFile,
   layout.historyFile,
   layout.signingKeyFile,

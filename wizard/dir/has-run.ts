@@ -1,4 +1,4 @@
-// Records that a files-only cluster has run. Quorate does not start its members, so nothing else distinguishes an
+// Records that a files-only cluster or a StatefulSet has run. Quorate does not start its members, so nothing else distinguishes an
 // outage from a cluster that is not installed yet.
 
 import * as z from 'zod';
@@ -11,7 +11,7 @@ export const isRunRecorded = async (dir: string): Promise<boolean> => (await sec
 
 /** Call it once the plan's users have been written to the store. */
 export async function recordRun(plan: Plan, dir: string): Promise<void> {
-  if (isFilesOnly(plan)) await section.write(dir, true);
+  if (isFilesOnly(plan) || plan.cluster.run === 'statefulset') await section.write(dir, true);
 }
 
 export const forgetRun = (dir: string): Promise<void> => section.write(dir, undefined);

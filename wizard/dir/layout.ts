@@ -4,6 +4,8 @@ import { join, sep } from 'node:path';
 // Paths in DIR, relative to it. Users' scripts rely on them.
 
 export const planFile = 'quorate.yaml';
+/** The plan as it was last applied. */
+export const appliedPlanFile = 'applied.yaml';
 export const stateFile = 'state.json';
 export const pkiFolder = 'pki';
 

@@ -8,15 +8,16 @@ import { fitPlanToCa } from '../certificates/ca.js';
 import type { Context } from '../cli/command.js';
 import { formatApplySteps } from '../cli/commands/apply.js';
 import { revocationPrompt } from '../cli/commands/confirm.js';
-import { findPlan } from '../cli/commands/plan-file.js';
+import { findPlan, readWorkspace, withEditedPlan } from '../cli/commands/plan-file.js';
 import { warnIfNodeOutdated } from '../cli/node-release.js';
 import { planFile } from '../dir/layout.js';
 import { withLock } from '../dir/lock.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { beginWork } from '../errors/work.js';
-import { runPhases } from '../operations/apply/phases.js';
-import { wholePlanPhases } from '../operations/apply/scoped/files.js';
+import { checkEdits } from '../operations/apply/apply.js';
+import { needsOnlyFiles } from '../operations/apply/idle.js';
+import { applyPlan } from '../operations/apply/phases.js';
 import { findRefusedInputs } from '../operations/edits/inputs.js';
 import { throwRefusals } from '../operations/edits/refusals.js';
 import type { Plan } from '../plan/plan.js';
@@ -56,7 +57,8 @@ export async function previewFolder({ terminal, dir, now }: Context, plan: Plan)
 interface FolderOptions {
   /** False if DIR had this plan already. */
   readonly isNew: boolean;
-  readonly asks: boolean;
+  /** Whether `--yes` was given. */
+  readonly yes?: boolean | undefined;
   readonly passwords?: ReadonlyMap<string, string>;
 }
 
@@ -68,7 +70,7 @@ interface FolderOptions {
 export async function writeFolder(
   context: Context,
   chosen: Plan,
-  { isNew, asks, passwords = new Map() }: FolderOptions,
+  { isNew, yes, passwords = new Map() }: FolderOptions,
 ): Promise<Plan> {
   const { terminal, dir, signal, now } = context;
   terminal.holdMessages();
@@ -82,9 +84,14 @@ export async function writeFolder(
       await writeNewFile(join(dir, planFile), printNewPlan(fitted), publicMode);
       beginWork();
     } else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
-    const reviewRevocations = revocationPrompt(context, { yes: !asks });
-    await runPhases(openWorkspace(context, found ?? fitted), wholePlanPhases({ passwords, reviewRevocations }));
-    return found ?? fitted;
+    const workspace = await readWorkspace(await withEditedPlan(context));
+    if (!(await needsOnlyFiles(workspace)))
+      throw new WizardError('plan-differs', 'the plan may have edits that the cluster lacks', {
+        hint: [{ text: 'to review and apply them', command: ['apply'] }],
+      });
+    const revoke = await checkEdits(workspace);
+    if (revoke.length > 0) await revocationPrompt(context, { yes })(revoke);
+    return (await applyPlan(workspace, { parts: ['files'], revoke, passwords, endsWithFiles: true })).workspace.plan;
   });
   return plan;
 }

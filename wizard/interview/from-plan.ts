@@ -1,7 +1,6 @@
 // Runs `quorate init` with a plan that needs no questions: the plan from --answers, the plan in DIR, or the default.
 
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { decodeText, maxTextSize, type PkiError, readText } from '#pki';
 import { computePendingSteps, stepSummary } from '../artifacts/apply.js';
 import { fitPlanToCa } from '../certificates/ca.js';
@@ -16,6 +15,7 @@ import { planFile } from '../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { printPendingAccess } from '../operations/credentials/pending-access.js';
 import { createsAuthority } from '../operations/plan-files.js';
+import { listEditedFields } from '../plan/differences.js';
 import { type ParsedPlan, parsePlanText } from '../plan/parse.js';
 import { defaultPlan, type Plan } from '../plan/plan.js';
 import { checkPorts, probePort, withFreePorts } from '../runtime/ports.js';
@@ -69,7 +69,7 @@ async function choosePlan(
   const { plan: answered, warnings } = hasEditOptions(given) ? applyEditOptions(read.plan, given) : read;
   const plan = await fitPlanToCa(dir, answered);
   for (const warning of warnings) printPlanFinding(terminal, warning);
-  if (existing !== undefined && !isDeepStrictEqual(plan, existing))
+  if (existing !== undefined && listEditedFields(existing, plan).length > 0)
     throw planDiffers(dir, file === '-' ? 'the answers on stdin' : file);
   if (existing === undefined && runsLocally(plan)) await checkPorts(plan.members);
   return plan;
@@ -106,7 +106,7 @@ export async function initFromPlan(
   if (isNew) terminal.facts(summarizePlan(chosen));
   if (!shouldEncryptCaKey(chosen)) passphrases.stopAskingForNew();
   if (asks) await confirmPlan(context, chosen, isNew);
-  const plan = await writeFolder(context, chosen, { isNew, asks });
+  const plan = await writeFolder(context, chosen, { isNew, yes: given.yes });
   if (runsLocally(plan)) {
     announceFolder(context, isNew);
     await startOnThisMachine(context, plan, terminal.isOnScreen ? {} : { printConnection: printExampleCommands });

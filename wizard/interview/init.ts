@@ -1,11 +1,11 @@
 import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
-import { findPlan } from '../cli/commands/plan-file.js';
+import { findPlan, readPlan, withEditedPlan } from '../cli/commands/plan-file.js';
 import { watchEndDates } from '../cli/end-dates.js';
 import type { ExitCode, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
-import { warnOfOrphans } from '../operations/apply/scoped/up.js';
+import { warnOfOrphans } from '../operations/apply/up.js';
 import type { Plan } from '../plan/plan.js';
 import { answersFromOptions, describeReplacedAssignments, refuseMixtures } from './given-answers.js';
 
@@ -27,14 +27,15 @@ export async function initCommand(context: Context, given: Options<'init'>): Pro
   const asks = interactive && !yes;
   refuseMixtures(given, asks);
   for (const warning of describeReplacedAssignments(given)) context.report.warn(warning);
-  const existing = await findPlan(context);
-  const writesNewFiles = given.filesOnly === true && existing === undefined;
+  const applied = await findPlan(context);
+  const writesNewFiles = given.filesOnly === true && applied === undefined;
   if (!interactive && !yes && !dryRun && !writesNewFiles && file === undefined)
-    throw unattended(context, existing, hasAnswers);
-  if (existing === undefined) await warnOfOrphans(context);
+    throw unattended(context, applied, hasAnswers);
+  if (applied === undefined) await warnOfOrphans(context);
   const isGuided = asks && file === undefined;
-  if (existing !== undefined && isGuided && !hasAnswers && !dryRun) return (await import('./menu.js')).runMenu(context);
+  if (applied !== undefined && isGuided && !hasAnswers && !dryRun) return (await import('./menu.js')).runMenu(context);
   const setUp = async (): Promise<ExitCode> => {
+    const existing = applied && (await readPlan(await withEditedPlan(context)));
     if (existing === undefined && (hasAnswers || isGuided))
       return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);
     if (existing !== undefined && hasAnswers)

@@ -40,7 +40,7 @@ export async function startOnThisMachine(
   plan: Plan,
   { portal, printConnection = printConnectionSettings, firstAdded }: StartOptions = {},
 ): Promise<void> {
-  const { startLocalCluster } = await import('../operations/apply/scoped/up.js');
+  const { startLocalCluster } = await import('../operations/apply/up.js');
   const workspace = openWorkspace(context, plan);
   const { started, summary, isHealthy } = await startLocalCluster(workspace);
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);

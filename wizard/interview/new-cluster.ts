@@ -55,7 +55,7 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
   if (etcd !== undefined)
     context.terminal.done(`installed etcd in ${await installEtcdTools(etcd, waitOptions(context))}`);
   if (setup.ca !== undefined) await importChosenCa(context, setup.ca);
-  const plan = await writeFolder(context, chosen, { isNew: true, asks, passwords });
+  const plan = await writeFolder(context, chosen, { isNew: true, passwords });
   if (starts) announceFolder(context, true);
   if (!starts) await concludeWrittenFiles(context, plan, { isNew: true, release, installers });
   else if (runsLocally(plan))
@@ -78,7 +78,7 @@ export async function resumeSetup(
   if (given.dryRun === true) return previewFolder(context, plan);
   context.passphrases.stopAskingForNew();
   const installers = await prepareInstallers(context, given, plan);
-  await writeFolder(context, plan, { isNew: false, asks });
+  await writeFolder(context, plan, { isNew: false, yes: given.yes });
   if (isFilesOnly(plan) || plan.cluster.run === 'statefulset') {
     await concludeWrittenFiles(context, plan, { isNew: false, installers });
     return exitCodes.done;

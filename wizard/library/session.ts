@@ -5,12 +5,14 @@ import { join } from 'node:path';
 import { pathExists } from '#pki';
 import type { PassphraseSource } from '../dir/authority.js';
 import { planFile } from '../dir/layout.js';
+import { withPendingEdits } from '../dir/plan-store.js';
 import type { Reporter, Session } from '../dir/session.js';
 import { silentReporter } from '../dir/session.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { withDir } from '../errors/hints.js';
 import { addStoreHint } from '../errors/store-hints.js';
 import { trackWork } from '../errors/work.js';
+import type { ChangeEffects } from '../operations/guard.js';
 import { guardChange } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
 import { allowTunnels } from '../runtime/runtimes.js';
@@ -61,28 +63,34 @@ export function withSession<Result>(
   });
 }
 
-/** @throws {@link WizardError} `plan-missing`, `plan-refused` */
-export async function readWorkspace(session: Session): Promise<Workspace> {
+/**
+ * @param withEdits - Whether the workspace has the pending edits.
+ * @throws {@link WizardError} `plan-missing`, `plan-refused`
+ */
+export async function readWorkspace(session: Session, withEdits = false): Promise<Workspace> {
   const path = join(session.dir, planFile);
   if (!(await pathExists(path)))
     throw new WizardError('plan-missing', `there is no plan at ${path}`, { hint: 'pass one to openCluster' });
-  const workspace = await reopenWorkspace(session);
+  const workspace = await reopenWorkspace(withEdits ? await withPendingEdits(session) : session);
   allowTunnels(workspace.plan, session.dir);
   return workspace;
 }
 
+export type Operation = Pick<ChangeEffects, 'name' | 'applies'> & Pick<Session, 'isUrgent'>;
+
 /** Runs an operation under DIR's lock, and uploads the certificates and revocations that it has changed. */
 export async function withChange<Result>(
-  session: Session,
-  name: string,
+  given: Session,
+  { isUrgent, ...effects }: Operation,
   work: (workspace: Workspace) => Promise<Result>,
 ): Promise<Result> {
+  const session = { ...given, isUrgent };
   let outcome: { readonly result: Result } | undefined;
   const run = async (): Promise<ExitCode> => {
-    outcome = { result: await work(await readWorkspace(session)) };
+    outcome = { result: await work(await readWorkspace(session, effects.applies === 'plan')) };
     return exitCodes.done;
   };
-  await trackWork(true, () => guardChange(session, { name, changesDir: true }, run));
+  await trackWork(true, () => guardChange(session, { ...effects, changesDir: true }, run));
   assert(outcome, 'the guard runs the operation or throws');
   return outcome.result;
 }

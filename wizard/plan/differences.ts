@@ -83,3 +83,11 @@ function describe({ path, before, after }: Difference): readonly string[] {
 /** Describes each difference, as in `removed ops from access.users[ann].roles`. */
 export const describeEdits = (before: Plan, after: Plan): readonly string[] =>
   differencesOf(before, after).flatMap(describe);
+
+const maxFieldsShown = 8;
+
+/** Lists paths from `listEditedFields` on one line. */
+export function formatFields(fields: readonly string[]): string {
+  const more = fields.length > maxFieldsShown ? ` and ${fields.length - maxFieldsShown} more` : '';
+  return fields.slice(0, maxFieldsShown).join(', ') + more;
+}

@@ -4,9 +4,9 @@ import type { PlanPath } from '../errors/finding.js';
 import { usageError } from '../errors/usage.js';
 import { quoteValue } from '../util/format.js';
 import { asRecord, valueAt } from '../util/input.js';
+import { isMapping } from './differences.js';
 import { entrySchema, everyEntry, type FieldSchema, findField, formatFieldPath } from './field-paths.js';
 import type { ParsedPlan } from './parse.js';
-import { isMapping } from './parse.js';
 import { planSchema } from './schema.js';
 import { readYaml } from './yaml-text.js';
 

@@ -3,6 +3,7 @@ import { memoizeRecent } from '../util/cached.js';
 import { valueAt } from '../util/input.js';
 import { accessChecks, authorityChecks, userChecks } from './access-checks.js';
 import { checkCipherSuites } from './cipher-suites.js';
+import { isMapping } from './differences.js';
 import { checkDuplicateNames, memberChecks } from './member-checks.js';
 import { checkMlDsa } from './ml-dsa-checks.js';
 import { extractPlanParts, type PlanCheck } from './parts.js';
@@ -20,9 +21,6 @@ export interface ParsedPlan {
   readonly plan: Plan;
   readonly warnings: readonly PlanFinding[];
 }
-
-/** Selects findings to ignore. It applies only to checks of several fields, and never to the schema's errors. */
-type FindingFilter = (finding: PlanFinding) => boolean;
 
 const checks: readonly PlanCheck[] = [
   ...memberChecks,
@@ -50,20 +48,17 @@ function versionFinding(value: unknown): PlanFinding | undefined {
 }
 
 /** @throws {@link WizardError} `plan-refused` listing all problems */
-export function parsePlanSource(source: PlanSource, isIgnored?: FindingFilter): ParsedPlan {
+export function parsePlanSource(source: PlanSource): ParsedPlan {
   const unreadable = versionFinding(source.value);
   if (unreadable !== undefined) throw invalidPlanError(source.file, [source.located(unreadable)]);
   const parts = extractPlanParts(source.value);
   const { value: plan, warnings } = validateSource(
     source,
     planSchema,
-    checks.flatMap((check) => check(parts)).filter((finding) => !isIgnored?.(finding)),
+    checks.flatMap((check) => check(parts)),
   );
   return { plan, warnings };
 }
-
-export const isMapping = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Fills in an omitted `pki.keyType`. Leaves invalid values for the schema to report. */
 function withKeyType(source: PlanSource, keyType: KeyType): PlanSource {
@@ -88,9 +83,5 @@ export const parsePlanText = (text: string, file: string, keyType: KeyType = def
   parseText(text, file, keyType);
 
 /** Like `parsePlanText`, for an already parsed value such as the wizard's answers. */
-export const parsePlan = (
-  value: unknown,
-  name: string,
-  keyType: KeyType = defaultPki.keyType,
-  isIgnored?: FindingFilter,
-): ParsedPlan => parsePlanSource(withKeyType(sourceFromValue(value, name), keyType), isIgnored);
+export const parsePlan = (value: unknown, name: string, keyType: KeyType = defaultPki.keyType): ParsedPlan =>
+  parsePlanSource(withKeyType(sourceFromValue(value, name), keyType));

@@ -1,13 +1,12 @@
 // Chooses where the portal runs when a command adds it to the plan.
 
-import { isDeepStrictEqual } from 'node:util';
 import { listFolder } from '#pki';
-import { findExistingPortalFolder, withExistingPortal } from '../access/records/existing-portal.js';
+import { findExistingPortalFolder } from '../access/records/existing-portal.js';
 import { isNameIssuable } from '../certificates/plan-edits.js';
 import { portalFiles } from '../dir/layout.js';
-import { noEdit, type PlanEdit } from '../dir/plan-store.js';
+import type { PlanEdit } from '../dir/plan-draft.js';
+import { noEdit } from '../dir/plan-draft.js';
 import type { Session } from '../dir/session.js';
-import { command } from '../errors/hints.js';
 import { changePlan } from '../operations/change-plan.js';
 import { invalidUserError } from '../operations/users/refusals.js';
 import { withPortal } from '../plan/edit-text.js';
@@ -17,7 +16,7 @@ import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
 import { detectHostAddress } from '../util/host-address.js';
-import { openWorkspace, reopenWorkspace, type Workspace } from '../workspace.js';
+import { reopenWorkspace, type Workspace } from '../workspace.js';
 
 /** `port` applies only to a new portal. */
 export interface PortalPlacement {
@@ -80,16 +79,4 @@ export async function hasCompletePortal({ plan, dir }: Workspace): Promise<boole
   const folder = await findExistingPortalFolder(plan, dir);
   const present = folder === undefined ? [] : await listFolder(folder);
   return Object.values(portalFiles).every((file) => file === portalFiles.signInSecret || present.includes(file));
-}
-
-/**
- * Returns the workspace with the portal's settings that are in effect, because links have to lead to the running
- * portal. Warns if the plan has other settings.
- */
-export async function withPortalInEffect(workspace: Workspace): Promise<Workspace> {
-  const { plan, dir, report } = workspace;
-  const inEffect = await withExistingPortal(plan, dir);
-  if (!isDeepStrictEqual(inEffect.portal, JSON.parse(JSON.stringify(plan.portal ?? null))))
-    report.warn(`the plan has edits of the portal that are not in effect; to apply them: ${command('apply')}`);
-  return openWorkspace(workspace, inEffect);
 }

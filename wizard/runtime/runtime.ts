@@ -177,8 +177,8 @@ export interface MemberDriver {
   guard<Result>(options: GuardOptions, run: () => Promise<Result>): Promise<Result>;
   manager(dir: string): Promise<Manager>;
   pendingChanges(dir: string): Promise<readonly PendingChange[]>;
-  /** Whether a majority runs, and no member runs with other settings than the plan's. Only for local members. */
-  runsPlannedSettings?(dir: string): Promise<boolean>;
+  /** Whether a member runs with other settings than the plan's. Only for local members. */
+  runsOtherSettings?(dir: string): Promise<boolean>;
   /** Asks for confirmation to change these members now, unless the command implies it. */
   confirmChange(session: Pick<Session, 'confirm'>, members: readonly string[]): Promise<boolean>;
   /** Says where the user has to copy a new revocation list. */

@@ -2,7 +2,7 @@ import tls from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
 import { withRootClient } from '../../../wizard/client/client.js';
 import { withTransport } from '../../../wizard/client/transport.js';
-import { previewPlanEdit } from '../../../wizard/dir/plan-store.js';
+import { previewPlanEdit } from '../../../wizard/dir/plan-draft.js';
 import { prepared } from '../../support/prepared-cluster.js';
 import { requires } from '../../support/required-tools.js';
 
@@ -52,7 +52,7 @@ requires('etcd').test('on etcd, commands for users also connect for its metrics 
 
 test('a command that has used a member, and has seen it down, reaches it at once after its restart', async (t) => {
   const { cluster, runOk } = await prepared(t, {});
-  const plan = await previewPlanEdit(cluster.dir, (text) => text);
+  const plan = await previewPlanEdit({ dir: cluster.dir }, (text) => text);
   const put = () => withRootClient(plan, cluster.dir, (client) => client.put('key', 'value'));
   await runOk('up -d');
   await withTransport({ socketFor: async () => undefined }, async () => {

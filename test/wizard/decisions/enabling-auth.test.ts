@@ -13,8 +13,8 @@ import {
   settleAuth,
 } from '../../../wizard/access/enable-auth.js';
 import { fallbackLogin } from '../../../wizard/dir/admin-login.js';
-import { checkApiServerUser } from '../../../wizard/operations/apply/scoped/bootstrap.js';
-import { withPlan } from '../../../wizard/workspace.js';
+import { checkApiServerUser } from '../../../wizard/operations/apply/auth-review.js';
+import { openWorkspace } from '../../../wizard/workspace.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { testWorkspace } from '../../support/workspace.js';
@@ -111,7 +111,7 @@ for (const [member, expected] of [
 ] as const)
   test.serial(`if all members are down, the next run decides, with one that ${member} the certificate`, async (t) => {
     const { root, workspace, observe } = await startMembers(t, ['down', member]);
-    const allDown = withPlan(workspace, { ...workspace.plan, members: workspace.plan.members.slice(0, 1) });
+    const allDown = openWorkspace(workspace, { ...workspace.plan, members: workspace.plan.members.slice(0, 1) });
     await t.throwsAsync(enableAuth(root, allDown), { code: 'unverified', message: /auth may be enabled/ });
     t.like(await observe(), { enabled: true, isPending: true });
     if (expected.enabled) await settleAuth(root, workspace);

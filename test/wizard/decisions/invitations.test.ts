@@ -8,7 +8,7 @@ import type { Options } from '../../../wizard/cli/catalogue/options.js';
 import { chooseInvitees } from '../../../wizard/cli/commands/portal/invitees.js';
 import { fromPlanPermission, toStoredPermission } from '../../../wizard/client/permissions.js';
 import { recordAdoptedMembers } from '../../../wizard/dir/adoption.js';
-import { draftPlan } from '../../../wizard/dir/plan-store.js';
+import { draftPlan } from '../../../wizard/dir/plan-draft.js';
 import { planEditOf } from '../../../wizard/operations/users/decision.js';
 import { invalidUserError } from '../../../wizard/operations/users/refusals.js';
 import type { Plan, Role } from '../../../wizard/plan/plan.js';

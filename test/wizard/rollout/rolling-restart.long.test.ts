@@ -1,5 +1,5 @@
 import test from 'ava';
-import { previewPlanEdit } from '../../../wizard/dir/plan-store.js';
+import { previewPlanEdit } from '../../../wizard/dir/plan-draft.js';
 import { RolloutExecutor } from '../../../wizard/rollout/executor.js';
 import { observeCluster } from '../../../wizard/rollout/observe.js';
 import { LocalDriver } from '../../../wizard/runtime/local/driver.js';
@@ -10,7 +10,7 @@ test('a restart is refused if the leader has failed since it was planned, and th
   const cluster = await appliedCluster(t, { engine: 'included', count: 3 });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const { dir } = cluster;
-  const plan = await previewPlanEdit(dir, (text) => text);
+  const plan = await previewPlanEdit({ dir }, (text) => text);
   const workspace = testWorkspace(dir, plan);
   const { members: observed } = await observeCluster(workspace, plan.members, []);
   const driver = new LocalDriver(workspace, plan, { members: plan.members, scopes: new Set(['settings']) });

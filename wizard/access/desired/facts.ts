@@ -31,6 +31,8 @@ export interface PlanFacts {
 export interface SiteFacts {
   /** Undefined on the portal and on the hosts, which do not have the plan. */
   readonly plan: PlanFacts | undefined;
+  /** The roles that have left the plan. Applying the plan deletes them, also if users outside the plan hold them. */
+  readonly formerRoles?: readonly string[] | undefined;
   readonly log: HistorySummary;
   /**
    * Whether the log includes the portal's latest events. If not, it may miss that a single sign-on user has lost

@@ -2,6 +2,7 @@
 
 import { coversPermissions, type Permission, toEffectivePermissions } from '../../client/permissions.js';
 import { rootUserAndRole } from '../../plan/plan.js';
+import type { NewAccessEvent } from '../history/events.js';
 import type { AccessFacts } from './facts.js';
 import type { AccessFilter } from './filter.js';
 
@@ -34,14 +35,12 @@ export function desiredRoles(facts: AccessFacts, filter: AccessFilter): Map<stri
   if (plan === undefined || level === 'decisions') return roles;
   const liveOf = (name: string): readonly Permission[] => store.roles.get(name) ?? [];
   if (filter.users !== undefined) {
-    for (const name of rolesOfNamedUsers(facts, filter)) {
-      const declared = plan.roles.get(name);
-      if (declared !== undefined && !roles.has(name)) roles.set(name, declared);
-    }
-    return roles;
+    const missing = new Set(rolesOfNamedUsers(facts, filter).filter((name) => !roles.has(name)));
+    return new Map([...roles, ...[...plan.roles].filter(([name]) => missing.has(name))]);
   }
   for (const name of store.roles.keys())
     if (level === 'prune' || (level === 'restored' && log.removedRoles.has(name))) roles.delete(name);
+  for (const name of facts.formerRoles ?? []) roles.delete(name);
   for (const [name, declared] of plan.roles) {
     const direct = level === 'update' ? grantedDirectly(liveOf(name), plan.everDeclared?.roles.get(name) ?? []) : [];
     roles.set(name, [...declared, ...direct]);
@@ -61,4 +60,16 @@ export function abandonedRoles(
   return [...store.roles.keys()].filter(
     (role) => plan?.everDeclared?.roles.has(role) === true && !plan.roles.has(role) && !held.has(role),
   );
+}
+
+/**
+ * Returns the history events for deleting a role. They also end grants that the store has lost, so that a new role with
+ * this name does not revive them.
+ */
+export function roleRemovalEvents({ log }: AccessFacts, role: string, by: string): readonly NewAccessEvent[] {
+  const holders = [...log.users].filter(([, { open }]) => open.some((grant) => grant.role === role));
+  return [
+    ...holders.map(([user]) => ({ kind: 'revoked', user, role, by }) as const),
+    ...(log.removedRoles.has(role) ? [] : [{ kind: 'role-removed', user: '', role, by } as const]),
+  ];
 }

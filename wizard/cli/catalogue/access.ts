@@ -22,6 +22,7 @@ export const accessCommands = {
     options: {
       ...fileOption,
       ...pruneOption,
+      '-y, --yes': 'do not ask before removing users who were deleted from the plan',
       '--passwords <file>': 'write generated passwords to this new file (0600), not to the screen',
       ...connectionOptions,
       ...jsonOption,
@@ -30,7 +31,9 @@ export const accessCommands = {
       'quorate access apply': 'applies what quorate access plan shows; safe to repeat',
       'quorate access apply --prune --passwords new.txt': 'also deletes users and roles that the plan does not contain',
     },
+    changesDir: ({ endpoints, file }) => (endpoints ?? file) === undefined,
     changesCluster: ({ endpoints }) => endpoints === undefined,
+    applies: () => 'part',
   }),
   'access export': defineCommand({
     summary: 'print users, roles and permissions of a cluster as YAML, for access plan and apply',

@@ -34,7 +34,6 @@ export const setupCommands = {
       ...yesOption,
       '--dry-run': 'only check the servers, if any, and show the plan',
     },
-    planView: 'edited',
     examples: {
       quorate: 'asks questions; the defaults create a three-member cluster on this machine',
       'quorate init --yes --dir demo': 'the same without questions, in ./demo',
@@ -49,5 +48,6 @@ export const setupCommands = {
     },
     changesCluster: ({ dryRun }) => dryRun !== true,
     hosts: () => 'none',
+    applies: () => 'plan',
   }),
 };

@@ -10,6 +10,7 @@ import { adoptedHeader, type KnownClient, recordAdoptedMembers, recordAdoptedUse
 import { protectFromGit } from '../../dir/gitignore.js';
 import { kitFiles, kitsFolder, planFile, runFolder } from '../../dir/layout.js';
 import { withLock } from '../../dir/lock.js';
+import { replaceRecord } from '../../dir/record-write.js';
 import { type DoctorFinding, dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
 import { toDoctorReport } from '../../doctor/skipped.js';
 import { examineUnmanagedCluster } from '../../doctor/unmanaged.js';
@@ -234,12 +235,14 @@ async function refresh(context: Context, given: Options<'adopt'>, plan: Plan): P
   return exitCodes.done;
 }
 
-async function writePlan({ dir, terminal }: Context, plan: Plan, { client }: StoreHandle): Promise<string> {
+async function writePlan(context: Context, plan: Plan, { client }: StoreHandle): Promise<string> {
+  const { dir, terminal } = context;
   const path = join(dir, planFile);
   const origin = `${adoptedHeader}, from ${client.endpoints.join(', ')}. Users keep the passwords that they have in the store.\n`;
   const text = origin + printPlan(plan);
   for (const warning of parsePlanText(text, path).warnings) printPlanFinding(terminal, warning);
   await ensureFolder(dir);
   await writeNewFile(path, text, publicMode);
+  await replaceRecord(context, text);
   return path;
 }

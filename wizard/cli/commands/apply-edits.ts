@@ -1,11 +1,13 @@
 // Converts `apply --set`, `--listen` and `--san` to an edit of the plan.
 
 import { byName } from '../../access/desired/facts.js';
-import { draftPlan, noEdit, type PlanEdit, parseDirPlan } from '../../dir/plan-store.js';
+import { requireIssuable } from '../../certificates/plan-edits.js';
+import { parseDirPlan } from '../../dir/plan-store.js';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { type FieldEdit, parseAssignment, splitAssignments } from '../../plan/field-edits.js';
 import type { Plan } from '../../plan/plan.js';
+import { revisionOf, withRevision } from '../../plan/revision.js';
 import {
   applyTypedEdits,
   describeReplacedEdits,
@@ -15,18 +17,16 @@ import {
 } from '../../plan/typed-edits.js';
 import { withValue } from '../../plan/yaml-edit.js';
 import { readYamlValue } from '../../plan/yaml-text.js';
-import { allowTunnels } from '../../runtime/runtimes.js';
-import { openWorkspace, type Workspace } from '../../workspace.js';
+import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { listenEdits } from '../listen-option.js';
-import { printPlanFinding } from '../report.js';
-import { readWorkspace, requirePlanFile } from './plan-file.js';
+import { readWorkspace, withEditedPlan } from './plan-file.js';
 
 export interface ApplyTarget {
   readonly workspace: Workspace;
-  /** The edit to write to the plan file. Absent if the file already matches the workspace's plan. */
-  readonly edit?: PlanEdit;
+  /** The text of the plan file, if the options edit it. */
+  readonly savedText?: string;
 }
 
 export const editWords = ({ set = [], listen, san = [] }: Options<'apply'>): readonly string[] => [
@@ -70,20 +70,21 @@ async function readEdits({ report }: Context, given: Options<'apply'>, plan: Pla
 }
 
 /** Reads the plan and applies the options' edits in memory. Writes nothing. */
-export async function readApplyTarget(context: Context, given: Options<'apply'>): Promise<ApplyTarget> {
+export async function readApplyTarget(session: Context, given: Options<'apply'>): Promise<ApplyTarget> {
+  const context = await withEditedPlan(session);
+  const { dir, edited } = context;
   const unedited = async (): Promise<ApplyTarget> => ({
     workspace: await readWorkspace(context, { allWarnings: true }),
   });
-  if (editWords(given).length === 0) return unedited();
-  await requirePlanFile(context);
-  const { before } = await draftPlan(context, noEdit);
+  if (editWords(given).length === 0 || edited === undefined) return unedited();
+  const savedText = edited.text;
+  const { plan: before } = await parseDirPlan(dir, savedText);
   const edits = await readEdits(context, given, before);
-  const edit: PlanEdit = (source) => withValue(source, applyTypedEdits(readYamlValue(source), edits));
-  const { text } = await draftPlan(context, edit, asUsageError);
-  if (text === undefined) return unedited();
-  const { plan, warnings } = await parseDirPlan(context, text);
+  const changed = withValue(savedText, applyTypedEdits(readYamlValue(savedText), edits));
+  if (changed === savedText) return unedited();
+  const text = withRevision(changed, Math.max(revisionOf(savedText) + 1, revisionOf(changed)));
+  const { plan } = await parseDirPlan(dir, text).catch((error: unknown) => Promise.reject(asUsageError(error)));
   refuseReplacedUsers(before, plan, edits);
-  for (const warning of warnings) printPlanFinding(context.terminal, warning);
-  allowTunnels(plan, context.dir);
-  return { workspace: openWorkspace(context, plan), edit };
+  await requireIssuable(dir, before, plan, context.now());
+  return { workspace: await readWorkspace({ ...context, edited: { text } }, { allWarnings: true }), savedText };
 }

@@ -1,13 +1,19 @@
-import type { AuthOptions } from '../../operations/apply/scoped/bootstrap.js';
-import { bootstrapAuth } from '../../operations/apply/scoped/bootstrap.js';
+import assert from 'node:assert/strict';
+import { usersMissingFromPlan } from '../../access/records/roster.js';
+import { withRootClient } from '../../client/client.js';
+import type { AuthOptions } from '../../operations/apply/auth-review.js';
+import { startAuthReview } from '../../operations/apply/auth-review.js';
+import { applyPlan } from '../../operations/apply/phases.js';
 import type { Plan } from '../../plan/plan.js';
 import { verificationsJson } from '../../probes/verification.js';
-import { openWorkspace } from '../../workspace.js';
+import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
+import type { Context, GlobalOptions } from '../command.js';
 import type { CommandResult } from '../result.js';
 import { reviewLockout } from './access/lockout.js';
-import { readPlan } from './plan-file.js';
+import { sayNewKits } from './changes.js';
+import { revocationPrompt } from './confirm.js';
+import { readWorkspace, withEditedPlan } from './plan-file.js';
 
 export const authOptions = (context: Context, plan: Plan, given: Options<'bootstrap'>): AuthOptions => ({
   force: given.yes === true,
@@ -20,10 +26,33 @@ export const authOptions = (context: Context, plan: Plan, given: Options<'bootst
   },
 });
 
+/**
+ * Opens a workspace with the pending edits of users and roles, and confirms the removal of deleted users.
+ * @throws {@link ClusterError} if the store does not respond. Nothing has been written then.
+ */
+export async function prepareAccessPart(
+  context: Context,
+  given: GlobalOptions,
+): Promise<{ readonly workspace: Workspace; readonly revoke: readonly string[] }> {
+  const workspace = await readWorkspace(await withEditedPlan(context, [['access']]));
+  const { plan, dir, signal } = workspace;
+  await withRootClient(plan, dir, (client) => client.auth.status({ signal }));
+  const revoke = await usersMissingFromPlan(workspace);
+  if (revoke.length > 0) await revocationPrompt(context, given)(revoke);
+  return { workspace, revoke };
+}
+
 export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<CommandResult> {
-  const plan = await readPlan(context);
+  const { workspace, revoke } = await prepareAccessPart(context, given);
   context.terminal.holdMessages();
-  const result = await bootstrapAuth(openWorkspace(context, plan), authOptions(context, plan, given));
+  const review = startAuthReview(
+    workspace,
+    authOptions({ ...context, edited: workspace.edited }, workspace.plan, given),
+  );
+  const applied = await applyPlan(workspace, { parts: ['kits', 'access'], revoke, access: review.options });
+  assert(applied.access);
+  const result = await review.conclude(applied.workspace, applied.access);
+  sayNewKits(context, applied.workspace.plan, applied.steps);
   const { verifications } = result;
   return {
     json: () => ({ ...result, verifications: verificationsJson(verifications) }),

@@ -1,12 +1,16 @@
 // Prints the differences between the plan and the running cluster.
 
+import { join } from 'node:path';
+import type { ApplyStep } from '../../artifacts/apply.js';
+import { kitFiles, kitsFolder } from '../../dir/layout.js';
 import type { PlannedApply } from '../../operations/apply/changes.js';
 import type { Change } from '../../operations/edits/change.js';
 import { isAutomatic } from '../../operations/edits/change.js';
 import { isAnyReachable } from '../../operations/member-state/live.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Verification } from '../../probes/verification.js';
-import { pluralize } from '../../util/format.js';
+import { formatNames, pluralize } from '../../util/format.js';
+import type { Context } from '../command.js';
 import type { Outcome } from '../layout.js';
 import type { Terminal } from '../terminal.js';
 
@@ -15,7 +19,8 @@ const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-
 /** The maximum width of the subject column, so that one long subject does not widen every line. */
 const maxSubjectWidth = 32;
 
-function describeState({ cluster, members }: Plan, { live, added, changes }: PlannedApply): string {
+function describeState({ cluster, members }: Plan, { live, added, changes, isIdle }: PlannedApply): string {
+  if (isIdle) return `${cluster.name} (not running)`;
   const { serving, list } = live;
   if (!isAnyReachable(live)) return `${cluster.name} (no member responds)`;
   if (serving.length === 0) return `${cluster.name} (not healthy)`;
@@ -49,11 +54,6 @@ export function printChangeWarnings(terminal: Terminal, changes: readonly Change
   for (const { warning } of changes) if (warning !== undefined) terminal.warnOnce(warning);
 }
 
-/** Says how to achieve the changes that `printChanges` has marked with "!". */
-export function printChangeHints(terminal: Terminal, changes: readonly Change[]): void {
-  for (const hint of new Set(changes.flatMap((change) => change.hint ?? []))) terminal.hint(hint);
-}
-
 /**
  * Returns the headline for a cluster that needs no changes. It claims that the cluster matches its plan only if every
  * verification was confirmed.
@@ -61,4 +61,12 @@ export function printChangeHints(terminal: Terminal, changes: readonly Change[])
 export function describeMatch({ cluster: { name } }: Plan, verifications: readonly Verification[]): Outcome {
   if (verifications.every(({ outcome }) => outcome === 'confirmed')) return { headline: `${name} matches its plan` };
   return { headline: `no difference between ${name} and its plan was found in what could be verified`, isDone: false };
+}
+
+export function sayNewKits({ terminal, dir }: Context, plan: Plan, steps: readonly ApplyStep[]): void {
+  const written = steps.filter(({ action }) => action === 'create' || action === 'replace');
+  const paths = new Set(written.map(({ artifact }) => artifact.path));
+  const names = plan.access.users.map(({ name }) => name).filter((name) => paths.has(kitFiles(name).certificate));
+  if (names.length > 0)
+    terminal.say(`new client kits to hand out, in ${terminal.path(join(dir, kitsFolder))}: ${formatNames(names)}`);
 }

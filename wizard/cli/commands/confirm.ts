@@ -21,12 +21,16 @@ export async function requireConfirmation(
 }
 
 /**
- * Creates a callback that confirms revoking the certificates of users who were deleted from the plan. It asks only at a
- * terminal, because scripts run `apply` without `--yes`.
+ * Creates a callback that confirms revoking the certificates of users who were deleted from the plan.
  */
 export const revocationPrompt =
   (context: Context, given: GlobalOptions) =>
   async (names: readonly string[]): Promise<void> => {
     const question = `The plan no longer has ${formatNames(names)}. Remove them, and revoke their certificates? This can't be undone.`;
-    if (context.terminal.interactive) await requireConfirmation(context, given, question);
+    if (given.yes !== true && !context.terminal.interactive)
+      throw usageError(
+        `the plan no longer has ${formatNames(names)}, and removing a user can't be undone; nothing was changed`,
+        '--yes confirms it',
+      );
+    await requireConfirmation(context, given, question);
   };

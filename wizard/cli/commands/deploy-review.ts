@@ -4,6 +4,7 @@ import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import type { RolloutPreview } from '../../operations/apply/member-phase/check-first.js';
 import { describeDowngrades } from '../../operations/deploy/deploy.js';
+import { formatFields } from '../../plan/differences.js';
 import type { Member } from '../../plan/plan.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
@@ -13,8 +14,13 @@ import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { confirmChange } from '../prompts/ask.js';
 
+interface DeployPreview extends RolloutPreview {
+  /** The fields with pending edits. Some of them, such as those of roles, change no host. */
+  readonly edits: readonly string[];
+}
+
 /** Prints the steps and fails if they need `--yes` or `--allow-downgrade`, and that option is missing. */
-export function checkPreview(context: Context, given: Options<'deploy'>, preview: RolloutPreview): void {
+export function checkPreview(context: Context, given: Options<'deploy'>, preview: DeployPreview): void {
   const refusal = needsAgreement(given, preview) ? findRefusal(context, given, preview.rollout) : undefined;
   if (refusal === undefined) return;
   printSteps(context, given, preview);
@@ -22,25 +28,21 @@ export function checkPreview(context: Context, given: Options<'deploy'>, preview
 }
 
 /** Prints the steps, and asks for confirmation if they change anything and this is not a dry run. */
-export async function reviewRollout(
-  context: Context,
-  given: Options<'deploy'>,
-  preview: RolloutPreview,
-): Promise<void> {
+export async function reviewRollout(context: Context, given: Options<'deploy'>, preview: DeployPreview): Promise<void> {
   checkPreview(context, given, preview);
   printSteps(context, given, preview);
   if (needsAgreement(given, preview)) await askForAgreement(context, given, preview.rollout);
 }
 
-const needsAgreement = ({ dryRun }: Options<'deploy'>, { rollout, added, outdated }: RolloutPreview): boolean =>
-  dryRun !== true && changesOf(rollout).length + added.length + outdated.length > 0;
+const needsAgreement = ({ dryRun }: Options<'deploy'>, { rollout, added, outdated, edits }: DeployPreview): boolean =>
+  dryRun !== true && changesOf(rollout).length + added.length + outdated.length + edits.length > 0;
 
 const changesOf = ({ phases }: PlannedRollout) => phases.flat().filter(({ kind }) => kind !== 'verify');
 
 function printSteps(
   { terminal }: Context,
   given: Options<'deploy'>,
-  { rollout, added, outdated, revoke }: RolloutPreview,
+  { rollout, added, outdated, revoke, edits }: DeployPreview,
 ): void {
   // With --yes, progress messages name the steps.
   const say = given.yes === true && given.dryRun !== true ? terminal.detail : terminal.say;
@@ -48,6 +50,7 @@ function printSteps(
   if (changesOf(rollout).length > 0) for (const line of rolloutLines(rollout)) say(line);
   if (outdated.length > 0)
     say(`${outdated.map(({ name }) => name).join(', ')}: upload new certificates or other files`);
+  if (edits.length > 0) say(`apply the edits of ${formatFields(edits)}`);
   if (revoke.length > 0) say(`revoke the certificates of ${formatNames(revoke)}, whom the plan no longer has`);
   for (const { name, host } of added) say(`${name} (${host}): joins as a learner, then votes`);
   for (const line of deferredLines(rollout.deferred)) terminal.say(`deferred on ${line}`);
@@ -72,8 +75,7 @@ function findRefusal(
   given: Options<'deploy'>,
   rollout: PlannedRollout,
 ): WizardError | undefined {
-  if (given.yes !== true && !terminal.interactive)
-    return usageError('there is no terminal to ask on, so nothing was changed', 'add --yes');
+  if (given.yes !== true && !terminal.interactive) return noTerminalError();
   const downgrade = describeDowngrade(given, rollout);
   if (downgrade === '' || given.yes !== true) return undefined;
   return usageError(`this is a downgrade (${downgrade})`, 'add --allow-downgrade, or use the newer version');
@@ -87,3 +89,10 @@ async function askForAgreement(context: Context, given: Options<'deploy'>, rollo
 }
 
 const declined = (): WizardError => new WizardError('cancelled', 'no host was changed');
+
+const noTerminalError = (): WizardError =>
+  usageError('there is no terminal to ask on, so nothing was changed', 'add --yes');
+
+export function requireTerminalOrYes({ terminal }: Context, { yes }: Options<'deploy'>): void {
+  if (yes !== true && !terminal.interactive) throw noTerminalError();
+}

@@ -1,11 +1,12 @@
 import { resolve } from 'node:path';
 import { type ApplyStep, formatChangeCount } from '../../artifacts/apply.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
+import { listPendingFields } from '../../dir/plan-store.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
+import type { DeployPlanOptions } from '../../operations/apply/deploy.js';
+import { deployPlan, writeFilesToDeploy } from '../../operations/apply/deploy.js';
 import { findOutdatedMembers } from '../../operations/apply/member-phase/check-first.js';
-import type { DeployPlanOptions } from '../../operations/apply/scoped/deploy.js';
-import { deployPlan, writeFilesToDeploy } from '../../operations/apply/scoped/deploy.js';
 import { removeFromHosts, selectMembersByName, writeInstallers } from '../../operations/deploy/deploy.js';
 import {
   findRevokedUsersAndMembers,
@@ -13,30 +14,33 @@ import {
   recoverRevocationsFromHosts,
 } from '../../operations/deploy/recover.js';
 import type { InstallerRelease } from '../../packaging/release.js';
+import { formatFields } from '../../plan/differences.js';
 import type { Member } from '../../plan/plan.js';
 import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../plan/plan.js';
+import { planSchema } from '../../plan/schema.js';
 import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import { formatNames, pluralize } from '../../util/format.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
+import { deploysPlan } from '../catalogue/catalogue.js';
 import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.js';
 import type { Context } from '../command.js';
 import { parseInstallerOptions } from '../installer-options.js';
 import { confirmChange } from '../prompts/ask.js';
-import { printSummary } from '../result.js';
+import type { CommandResult } from '../result.js';
 import { adviseInstead } from '../suggestions/explain.js';
 import { formatApplySteps } from './apply.js';
 import { authOptions } from './bootstrap.js';
 import { requireConfirmation, revocationPrompt } from './confirm.js';
-import { checkPreview, reviewRollout } from './deploy-review.js';
+import { checkPreview, requireTerminalOrYes, reviewRollout } from './deploy-review.js';
 import { suggestRunningInstallers } from './installation-steps.js';
-import { readPlan } from './plan-file.js';
+import { readPlan, withEditedPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
 
 /**
  * Runs `quorate deploy --recover`, which imports revocations after the newest copy of DIR was lost. It deploys nothing,
  * because this plan may still have users and members that were removed in the lost copy.
  */
-async function deployRecoverCommand(context: Context, given: Options<'deploy'>, plan: Plan): Promise<void> {
+async function deployRecoverCommand(context: Context, given: Options<'deploy'>, plan: Plan): Promise<CommandResult> {
   const { terminal, dir } = context;
   await requireConfirmation(context, given, `Continue from ${dir}? Other copies of it will be refused from now on.`);
   terminal.holdMessages();
@@ -46,19 +50,26 @@ async function deployRecoverCommand(context: Context, given: Options<'deploy'>, 
     ? recoverRevocationsFromHosts(options)
     : recoverRevocationsFromCrl(list, options));
   const { users, members } = await findRevokedUsersAndMembers({ plan, dir });
-  if (given.json === true) terminal.json({ imported, revokedUsers: users, revokedMembers: members });
   for (const { message } of failures) terminal.warn(`${message}; repeat this command when that host is back`);
   const renewed = [...members, ...users.filter((name) => name === rootUserAndRole)];
   if (renewed.length > 0)
     terminal.say(`first replace these revoked certificates: ${command('cert renew', ...renewed)}`);
   for (const name of users.filter((each) => each !== rootUserAndRole))
     terminal.say(`the certificate of ${name} is revoked; if the user was removed: ${command('user remove', name)}`);
-  printSummary(terminal, { headline: `imported ${pluralize(imported.length, 'revocation')}; no member was changed` });
   terminal.next(`update the plan where ${command('member list')} and ${command('access plan')} show differences`);
   terminal.next('then', command(list === undefined ? 'deploy' : 'deploy --script FOLDER'));
+  return {
+    json: () => ({ imported, revokedUsers: users, revokedMembers: members }),
+    summary: { headline: `imported ${pluralize(imported.length, 'revocation')}; no member was changed` },
+  };
 }
 
-export async function deployCommand(context: Context, given: Options<'deploy'>): Promise<void> {
+/** All sections of the plan except `access`, for `--keep-access`. */
+const withoutAccess = Object.keys(planSchema.shape).flatMap((section) => (section === 'access' ? [] : [[section]]));
+
+export async function deployCommand(session: Context, given: Options<'deploy'>): Promise<CommandResult> {
+  const fields = given.keepAccess === true ? withoutAccess : undefined;
+  const context = deploysPlan(given) ? await withEditedPlan(session, fields) : session;
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
@@ -80,6 +91,7 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
   refuseMixtures(given, members.length === plan.members.length);
   if (given.recover === true) return deployRecoverCommand(context, given, plan);
   if (given.remove === true) return remove(context, given, workspace, members);
+  const edits = context.edited === undefined ? [] : await listPendingFields(workspace);
   // Only a dry run reviews the hosts while DIR's files are still outdated.
   let outdated: readonly Member[] = [];
   const options: DeployPlanOptions = {
@@ -94,29 +106,30 @@ export async function deployCommand(context: Context, given: Options<'deploy'>):
     auth: authOptions(context, plan, { yes: given.yes }),
     reviewRevocations: revocationPrompt(context, given),
     allowsDowngrade: true,
-    checkPreview: (preview) => checkPreview(context, given, preview),
-    review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated, revoke: [] }),
+    checkPreview: (preview) => checkPreview(context, given, { ...preview, edits }),
+    review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated, revoke: [], edits }),
     onPendingFiles(steps, revoke) {
       outdated = findOutdatedMembers(workspace, members, steps, revoke);
-      printPendingFiles(context, given, steps, revoke);
+      printPendingFiles(context, steps, revoke);
     },
     onDeployed(deployment) {
       if (given.json === true) terminal.json(rolloutJson(deployment));
     },
   };
+  if (given.dryRun !== true && given.script === undefined && edits.length > 0) requireTerminalOrYes(context, given);
   if (given.dryRun !== true) terminal.holdMessages();
-  if (given.script === undefined) return deployOverSsh(context, workspace, options);
+  if (given.script === undefined) return deployOverSsh(workspace, options);
   const release = parseInstallerOptions(given);
   return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, release);
 }
 
-async function deployOverSsh({ terminal }: Context, workspace: Workspace, options: DeployPlanOptions): Promise<void> {
+async function deployOverSsh(workspace: Workspace, options: DeployPlanOptions): Promise<CommandResult> {
   const names = formatNames(await deployPlan(workspace, options));
-  if (options.dryRun === true) return;
+  if (options.dryRun === true) return {};
   const headline = options.onlyCertificates
     ? `the certificates and the revocation list are up to date on the hosts of ${names}`
     : `${workspace.plan.cluster.name} is healthy: ${names}`;
-  printSummary(terminal, { headline });
+  return { summary: { headline } };
 }
 
 function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
@@ -151,7 +164,7 @@ async function remove(
   given: Options<'deploy'>,
   workspace: Workspace,
   members: readonly Member[],
-): Promise<void> {
+): Promise<CommandResult> {
   const { terminal } = context;
   const names = members.map(({ name }) => name).join(', ');
   terminal.holdMessages();
@@ -170,27 +183,18 @@ async function remove(
     notes.push(
       `the hosts' backups of the whole store are still in ${hostUpkeepSettings(plan).backups.folder}, and are not encrypted`,
     );
-  printSummary(terminal, { headline: `removed ${names} from ${pluralize(members.length, 'host')}`, notes });
+  return { summary: { headline: `removed ${names} from ${pluralize(members.length, 'host')}`, notes } };
 }
 
 const maxFilesShown = 20;
 
 /** Says what a deployment would change before it reaches the hosts: DIR's files, and the users that it removes. */
-function printPendingFiles(
-  { terminal, dir }: Context,
-  { keepAccess }: Options<'deploy'>,
-  steps: readonly ApplyStep[],
-  revoke: readonly string[],
-): void {
+function printPendingFiles({ terminal, dir }: Context, steps: readonly ApplyStep[], revoke: readonly string[]): void {
   if (steps.length > 0) terminal.say(`would make ${formatChangeCount(steps)} in ${terminal.path(dir)}:`);
   for (const line of formatApplySteps(steps.slice(0, maxFilesShown))) terminal.say(`  ${line}`);
   if (steps.length > maxFilesShown) terminal.say(`  and ${steps.length - maxFilesShown} more: ${command('plan')}`);
-  if (revoke.length === 0) return;
-  terminal.say(
-    keepAccess === true
-      ? `would revoke the certificates of ${formatNames(revoke)}`
-      : `would remove ${formatNames(revoke)} from the cluster at once, and revoke their certificates`,
-  );
+  if (revoke.length > 0)
+    terminal.say(`would remove ${formatNames(revoke)} from the cluster, and revoke their certificates`);
 }
 
 /** Writes an installer for each host, for `deploy --script`. */
@@ -200,14 +204,14 @@ async function writeScripts(
   workspace: Workspace,
   members: readonly Member[],
   release: InstallerRelease,
-): Promise<void> {
+): Promise<CommandResult> {
   const folder = resolve(String(given.script));
   const what = `the installers of ${members.map(({ name }) => name).join(', ')} to ${terminal.path(folder)}`;
-  if (given.dryRun === true) return terminal.say(`would write ${what}`);
+  if (given.dryRun === true) return { footer: [`would write ${what}`] };
   for (const path of await writeInstallers(workspace, members, folder, release)) terminal.resultForScripts(path);
-  printSummary(terminal, {
-    headline: `wrote ${what}`,
-    notes: ['with --dry-run, an installer only prints what it would change'],
-  });
   await suggestRunningInstallers(terminal, workspace, members);
+  const pending = workspace.edited === undefined ? [] : await listPendingFields(workspace);
+  if (pending.length > 0) terminal.next(`then, for the edits of ${formatFields(pending)}`, command('apply --yes'));
+  const notes = ['with --dry-run, an installer only prints what it would change'];
+  return { summary: { headline: `wrote ${what}`, notes } };
 }

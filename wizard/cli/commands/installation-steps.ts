@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { membersFolder } from '../../dir/layout.js';
 import { command, renderCommand } from '../../errors/hints.js';
-import { type PendingChanges, reportManualSteps, sayManualChanges } from '../../operations/apply/changes.js';
+import type { PendingChanges } from '../../operations/apply/changes.js';
 import { stepAfterInstallers } from '../../operations/deploy/installer-steps.js';
 import type { Change } from '../../operations/edits/change.js';
 import { awaitsInstallation } from '../../operations/member-state/has-run.js';
@@ -11,6 +11,7 @@ import { isFilesOnly, type Member } from '../../plan/plan.js';
 import { installerHint, writeInstallersWords } from '../../runtime/installer-hints.js';
 import { findOutdatedInstallers, findWrittenInstallers } from '../../runtime/written-installers.js';
 import type { Workspace } from '../../workspace.js';
+import { hintLine } from '../report.js';
 import type { Terminal } from '../terminal.js';
 
 /** Suggests the steps that follow once the installers of these members are written. */
@@ -60,33 +61,53 @@ export async function warnOfOutdatedInstallers(terminal: Terminal, dir: string):
   if (outdated !== undefined) terminal.warn(outdated.what);
 }
 
-/** Prints the changes that an apply leaves to the user. With `filesOnly`, the installers are the next steps. */
-export async function reportLeftChanges(
+/** Suggests how a cluster that is new or stopped gets the files that an apply has written. */
+export async function suggestStart(terminal: Terminal, workspace: Workspace): Promise<void> {
+  const { plan, dir, runtime } = workspace;
+  if (!isFilesOnly(plan)) {
+    const isOwn = runtime.driver.control !== 'none';
+    const line = isOwn ? command('apply --live') : runtime.texts.deliver(dir);
+    return line === undefined ? undefined : terminal.next(isOwn ? 'to start it' : 'to install the files', line);
+  }
+  await warnOfOutdatedInstallers(terminal, dir);
+  terminal.say(`${plan.cluster.name} is not installed yet, or this machine can't reach it`);
+  await suggestInstallation(terminal, workspace);
+}
+
+/** Formats changes that an apply does not make. Those with the same effect share a line. */
+const describeAlike = (changes: readonly Change[]): string[] =>
+  [...new Set(changes.map(({ effect }) => effect))].map((effect) => {
+    const subjects = changes.filter((change) => change.effect === effect).map(({ subject }) => subject);
+    return `left to you: ${subjects.join(', ')}: ${effect}`;
+  });
+
+/** Like `describeAlike`, with a hint below each group of changes that share it. */
+const describeWithHints = (terminal: Terminal, changes: readonly Change[]): string[] =>
+  [...new Set(changes.flatMap(({ hint }) => hint ?? []))].flatMap((hint) => [
+    ...describeAlike(changes.filter((change) => change.hint === hint)),
+    hintLine(terminal, hint),
+  ]);
+
+/** Returns the lines for the changes that an apply leaves to the user. With `filesOnly`, installers are the next steps. */
+export async function describeLeftChanges(
   terminal: Terminal,
   workspace: Workspace,
   { changes, live }: PendingChanges,
-): Promise<void> {
-  const { plan, dir } = workspace;
-  if (!isFilesOnly(plan)) return reportManualSteps(terminal, changes);
+): Promise<readonly string[]> {
+  const { plan, dir, runtime } = workspace;
+  if (!isFilesOnly(plan)) return describeWithHints(terminal, changes);
   await warnOfOutdatedInstallers(terminal, dir);
-  const isDelivery = ({ hint }: Change): boolean => hint === installerHint(dir);
-  if (await awaitsInstallation(workspace, live)) {
-    terminal.say(`${plan.cluster.name} is not installed yet, or this machine can't reach it`);
-    if (changes.some(isDelivery)) terminal.say('if it is running, update one host at a time');
-    const isExplained = (change: Change): boolean =>
-      isDelivery(change) || change.hint === workspace.runtime.texts.start;
-    reportManualSteps(
-      terminal,
-      changes.filter((change) => !isExplained(change)),
-    );
-    await suggestInstallation(terminal, workspace);
-    return;
+  const deliveries = changes.filter(({ hint }) => hint === installerHint(dir));
+  const others = changes.filter((change) => !deliveries.includes(change));
+  if (!(await awaitsInstallation(workspace, live))) {
+    if (deliveries.length > 0) await suggestUpdate(terminal, workspace);
+    return [...describeWithHints(terminal, others), ...describeAlike(deliveries)];
   }
-  reportManualSteps(
+  terminal.sayOnce(`${plan.cluster.name} is not installed yet, or this machine can't reach it`);
+  if (deliveries.length > 0) terminal.say('if it is running, update one host at a time');
+  await suggestInstallation(terminal, workspace);
+  return describeWithHints(
     terminal,
-    changes.filter((change) => !isDelivery(change)),
+    others.filter(({ hint }) => hint !== runtime.texts.start),
   );
-  const deliveries = changes.filter(isDelivery);
-  sayManualChanges(terminal, deliveries);
-  if (deliveries.length > 0) await suggestUpdate(terminal, workspace);
 }

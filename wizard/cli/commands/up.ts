@@ -4,8 +4,8 @@ import { membersWithPidFiles } from '../../dir/pid-files.js';
 import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { command, renderHint } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
-import { stopNamedMembers } from '../../operations/apply/scoped/down.js';
-import { startLocalCluster, stopCluster } from '../../operations/apply/scoped/up.js';
+import { stopNamedMembers } from '../../operations/apply/down.js';
+import { startLocalCluster, stopCluster } from '../../operations/apply/up.js';
 import { watchAccess } from '../../operations/credentials/observe.js';
 import { selectMembersByName } from '../../operations/deploy/deploy.js';
 import { stopBackgroundPortal } from '../../operations/portal/background.js';
@@ -26,6 +26,7 @@ import { readCluster } from '../suggestions/situation.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
 import { exampleCommandLines, suggestUpkeep } from './next-lines.js';
 import { readPlan, requirePlanFile } from './plan-file.js';
+import { offerPendingEdits } from './up-edits.js';
 
 function describeStopped(names: readonly string[]): string {
   if (names.length === 0) return 'no member is running on this machine';
@@ -72,8 +73,9 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
 async function bringUp(context: Context, given: Options<'up'>): Promise<ExitCode> {
   const { terminal, signal } = context;
   const { members: names = [], detach } = given;
+  if (names.length > 0) await selectLocalMembers(context, await readPlan(context), 'start', names);
+  await offerPendingEdits(context, given);
   const plan = await readPlan(context);
-  if (names.length > 0) await selectLocalMembers(context, plan, 'start', names);
   const workspace = openWorkspace(context, plan);
   // Compare access only if members were started before, because a stopped cluster's ports may belong to another
   // program.

@@ -58,7 +58,7 @@ export async function refreshAdoptedMembers(
     });
   if (ca !== undefined) await requireSameCa(dir, Buffer.from(ca), '--cacert');
   await withLock(dir, {}, async () => {
-    await editPlan(dir, (text) => added.reduce(withMember, removed.reduce(withoutMember, text)));
+    await editPlan({ dir }, (text) => added.reduce(withMember, removed.reduce(withoutMember, text)));
     await recordAdoptedMembers(
       dir,
       live.map(({ name }) => name),

@@ -55,7 +55,7 @@ interface ObservedAccess {
 }
 
 /**
- * Lists the users and roles that an apply adds or changes. That includes the single sign-on users to whose groups the
+ * Lists the users and roles that an apply adds or changes, and the roles that it deletes. That includes the single sign-on users to whose groups the
  * plan gives other roles.
  * @param steps - The pending steps for DIR's files, which show who gets a new password.
  */
@@ -74,7 +74,11 @@ export function listPlannedAccess(
     { passwords: new Map([...toPasswordChanges(passwords), ...newPasswords]) },
   );
   return [
-    ...roles.flatMap((role) => toChanges('role', role, effectsOnRole(role))),
+    ...roles.flatMap((role) =>
+      role.after === undefined
+        ? automaticChange('role', 'remove', `role ${quoteIfNeeded(role.name)}`, 'is deleted')
+        : toChanges('role', role, effectsOnRole(role)),
+    ),
     ...users.flatMap((user) => toChanges('user', user, effectsOnUser(user))),
   ];
 }

@@ -1,50 +1,44 @@
-// Handles users whose entries are missing from the plan. That may be an accident, such as checking out an older
-// revision. A revocation is permanent, so only the commands that apply the whole plan revoke these users.
+// Handles users whose entries were deleted from the plan. A revocation is permanent, so only an apply that has been
+// confirmed removes them.
 
+import assert from 'node:assert/strict';
 import { usersMissingFromPlan } from '../../access/records/roster.js';
+import { amendRecord } from '../../dir/record-write.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { withoutUser } from '../../plan/edit-text.js';
 import { formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { endCredentials } from './end.js';
 import { printRevokedUsers } from './reconcile-report.js';
 import { reportWhatStillWorks } from './report.js';
 
-const describeMissing = (names: readonly string[]): string =>
-  `users are missing from the plan, but still have access: ${formatNames(names)}`;
-
-const remedy = (): string => `restore their entries, or revoke their certificates with ${command('apply')}`;
-
-export async function warnOfMissingUsers(workspace: Workspace): Promise<void> {
-  const names = await usersMissingFromPlan(workspace);
-  if (names.length > 0) workspace.report.warnOnce(`${describeMissing(names)}; ${remedy()}`);
-}
-
-/** Throws `plan-differs` if users who are missing from the plan still have access. */
+/** Throws `plan-differs` if users whom the plan lacks still have access, as after an apply that has failed. */
 export async function requireNoMissingUsers(workspace: Workspace): Promise<void> {
   const names = await usersMissingFromPlan(workspace);
-  if (names.length > 0) throw new WizardError('plan-differs', describeMissing(names), { hint: remedy() });
+  if (names.length === 0) return;
+  throw new WizardError(
+    'plan-differs',
+    `users are missing from the plan, but still have access: ${formatNames(names)}`,
+    {
+      hint: `${command('apply')} adds or removes them, as the plan says`,
+    },
+  );
 }
 
-/** Revokes those users in `names` who are missing from the plan. The caller must hold DIR's lock. */
-export async function revokeMissingUsers(
-  workspace: Workspace,
-  names: readonly string[],
-  fromStore = false,
-): Promise<void> {
-  const now = workspace.now();
-  const missing = (await usersMissingFromPlan(workspace, now)).filter((name) => names.includes(name));
-  if (missing.length > 0) await endMissingUsers(workspace, missing, fromStore);
-}
-
-async function endMissingUsers(workspace: Workspace, names: readonly string[], fromStore: boolean): Promise<void> {
+/** Removes those users in `confirmed` who are missing from the plan. The caller must hold DIR's lock. */
+export async function removeMissingUsers(workspace: Workspace, confirmed: readonly string[]): Promise<void> {
   const { report } = workspace;
-  const ended = await endCredentials(workspace, { kind: 'users', names, fromStore });
+  if (confirmed.length === 0) return;
+  const names = (await usersMissingFromPlan(workspace)).filter((name) => confirmed.includes(name));
+  if (names.length === 0) return;
+  const ended = await endCredentials(workspace, { kind: 'users', names, fromStore: true });
+  // If the rest of the apply fails, no later command may take these users from the record and admit them again.
+  await amendRecord(workspace, (text) => names.reduce(withoutUser, text));
   const { store } = ended;
+  assert(store);
   await printRevokedUsers(workspace, ended, 'not in the plan any more');
-  if (store === undefined) report.say(`to delete them from the store too: ${command('access apply --prune')}`);
-  else if ('failure' in store)
-    report.say(`once the store is available, ${command('apply')} deletes them from the store`);
+  if ('failure' in store) report.say(`once the store is available, ${command('apply')} deletes them from the store`);
   else if (store.deleted.size > 0)
     report.say(`deleted from the store: ${formatNames([...store.deleted.keys()].sort())}`);
   reportWhatStillWorks(workspace, ended);

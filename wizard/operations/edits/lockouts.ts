@@ -6,10 +6,10 @@ import { memberAltNames } from '../../artifacts/members.js';
 import { listEntryOf } from '../../client/member-match.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { memberFiles, memberFolder } from '../../dir/layout.js';
+import { readAppliedMember } from '../../dir/plan-store.js';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
-import { withWrittenAddress } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { hasRun } from '../member-state/has-run.js';
@@ -46,7 +46,7 @@ async function findLockout(workspace: Workspace, member: Member, { list = [] }: 
   const isAdopted = (await adoptedMembers(workspace.dir))?.has(name) === true;
   const isUsable = (host: string): boolean => !isUnspecified(host) && !(isAdopted && isLoopback(host));
   const [only] = listed.length === 1 ? listed.filter((each) => isUsable(hostOfUrl(new URL(each)))) : [];
-  const url = new URL(only ?? clientUrl(await withWrittenAddress(workspace.dir, member)));
+  const url = new URL(only ?? clientUrl(await readAppliedMember(workspace, member)));
   const change = automaticChange('member', 'change', `address of ${name}`, `clients connect to ${clientUrl(member)}`);
   const resend = 'send the users their updated kits';
   // A certificate always includes the loopback addresses and may keep old ones, but the member listens on only one

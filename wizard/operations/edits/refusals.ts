@@ -1,18 +1,17 @@
 // Finds edits of the plan that can't be applied to an existing cluster.
 
 import { join } from 'node:path';
-import { authorityState, listSubfolders } from '#pki';
-import { authorityArtifact } from '../../artifacts/desired.js';
-import { membersFolder, pkiFolder } from '../../dir/layout.js';
+import { listSubfolders } from '#pki';
+import { membersFolder } from '../../dir/layout.js';
+import { readAppliedPlan } from '../../dir/plan-store.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
 import { peerUrl } from '../../plan/plan.js';
 import type { ClusterIdentity } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { readWrittenMember, writtenEngine } from '../../runtime/written.js';
-import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
 import type { LiveMembers } from '../member-state/live.js';
 import { observeLiveMembers } from '../member-state/live.js';
 import { findMemberDifferences, unplannedMembersHint } from '../member-state/unplanned.js';
@@ -28,33 +27,22 @@ const identityFields = ['name', 'engine', 'run', 'instance'] as const;
  * members only the name is fixed, because a snapshot can move their data to another engine or to servers.
  */
 async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
-  const { plan, dir } = workspace;
-  const written = (await mapConcurrent(plan.members, ({ name }) => readWrittenMember(dir, name))).find(Boolean);
-  if (written === undefined) return {};
-  const { run, variables } = written;
-  const { driver } = runtimeFor({ ...plan, cluster: { ...plan.cluster, run } });
-  const name = await nameInUse(workspace, variables.get('ETCD_INITIAL_CLUSTER_TOKEN'));
-  const engine = writtenEngine(written);
+  const { plan, dir, runtime } = workspace;
+  const applied = await readAppliedPlan(dir);
+  if (applied === undefined) {
+    const isDeployed = (await runtime.driver.manager(dir)) === 'ssh';
+    const installed = isDeployed ? await runtime.driver.installedAs?.(workspace) : undefined;
+    return { ...installed, instance: await runtime.driver.deployedInstance?.(dir) };
+  }
+  const { name, engine, run } = applied.cluster;
+  const { driver, layout } = runtimeFor(applied);
   const identity = { name, engine, run, instance: await driver.deployedInstance?.(dir) };
-  if (changedFields(plan, identity).length === 0) return identity;
-  // Earlier releases wrote such edits to DIR, so what the hosts report takes precedence.
-  if ((await driver.manager(dir)) === 'ssh') return { ...identity, ...(await driver.installedAs?.(workspace)) };
-  // Another tool may take over the members that Quorate has not started.
-  if (!workspace.runtime.layout.hasMemberFiles && run !== 'local') return {};
+  if (changedFields(plan, identity).length === 0 || (await driver.manager(dir)) === 'ssh') return identity;
+  // Members that Quorate has not started may pass to another tool, or from one.
+  if (!layout.hasMemberFiles || (!runtime.layout.hasMemberFiles && run !== 'local')) return {};
   if ((await driver.foreignMembers(dir)).length > 0) return {};
-  if ((await observeLiveMembers(workspace)).serving.length > 0) return identity;
+  if ((await observeLiveMembers(openWorkspace(workspace, applied))).serving.length > 0) return identity;
   return (await driver.inPlace?.hasData(dir)) ? { name } : {};
-}
-
-/**
- * Returns the cluster's real name. Earlier releases wrote an edited name into the members' files, so the plan's name is
- * also accepted if it matches the CA, which keeps the original name.
- */
-async function nameInUse({ plan, dir }: Workspace, written: string | undefined): Promise<string | undefined> {
-  if (written === plan.cluster.name) return written;
-  const ca = await authorityState(join(dir, pkiFolder));
-  const isOriginal = ca.state === 'whole' && ca.certificate.commonName === authorityArtifact(plan).commonName;
-  return isOriginal ? plan.cluster.name : written;
 }
 
 const changedFields = ({ cluster }: Plan, identity: ClusterIdentity) =>
@@ -82,10 +70,10 @@ export async function findIdentityChanges(workspace: Workspace): Promise<readonl
 /** Refuses to rename a member, because its name is stored in its data and its certificates. */
 async function findRenamedMembers({ plan, dir }: Workspace, live: LiveMembers | undefined): Promise<readonly Change[]> {
   const formerNames = await listFormerMembers(plan, dir);
-  const former = await mapConcurrent(formerNames, async (name) => ({
-    name,
-    peerUrls: [(await readWrittenMember(dir, name))?.variables.get('ETCD_INITIAL_ADVERTISE_PEER_URLS')],
-  }));
+  const applied = (await readAppliedPlan(dir))?.members ?? [];
+  const former = applied
+    .filter(({ name }) => formerNames.includes(name))
+    .map((member) => ({ name: member.name, peerUrls: [peerUrl(member)] }));
   const known = live?.list ?? former;
   return plan.members.flatMap((member, at) => {
     const before = known.find(({ peerUrls }) => peerUrls.includes(peerUrl(member)))?.name;
@@ -128,7 +116,7 @@ export async function findMissingMembers(
   });
 }
 
-/** The edits that every command refuses to apply. */
+/** The edits that no apply makes. */
 export async function findRefusedEdits(workspace: Workspace, live?: LiveMembers): Promise<readonly Change[]> {
   const ofMembers = workspace.runtime.layout.hasMemberFiles
     ? [...(await findRenamedMembers(workspace, live)), ...(await findUnpreparedMoves(workspace, live))]
@@ -145,14 +133,4 @@ export function throwRefusals(changes: readonly Change[]): void {
     fields: refused.map(({ subject }) => subject),
     hint: [...new Set(refused.map(({ hint }) => hint))].join('\n'),
   });
-}
-
-/**
- * Refuses a changed cluster name or system account, which any command that writes files would put into those files.
- * @throws {@link WizardError} `plan-refused` if either has changed.
- */
-export async function refuseNewIdentity(workspace: Workspace): Promise<void> {
-  const ofName = (await findIdentityChanges(workspace)).filter(({ subject }) => subject === 'cluster.name');
-  const ofAccount = workspace.planView === 'edited' ? await findAccountChange(workspace) : [];
-  throwRefusals([...ofName, ...ofAccount]);
 }

@@ -13,7 +13,7 @@ import {
 } from '../../doctor/finding.js';
 import { rotationFindings } from '../../doctor/rotation.js';
 import { accessProblems } from './access.js';
-import { editProblems, withEditHints } from './edits.js';
+import { editProblems, pendingEditProblems, withEditHints } from './edits.js';
 import { fileProblems } from './files.js';
 import { type Health, ifReadable } from './health.js';
 import { hostProblems, memberProblems } from './members.js';
@@ -30,6 +30,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
   const quick = [
     ...unreadableProblems(health),
     ...memberProblems(health),
+    ...pendingEditProblems(health),
     ...editProblems(health),
     ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health))),
     ...hostProblems(health),

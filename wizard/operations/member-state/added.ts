@@ -1,12 +1,11 @@
 // Members that were added to the plan of a cluster that exists already.
 
 import { matchMembers } from '../../client/member-match.js';
-import { editPlan } from '../../dir/plan-write.js';
+import { recordJoinedMembers, withJoinedMembers } from '../../dir/joined-members.js';
 import { isReplacingData } from '../../dir/staged-data.js';
 import { command } from '../../errors/hints.js';
-import { withJoiningMember } from '../../plan/edit-text.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { hasMemberTree, readWrittenMember } from '../../runtime/written.js';
+import { hasMemberTree } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { openWorkspace } from '../../workspace.js';
@@ -38,21 +37,13 @@ export async function findAddedMembers(workspace: Workspace, live?: LiveMembers)
     if (entries !== undefined) return entries.get(member.name)?.learner === false ? [] : [member];
     if (started.length === 0 || started.includes(member.name)) return [];
     if ((await runtime.driver.inPlace?.memberHasData(member, dir)) === true) return [];
-    return !hasFiles || (await isMarked(dir, member)) ? [member] : [];
+    return !hasFiles || member.joins === true ? [member] : [];
   });
   return added.flat();
 }
 
 /**
- * Whether the member is marked as joining. Its settings in DIR count too, because a tool that generates the plan may
- * have dropped `joins` again.
- */
-async function isMarked(dir: string, { name, joins }: Member): Promise<boolean> {
-  return joins ?? (await readWrittenMember(dir, name))?.variables.get('ETCD_INITIAL_CLUSTER_STATE') === 'existing';
-}
-
-/**
- * Sets `joins` for added members before their files are written, so that they can't form a cluster however they are
+ * Marks added members as joining before their files are written, so that they can't form a cluster however they are
  * started. The caller must hold DIR's lock.
  * @returns The updated plan.
  */
@@ -76,7 +67,9 @@ export async function markAddedMembers(workspace: Workspace): Promise<Plan> {
     withoutFiles.map(({ name }) => name),
   );
   const unmarked = added.filter(({ joins }) => joins !== true).map(({ name }) => name);
-  return unmarked.length === 0 ? plan : editPlan(dir, (text) => unmarked.reduce(withJoiningMember, text));
+  if (unmarked.length === 0) return plan;
+  await recordJoinedMembers(dir, unmarked);
+  return withJoinedMembers(plan, dir);
 }
 
 /** Returns the workspace without these members, to describe the cluster as it is before they join. */

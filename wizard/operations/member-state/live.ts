@@ -10,13 +10,13 @@ import {
   serves,
   surveyMember,
 } from '../../client/survey.js';
+import { readAppliedMember } from '../../dir/plan-store.js';
 import { WizardError } from '../../errors/errors.js';
 import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
 import { allowTunnels } from '../../runtime/runtimes.js';
-import { withWrittenAddress } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { type Workspace, withPlan } from '../../workspace.js';
+import { openWorkspace, type Workspace } from '../../workspace.js';
 
 /** A member's response, or the reason why no request could be sent. */
 type MemberOutcome = MemberResponse | { readonly member: Member; readonly error: WizardError };
@@ -46,13 +46,11 @@ async function askAt(workspace: Workspace, member: Member): Promise<MemberOutcom
   });
 }
 
-/**
- * Queries a member at the address in its files in DIR, if the plan has another. A member keeps its previous address
- * until it is restarted.
- */
+/** Queries a member at its applied address, if the plan has another. It keeps that address until it is restarted. */
 async function askAtPreviousAddress(workspace: Workspace, member: Member): Promise<MemberOutcome | undefined> {
-  const written = await withWrittenAddress(workspace.dir, member);
-  return clientUrl(written) === clientUrl(member) ? undefined : askAt(workspace, written);
+  const { host, clientPort } = await readAppliedMember(workspace, member);
+  const previous = { ...member, host, clientPort };
+  return clientUrl(previous) === clientUrl(member) ? undefined : askAt(workspace, previous);
 }
 
 /**
@@ -81,7 +79,7 @@ export function describeImpairment({ impaired = [] }: LiveMembers, name: string)
 /** The workspace whose plan has only the voters that respond, to send requests to. */
 export function withReachableMembers(workspace: Workspace, { serving }: LiveMembers): Workspace {
   const members = serving.filter(({ status }) => !status.learner).map(({ member }) => member);
-  return withPlan(workspace, { ...workspace.plan, members });
+  return openWorkspace(workspace, { ...workspace.plan, members });
 }
 
 /** Throws `unhealthy` if the members report different cluster IDs, or do not all list each other. */

@@ -5,7 +5,8 @@ import { type LedgerEntry, pathExists } from '#pki';
 import { requireIssuable } from '../../certificates/plan-edits.js';
 import { acceptsConnections } from '../../client/health.js';
 import { memberFiles, memberFolder, upkeepFiles } from '../../dir/layout.js';
-import { type PlanEdit, previewPlanEdit } from '../../dir/plan-store.js';
+import type { PlanEdit } from '../../dir/plan-draft.js';
+import { previewPlanEdit } from '../../dir/plan-draft.js';
 import { membersAwaitingRebuild, rebuildStateSection } from '../../dir/rebuild-record.js';
 import { moveToRetired } from '../../dir/set-aside.js';
 import {
@@ -92,7 +93,7 @@ export async function findAmendment(workspace: Workspace, replacements: MemberRe
   const { plan, dir } = workspace;
   const awaited = await membersAwaitingRebuild(plan, dir);
   const all = new Map([...awaited.map((member) => [member.name, member] as const), ...replacements]);
-  const target = await previewPlanEdit(dir, replacementEdit(all));
+  const target = await previewPlanEdit(workspace, replacementEdit(all));
   await requireIssuable(dir, plan, target, workspace.now());
   const added = target.members.filter(({ name }) => !plan.members.some((member) => member.name === name));
   const moved = await findMovedHosts(workspace, replacements, target);

@@ -1,18 +1,17 @@
 // Carries revocations from discarded copies of DIR over to the copy that is kept.
 
 import { join } from 'node:path';
-import { authorityFiles, PkiError, pathExists, type RevocationEntry, readText } from '#pki';
+import { authorityFiles, PkiError, pathExists, type RevocationEntry } from '#pki';
 import { recordedRoster, writeRoster } from '../../access/records/roster.js';
 import { updateCrl } from '../../certificates/revoking.js';
 import { recordRemovalOfAdoptedUsers } from '../../dir/adoption.js';
 import { withDirLedgers } from '../../dir/authority.js';
 import { readCrlSummary } from '../../dir/authority-history.js';
 import { readCompromisedKeys } from '../../dir/compromised-keys.js';
-import { readDirKeyType } from '../../dir/key-type.js';
-import { pkiFolder, planFile } from '../../dir/layout.js';
+import { pkiFolder } from '../../dir/layout.js';
+import { draftPlan, noEdit } from '../../dir/plan-draft.js';
 import type { Session } from '../../dir/session.js';
 import { readUnconfirmedRevocations, updateUnconfirmedRevocations } from '../../dir/unconfirmed-revocations.js';
-import { parsePlanText } from '../../plan/parse.js';
 
 interface Revocations {
   readonly entries: ReadonlyMap<string, RevocationEntry>;
@@ -59,7 +58,7 @@ export async function mergeRevocations(session: Session, source: string, target:
   const present = (await readRevocations(target, session)).entries;
   const missing = new Map([...entries].filter(([serial]) => !present.has(serial)));
   if (missing.size === 0) return [];
-  const { plan } = parsePlanText(await readText(join(target, planFile)), planFile, await readDirKeyType(target));
+  const { plan } = await draftPlan({ dir: target }, noEdit);
   const now = session.now();
   await updateCrl(
     { dir: target, plan, now, passphrases: session.passphrases },

@@ -3,8 +3,11 @@
 import { withRootClient } from '../../client/client.js';
 import { listEntryOf } from '../../client/member-match.js';
 import { addLearner, initialClusterFor, promoteLearner } from '../../client/membership.js';
+import { readAppliedPlan } from '../../dir/plan-store.js';
+import { amendRecord } from '../../dir/record-write.js';
 import { waitOptions } from '../../dir/session.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
+import { withMember } from '../../plan/edit-text.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
@@ -60,6 +63,9 @@ async function joinOne(workspace: Workspace, member: Member, release: ReleaseOpt
     await addLearner(client, member, waitOptions(workspace));
     return initialClusterFor(member, await client.memberList({ signal }));
   });
+  // Revocations have to reach the member from now on, even if the rest of the apply fails.
+  if (!(await readAppliedPlan(dir))?.members.some(({ name }) => name === member.name))
+    await amendRecord(workspace, (text) => withMember(text, member));
   const members = plan.members.map((each) => (each.name === member.name ? member : each));
   const scopes = new Set<ChangeScope>(['certificates', 'settings', 'membership']);
   const request = { members: [member], scopes, release, initialCluster };

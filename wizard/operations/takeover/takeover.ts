@@ -4,8 +4,8 @@ import { rootOf } from '#pki';
 import { readSigningCa } from '../../certificates/ca.js';
 import { importRevocations, recordFoundCertificates } from '../../certificates/ca-history.js';
 import { unlockCa, withDirLedger } from '../../dir/authority.js';
-import type { PlanEdit } from '../../dir/plan-store.js';
-import { previewPlanEdit } from '../../dir/plan-store.js';
+import type { PlanEdit } from '../../dir/plan-draft.js';
+import { previewPlanEdit } from '../../dir/plan-draft.js';
 import type { Reporter } from '../../dir/session.js';
 import { beginWork } from '../../errors/work.js';
 import { withCipherSuites, withClusterDirectives, withMemberSettings } from '../../plan/edit-text.js';
@@ -90,7 +90,7 @@ async function planTakeover(workspace: Workspace, options: DeployOptions) {
   const suites = found.map(({ old }) => keptCipherSuites(plan, old.settings)).find(Boolean);
   const addSuites = (text: string): string =>
     suites === undefined || plan.cluster.cipherSuites !== undefined ? text : withCipherSuites(text, suites);
-  const withSuites = await previewPlanEdit(dir, addSuites);
+  const withSuites = await previewPlanEdit(workspace, addSuites);
   const changed = found.map(({ member, old, version }) => {
     const account = accountForSettings(withSuites, member, old.settings, version);
     reportAccount(report, account);
@@ -115,7 +115,7 @@ export async function deployWithTakeover(workspace: Workspace, options: DeployOp
     const members = plan.members.filter(({ name }) => options.members.some((member) => member.name === name));
     return deploy(openWorkspace(workspace, plan), { ...options, ...overrides, members });
   };
-  const preview = await run(await previewPlanEdit(dir, takeover.edit), { dryRun: true });
+  const preview = await run(await previewPlanEdit(workspace, takeover.edit), { dryRun: true });
   if (options.dryRun === true) return preview;
 
   const { plan } = await changePlan(workspace, {

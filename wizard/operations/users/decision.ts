@@ -13,7 +13,7 @@ import {
   type Permission,
   toEffectivePermissions,
 } from '../../client/permissions.js';
-import type { PlanEdit } from '../../dir/plan-store.js';
+import type { PlanEdit } from '../../dir/plan-draft.js';
 import {
   withoutRole,
   withoutUser,
@@ -29,8 +29,7 @@ import { withoutPermissions, withoutStoredPermissions, withPermission } from './
 import { type AccessState, differsFromPlan, holdersOf } from './state.js';
 
 /**
- * A change to users and roles. It records the plan's change and the store's change separately, so that a pending edit
- * of a role stays pending.
+ * A change to users and roles. It records the plan's change and the store's change separately, because a role may have been changed with etcdctl.
  */
 export class AccessDecision {
   readonly state: AccessState;
@@ -90,7 +89,7 @@ export class AccessDecision {
    * cover them. If the store lacks the role, it returns the planned permissions.
    */
   permissionsInEffect(role: string): readonly Permission[] {
-    const stored = this.#roleInEffect(role);
+    const stored = this.#storedRole(role);
     const planned = this.plannedPermissions(role);
     if (stored === undefined) return planned;
     const allowed = toEffectivePermissions(stored);
@@ -116,7 +115,7 @@ export class AccessDecision {
 
   /** Removes the permissions for exactly these ranges, even if others cover them. */
   narrowRole(name: string, revoked: readonly PlanPermission[]): void {
-    if (this.#roleInEffect(name) !== undefined)
+    if (this.#storedRole(name) !== undefined || this.state.unreachable !== undefined)
       this.storedRoles.set(name, withoutStoredPermissions(this.permissionsInEffect(name), revoked));
     this.#editRole(name, (planned) => withoutPermissions(planned, revoked, fromPlanPermission));
   }
@@ -163,10 +162,6 @@ export class AccessDecision {
 
   #storedRole(name: string): readonly Permission[] | undefined {
     return (this.storedRoles.has(name) ? this.storedRoles : this.state.facts.store.roles).get(name);
-  }
-
-  #roleInEffect(name: string): readonly Permission[] | undefined {
-    return this.#storedRole(name) ?? this.state.recordedRoles?.get(name);
   }
 
   #loggedGrant(user: string, role: string, source: 'plan' | 'request'): RoleGrant | undefined {

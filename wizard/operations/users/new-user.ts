@@ -15,7 +15,6 @@ import { AccessDecision } from './decision.js';
 import { resolveRoles } from './own-role.js';
 import { invalidAnswerError, requireUser } from './refusals.js';
 import type { AccessState } from './state.js';
-import { rolesInEffect } from './state.js';
 
 export interface UserRequest {
   readonly name: string;
@@ -71,14 +70,16 @@ function withUsualAccess({ access }: Plan, request: UserRequest): UserRequest {
 
 /**
  * Returns the roles to grant in the store. A command that names no access grants an existing user nothing, because
- * their entry may have a pending edit. It only completes an interrupted run, which may have created the user without
+ * a role may have been revoked with etcdctl. It only completes an interrupted run, which may have created the user without
  * the application's usual role.
  */
 function namedRoles(decision: AccessDecision, request: UserRequest, { name, roles }: User): readonly string[] {
   const { state } = decision;
-  const isExisting = decision.user(name) !== undefined && rolesInEffect(state, name) !== undefined;
+  const { store, log } = state.facts;
+  const isInStore = state.unreachable === undefined ? store.users.has(name) : log.users.get(name)?.claim !== undefined;
+  const isExisting = decision.user(name) !== undefined && isInStore;
   if (!isExisting || request.roles.length + request.permissions.length > 0) return roles;
-  if (request.application === undefined || state.facts.log.users.get(name)?.claim !== undefined) return [];
+  if (request.application === undefined || log.users.get(name)?.claim !== undefined) return [];
   const preset = rolePresets[request.application];
   if (preset === undefined)
     return request.application === 'kubernetes' ? roles.filter((role) => role === rootUserAndRole) : [];

@@ -6,7 +6,6 @@ import type { Variables } from '#templates';
 import { runFolder } from '../../dir/layout.js';
 import { requireLocalPids, usesOldDirPath } from '../../dir/pid-files.js';
 import type { Session } from '../../dir/session.js';
-import { ignoresEdits } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -66,7 +65,7 @@ export class LocalDriver implements RolloutDriver {
     this.#members = members;
     this.#skipsStopped = skipsStopped;
     this.#startsStopped = startsStopped;
-    this.#keepsSettings = ignoresEdits(session) && scopes.size === 1 && scopes.has('certificates');
+    this.#keepsSettings = session.edited === undefined && scopes.size === 1 && scopes.has('certificates');
   }
 
   #member(name: string): Member {
@@ -80,7 +79,7 @@ export class LocalDriver implements RolloutDriver {
   }
 
   /**
-   * Returns the settings that the member was last started with, if this command must not apply pending edits. Undefined
+   * Returns the settings that the member was last started with, if this command only delivers certificates. Undefined
    * means that the plan's settings are used.
    */
   async #keptSettings(name: string): Promise<Variables | undefined> {

@@ -10,7 +10,7 @@ import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { isLoopback, urlHost } from '../../plan/address.js';
-import { localPorts, type Member, type Plan, quorumSize } from '../../plan/plan.js';
+import { localPorts, type Member, type Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { upCommandLine } from '../hints.js';
 import { settingsFile } from '../member-settings.js';
@@ -99,13 +99,13 @@ function driverOf(plan: Plan): MemberDriver {
       return isUntouched ? 'adopted-local' : 'local';
     },
     pendingChanges: async () => [],
-    async runsPlannedSettings(dir) {
+    async runsOtherSettings(dir) {
       const stopped = await stoppedMembers(dir);
       const running = plan.members.filter(({ name }) => !stopped.includes(name));
       const areSame = await mapConcurrent(running, (member) =>
         wasStartedWith(dir, member.name, localSettings(plan, member, dir)),
       );
-      return running.length >= quorumSize(plan.members.length) && areSame.every(Boolean);
+      return areSame.includes(false);
     },
     confirmChange: async () => true,
     describeCrlCopies: async () => [],

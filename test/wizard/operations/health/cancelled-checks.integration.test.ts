@@ -3,7 +3,7 @@ import { testKit } from '../../../../wizard/access/try-kit.js';
 import { withRootClient } from '../../../../wizard/client/client.js';
 import { requestHealth, tlsHandshake } from '../../../../wizard/client/handshake.js';
 import { checkQuorumWithout, findLeader } from '../../../../wizard/client/membership.js';
-import { previewPlanEdit } from '../../../../wizard/dir/plan-store.js';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
 import { asCancelled } from '../../../../wizard/errors/errors.js';
 import { chooseBackup } from '../../../../wizard/operations/recovery/backup.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
@@ -14,7 +14,7 @@ test('a check that is cancelled reports no problem of the cluster, a kit or a ba
   const [dir, backup] = [cluster.dir, cluster.at('backup.db')];
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['snapshot', 'save', backup])).code, 0);
-  const plan = await previewPlanEdit(dir, (text) => text);
+  const plan = await previewPlanEdit({ dir }, (text) => text);
   const signal = AbortSignal.abort();
   const workspace = testWorkspace(dir, plan, { signal });
 

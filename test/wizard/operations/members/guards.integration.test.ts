@@ -89,7 +89,7 @@ for (const [situation, edit, says, lines] of refusals)
 
 /** `deploy --restore` checks before it contacts a host, so local members can stand in for those on hosts. */
 async function deployRestoredData(dir: string): Promise<unknown> {
-  const workspace = testWorkspace(dir, readPlan(dir), { planView: 'edited' });
+  const workspace = testWorkspace(dir, readPlan(dir));
   return deploy(workspace, { members: workspace.plan.members, restore: true, dryRun: true });
 }
 

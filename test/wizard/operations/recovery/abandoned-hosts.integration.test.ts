@@ -4,7 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import { recordAbandonedHosts } from '../../../../wizard/dir/abandoned-hosts.js';
 import { noPassphrases } from '../../../../wizard/dir/authority.js';
 import { memberFolder } from '../../../../wizard/dir/layout.js';
-import { previewPlanEdit } from '../../../../wizard/dir/plan-store.js';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
 import { silentReporter } from '../../../../wizard/dir/session.js';
 import { revokeMemberKeys } from '../../../../wizard/operations/recovery/plan-changes.js';
 import { openWorkspace } from '../../../../wizard/workspace.js';
@@ -22,7 +22,7 @@ async function abandonHost(t: ExecutionContext) {
   const open = async (host: string) =>
     openWorkspace(
       { ...session, report: silentReporter, confirm: async () => true },
-      await previewPlanEdit(dir, (text) => text.replace('m2, host: 127.0.0.1', `m2, host: ${host}`)),
+      await previewPlanEdit({ dir }, (text) => text.replace('m2, host: 127.0.0.1', `m2, host: ${host}`)),
     );
   const [before, after] = [await open('127.0.0.2'), await open('127.0.0.1')];
   const { serialNumber } = new X509Certificate(readFileSync(cluster.at(`${memberFolder('m2')}/peer.crt`)));

@@ -1,4 +1,4 @@
-import { previewPlanEdit } from '../../../../wizard/dir/plan-store.js';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
 import { findRenewalGap } from '../../../../wizard/operations/timer/renewal.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { main } from '../../../support/quorate.js';
@@ -8,7 +8,7 @@ import { openPane } from '../../../support/tmux.js';
 requires('tmux').test('upkeep at a terminal does not count as scheduled renewal', async (t) => {
   const { cluster, runOk } = await prepared(t, {});
   const { dir } = cluster;
-  const plan = await previewPlanEdit(dir, (text) => text);
+  const plan = await previewPlanEdit({ dir }, (text) => text);
   const gapAfterManualRun = async () => {
     await openPane(t, `'${process.execPath}' '${main}' --dir '${dir}' upkeep`).shows(/ended with 0/);
     return findRenewalGap(plan, { dir, signal: new AbortController().signal });

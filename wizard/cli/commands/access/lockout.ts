@@ -16,7 +16,7 @@ import {
   findLockoutsToName,
   kubernetesClient,
 } from '../../../operations/adopt/lockout.js';
-import type { ReviewedClients } from '../../../operations/apply/scoped/bootstrap.js';
+import type { ReviewedClients } from '../../../operations/apply/auth-review.js';
 import { AccessDecision } from '../../../operations/users/decision.js';
 import {
   type ClientUser,

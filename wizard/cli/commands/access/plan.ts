@@ -1,14 +1,16 @@
 import type { EtcdClient } from '#cluster';
 import { type PkiError, readText } from '#pki';
 import { standaloneEtcdctlLine } from '#templates';
-import { applyDeclaredAccess, planDeclaredAccess } from '../../../access/declared.js';
+import type { AccessDifference } from '../../../access/access-difference.js';
+import type { Compared } from '../../../access/declared.js';
+import { applyDeclaredAccess, newPasswords, planDeclaredAccess } from '../../../access/declared.js';
 import { type AccessFacts, declarationOnly, planFacts } from '../../../access/desired/facts.js';
 import { compareUserAccess, newPasswordOf, reportDifference } from '../../../access/difference.js';
 import { openDirSite } from '../../../access/dir-site.js';
-import { openWritingSite } from '../../../access/dir-writer.js';
-import { recordDeclaredAccess } from '../../../access/ever-declared.js';
 import { parseAccessDeclaration } from '../../../access/export.js';
 import { operatorOfDir } from '../../../access/operator.js';
+import type { UserOrRoleChange } from '../../../access/preview.js';
+import { usersMissingFromPlan } from '../../../access/records/roster.js';
 import { flattenPhases } from '../../../access/steps.js';
 import type { AccessSite } from '../../../access/sync.js';
 import type { DeclaredAccess } from '../../../access/users-and-roles.js';
@@ -16,27 +18,32 @@ import { missingApiServerUserHint, servesKubernetes } from '../../../client/clie
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { applyPlan } from '../../../operations/apply/phases.js';
 import { warnOfOpenConnections } from '../../../operations/credentials/connections.js';
+import { watchAccess } from '../../../operations/credentials/observe.js';
 import { reconcileUsersAndReport, revokePrunedUsers } from '../../../operations/credentials/reconcile-report.js';
 import { verifyEndedCredentials } from '../../../operations/credentials/verify.js';
 import { warnOfEndDatesWithoutDir } from '../../../operations/timer/grant-expiry.js';
 import type { Plan } from '../../../plan/plan.js';
-import { reportVerifications, verificationsJson } from '../../../probes/verification.js';
+import { verificationsJson } from '../../../probes/verification.js';
+import type { Workspace } from '../../../workspace.js';
 import { openWorkspace } from '../../../workspace.js';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { printPlanFinding } from '../../report.js';
-import { readPlan } from '../plan-file.js';
+import type { CommandResult } from '../../result.js';
+import { prepareAccessPart } from '../bootstrap.js';
+import { sayNewKits } from '../changes.js';
+import { readPlan, withEditedPlan } from '../plan-file.js';
 import { type Connection, parseEndpointsOption, withStore } from '../store-connection.js';
 import { formatChangeCounts, showChanges } from './show.js';
 
-export async function accessPlanCommand(context: Context, given: Options<'access plan'>): Promise<ExitCode> {
+export async function accessPlanCommand(session: Context, given: Options<'access plan'>): Promise<ExitCode> {
+  const context = isOfDir(given) ? await withEditedPlan(session, [['access']]) : session;
   const { terminal, signal } = context;
   const { declared, own } = await readDeclaration(context, given);
   return withStore(context, given, async (store) => {
-    const { changes, stepCount: steps } = await planDeclaredAccess(
-      await comparisonOf(context, given, { declared, own }, store),
-    );
+    const { changes, stepCount: steps } = await compareDeclaration(context, given, { declared, own }, store);
     if (given.json === true) terminal.json({ authIsOn: store.authIsOn, changes, steps });
     else showChanges(terminal, changes);
     terminal.say(`users and roles: ${formatChangeCounts(changes)}`);
@@ -45,50 +52,127 @@ export async function accessPlanCommand(context: Context, given: Options<'access
   });
 }
 
-export async function accessApplyCommand(context: Context, given: Options<'access apply'>): Promise<ExitCode> {
-  const { terminal, signal } = context;
+export const accessApplyCommand = (context: Context, given: Options<'access apply'>): Promise<CommandResult> =>
+  isOfDir(given) ? applyPlannedAccess(context, given) : applyFile(context, given);
+
+/** Compares a declaration with the store. The users who were deleted from DIR's plan are listed as removals. */
+async function compareDeclaration(
+  context: Context,
+  given: Options<'access plan' | 'access apply'>,
+  declaration: Declaration,
+  store: Connection,
+): Promise<Compared> {
+  const compared = await planDeclaredAccess(await comparisonOf(context, given, declaration, store));
+  const { own } = declaration;
+  const missing = own !== undefined && isOfDir(given) ? await usersMissingFromPlan(openWorkspace(context, own)) : [];
+  const isDeleted = ({ kind, name, action }: UserOrRoleChange): boolean =>
+    kind === 'user' && action !== 'remove' && missing.includes(name);
+  return {
+    ...compared,
+    changes: compared.changes.map((each) =>
+      isDeleted(each) ? { ...each, action: 'remove', because: 'deleted from the plan' } : each,
+    ),
+    stepCount: compared.stepCount + compared.changes.filter(isDeleted).length,
+  };
+}
+
+const removedUsers = (changes: readonly UserOrRoleChange[]): readonly string[] =>
+  changes.filter(({ kind, action }) => kind === 'user' && action === 'remove').map(({ name }) => name);
+
+const passwordOptions = ({ terminal, dir }: Context, given: Options<'access apply'>, declared: DeclaredAccess) => ({
+  declared,
+  dir,
+  hasKits: given.endpoints === undefined,
+  passwordsFile: resolveOptionalPath(given.passwords),
+  say: terminal.say,
+});
+
+/** Applies the users and roles of DIR's plan, as the access phase of an apply. */
+async function applyPlannedAccess(session: Context, given: Options<'access apply'>): Promise<CommandResult> {
+  const { workspace, revoke } = await prepareAccessPart(session, { ...given, ...(given.prune && { yes: true }) });
+  const context = { ...session, edited: workspace.edited };
+  const declaration = { declared: workspace.plan.access, own: workspace.plan };
+  return withStore(context, given, async (store) => {
+    const compared = await compareDeclaration(context, given, declaration, store);
+    const { changes, update, stepCount: steps } = compared;
+    if (given.json !== true) showChanges(context.terminal, changes);
+    const site = await siteOf(context, declaration, store);
+    // The update checks its steps too, but by then users have been recorded and revoked.
+    await site.checkSteps?.(flattenPhases(update.phases));
+    context.terminal.holdMessages();
+    const compare = await watchAccess(workspace);
+    await revokePrunedUsers(
+      workspace,
+      removedUsers(changes).filter((name) => !revoke.includes(name)),
+    );
+    const applied = await applyPlan(workspace, {
+      parts: ['kits', 'access'],
+      revoke,
+      access: {
+        level: given.prune === true ? 'prune' : 'exact',
+        reviewAuth: async () => 'never',
+        passwordsOf: ({ phases }) =>
+          newPasswords(passwordOptions(context, given, declaration.declared), flattenPhases(phases)),
+      },
+    });
+    await reconcileUsersAndReport(applied.workspace);
+    sayNewKits(context, workspace.plan, applied.steps);
+    const passwords = compared.passwords.flatMap(({ user, password }) => (password ? newPasswordOf(user) : []));
+    const difference = [...(await compare()), ...passwords];
+    return accessResult(context, given, store, applied.workspace, { changes, steps, difference });
+  });
+}
+
+/** Applies the users and roles of `--file`, which DIR does not record. */
+async function applyFile(context: Context, given: Options<'access apply'>): Promise<CommandResult> {
+  const { terminal } = context;
   const { declared, own } = await readDeclaration(context, given);
   const workspace = own && openWorkspace(context, own);
   return withStore(context, given, async (store) => {
-    const { say, progress } = terminal;
     const options = {
-      ...(await comparisonOf(context, given, { declared, own }, store, isOfDir(given))),
-      hasKits: given.endpoints === undefined,
-      passwordsFile: resolveOptionalPath(given.passwords),
-      say,
-      progress,
+      ...(await comparisonOf(context, given, { declared, own }, store)),
+      ...passwordOptions(context, given, declared),
+      progress: terminal.progress,
     };
     const compared = await planDeclaredAccess(options);
     const { changes } = compared;
     if (given.json !== true) showChanges(terminal, changes);
-    // The update checks its steps too, but by then users have been recorded and revoked.
+    // The update checks its steps too, but by then users have been revoked.
     await options.site.checkSteps?.(flattenPhases(compared.update.phases));
-    if (options.isOfDir) await recordDeclaredAccess(context.dir, declared);
-    const pruned = changes.filter(({ kind, action }) => kind === 'user' && action === 'remove').map(({ name }) => name);
-    const ofFile = given.file === undefined ? [] : declared.users.map(({ name }) => name);
-    if (workspace !== undefined) await revokePrunedUsers(workspace, pruned, ofFile);
+    const ofFile = declared.users.map(({ name }) => name);
+    if (workspace !== undefined) await revokePrunedUsers(workspace, removedUsers(changes), ofFile);
     const { steps, after } = await applyDeclaredAccess(options, compared);
-    if (workspace !== undefined) await reconcileUsersAndReport(workspace);
-    const passwords = compared.passwords.flatMap(({ user, password }) =>
-      password === undefined ? [] : newPasswordOf(user),
-    );
-    const difference = [
-      ...compareUserAccess(compared.update.facts, await withCurrentLog(options.site, after)),
-      ...passwords,
-    ];
-    reportDifference(terminal, difference);
-    const verifications =
-      workspace === undefined
-        ? []
-        : await verifyEndedCredentials(workspace, { names: pruned, serials: [], passwords: [] });
-    if (given.json === true)
-      terminal.json({ changes, steps, difference, verifications: verificationsJson(verifications) });
-    terminal.done(`${formatChangeCounts(changes, true)}; verified`);
     if (workspace === undefined) warnOfEndDatesWithoutDir(context, declared);
-    else await warnOfOpenConnections(workspace);
-    if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
-    return reportVerifications(terminal, verifications);
+    else await reconcileUsersAndReport(workspace);
+    const difference = compareUserAccess(compared.update.facts, await withCurrentLog(options.site, after));
+    return accessResult(context, given, store, workspace, { changes, steps, difference });
   });
+}
+
+interface AppliedAccess {
+  readonly changes: readonly UserOrRoleChange[];
+  readonly steps: number;
+  readonly difference: readonly AccessDifference[];
+}
+
+/** @param workspace - Undefined with `--endpoints`. */
+async function accessResult(
+  { terminal, signal }: Context,
+  given: Options<'access apply'>,
+  store: Connection,
+  workspace: Workspace | undefined,
+  applied: AppliedAccess,
+): Promise<CommandResult> {
+  const { changes, difference } = applied;
+  reportDifference(terminal, difference);
+  const ended = { names: removedUsers(changes), serials: [], passwords: [] };
+  const verifications = workspace === undefined ? [] : await verifyEndedCredentials(workspace, ended);
+  if (workspace !== undefined) await warnOfOpenConnections(workspace);
+  if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
+  return {
+    json: () => ({ ...applied, verifications: verificationsJson(verifications) }),
+    summary: { headline: `${formatChangeCounts(changes, true)}; verified`, verifications },
+  };
 }
 
 /** Rereads the access history into `facts`, because the grants of a file are recorded only after they were applied. */
@@ -103,18 +187,16 @@ interface Declaration {
   readonly own: Plan | undefined;
 }
 
-/** @param recordsPlan - Whether the declaration is DIR's plan, and is applied. The history then gets its grants. */
 async function siteOf(
   context: Context,
   { declared, own }: Declaration,
   { client, operator }: Connection,
-  recordsPlan: boolean,
 ): Promise<AccessSite> {
   const { dir, signal, now } = context;
   if (own !== undefined) {
     const workspace = openWorkspace(context, own);
-    const override = { plan: planFacts(declared) };
-    if (recordsPlan) return openWritingSite(client, workspace, { override, recordsEndDates: true });
+    // A file says nothing about the roles that have left DIR's plan.
+    const override = { plan: planFacts(declared), ...(declared !== own.access && { formerRoles: undefined }) };
     return {
       ...(await openDirSite(client, workspace, { override, copies: 'store' })),
       operator: (await operatorOfDir(dir)) ?? operator,
@@ -139,9 +221,8 @@ const comparisonOf = async (
   given: Options<'access plan' | 'access apply'>,
   declaration: Declaration,
   connection: Connection,
-  recordsPlan = false,
 ) => ({
-  site: await siteOf(context, declaration, connection, recordsPlan),
+  site: await siteOf(context, declaration, connection),
   declared: declaration.declared,
   dir: context.dir,
   signal: context.signal,

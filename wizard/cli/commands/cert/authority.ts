@@ -30,6 +30,7 @@ import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
 import type { CommandResult } from '../../result.js';
 import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
+import { withCaEdits } from './pending-edits.js';
 import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.js';
 
 export async function caImportCommand(context: Context, given: Options<'cert ca-import'>): Promise<CommandResult> {
@@ -67,7 +68,7 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
 
 export async function caRequestCommand(context: Context): Promise<CommandResult> {
   const { terminal, dir } = context;
-  const plan = await readPlanOrStandalone(context, false);
+  const plan = await readPlanOrStandalone(await withCaEdits(context), false);
   const request = await createCaCsr(context, plan);
   if (!hasCluster(plan)) terminal.say(`note: ${dir} has no cluster yet; for an existing one, use --dir`);
   terminal.next('have it signed as a CA certificate; then', command('cert ca-install CERTIFICATE --root ROOT'));
@@ -90,7 +91,7 @@ export async function caInstallCommand(context: Context, given: Options<'cert ca
 }
 
 async function checksOf(context: Context, given: Options<'cert ca-import' | 'cert ca-install'>) {
-  const plan = await findPlan(context).catch((error: unknown) => {
+  const plan = await findPlan(await withCaEdits(context)).catch((error: unknown) => {
     if (!(error instanceof WizardError) || error.code !== 'plan-refused') throw error;
     context.terminal.say('warning: the plan is invalid, so the CA is not checked against it');
     return undefined;

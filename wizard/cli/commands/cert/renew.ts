@@ -30,6 +30,7 @@ import type { Fact } from '../../layout.js';
 import { printSummary } from '../../result.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 import { checkCertificates, inventoryEntryJson } from './check.js';
+import { refusePendingKeyTypes } from './pending-edits.js';
 
 export async function certRenewCommand(context: Context, given: Options<'cert renew'>): Promise<ExitCode> {
   const { renewed, code } = await renewAndReport(context, given);
@@ -53,6 +54,7 @@ export async function renewAndReport(
     return { code: await checkCertificates(context, given, workspace.plan, inventory), renewed: [] };
   }
 
+  if (given.newKey === true) await refusePendingKeyTypes(workspace);
   terminal.holdMessages();
   const planned = await planRenewal(workspace, listed, parseRequest(given));
   const dryRun = given.dryRun === true;

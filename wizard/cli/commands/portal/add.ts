@@ -1,4 +1,4 @@
-import { noEdit } from '../../../dir/plan-store.js';
+import { noEdit } from '../../../dir/plan-draft.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import type { Plan } from '../../../plan/plan.js';
 import { addPortal, portalEdit } from '../../../portal/placement.js';

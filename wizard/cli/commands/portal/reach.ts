@@ -1,5 +1,6 @@
 // Checks that other machines can reach the cluster before an invitation is created.
 
+import { withPendingEdits } from '../../../dir/plan-store.js';
 import { command } from '../../../errors/hints.js';
 import type { Invitee } from '../../../operations/users/invitees.js';
 import { isLoopback } from '../../../plan/address.js';
@@ -8,6 +9,7 @@ import { detectHostAddress } from '../../../util/host-address.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import type { Context } from '../../command.js';
 import { runsLocally } from '../../prompts/offers.js';
+import { printResult } from '../../result.js';
 
 /**
  * Makes the members and the portal listen at this address. The user has agreed only to that, so if other changes are
@@ -16,13 +18,13 @@ import { runsLocally } from '../../prompts/offers.js';
 async function listenAt(context: Context, listen: string): Promise<void> {
   const { applyChanges, planApply } = await import('../../../operations/apply/apply.js');
   const { readApplyTarget } = await import('../apply-edits.js');
-  const { changes } = await planApply(await reopenWorkspace(context));
+  const { changes } = await planApply(await reopenWorkspace(await withPendingEdits(context)));
   if (changes.some(({ kind }) => kind !== 'portal')) {
-    await (await import('../apply.js')).applyCommand(context, { listen });
+    await printResult(context.terminal, {}, await (await import('../apply.js')).applyCommand(context, { listen }));
     return;
   }
-  const { workspace, edit } = await readApplyTarget(context, { listen });
-  await applyChanges(workspace, await planApply(workspace), {}, edit);
+  const { workspace, savedText } = await readApplyTarget(context, { listen });
+  await applyChanges(workspace, await planApply(workspace), { savedText });
   context.terminal.done(`the members and the portal listen at ${listen}`);
 }
 
@@ -50,7 +52,7 @@ export async function checkReach(
   if (offers) await planInvitations(workspace, invitees, isList);
   terminal.say(problem);
   if (offers && (await context.confirm(`Restart it to listen at ${address} too, with a portal for invitations?`)))
-    return listenAt({ ...context, planView: 'edited' }, address);
+    return listenAt(context, address);
   const field = isPrivate ? 'members[*].host' : 'portal.host';
   const words = mayListen ? ['--listen', address ?? 'ADDRESS'] : ['--set', `${field}=ADDRESS`];
   terminal.say(`to change that: ${command('apply', ...words)}`);

@@ -29,7 +29,6 @@ import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
 import { printRecovery, sayRevision, warnOfStaleTokens } from '../recovery-review.js';
-import { warnOfPendingAccess } from './pending-access.js';
 import { readReplacements } from './replacements.js';
 
 /** Runs `quorate recover`. Exits with 2 if a dry run finds a problem. */
@@ -99,7 +98,6 @@ export async function recoverWithReview(
       dryRun,
       release: parseReleaseOptions(given),
       async review(recovery) {
-        await warnOfPendingAccess(openWorkspace(context, plan), recovery);
         await review(recovery);
         if (!dryRun) terminal.holdMessages();
       },

@@ -64,7 +64,7 @@ export async function restorePrefix(
   const { terminal, dir } = context;
   if (wholeStoreOptions.some((name) => given[name] !== undefined))
     throw usageError('--prefix writes to the running store', 'omit the options for revisions and data folders');
-  const plan = await readPlan({ ...context, planView: 'in-effect' });
+  const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
   const request = { file: resolve(given.file), prefix, skipHashCheck: given.skipHashCheck === true };
   await withRootClient(plan, dir, async (client) => {

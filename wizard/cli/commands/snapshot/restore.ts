@@ -5,6 +5,8 @@ import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
 import { snapshotTime } from '../../../client/snapshot-save.js';
 import { dataFolder } from '../../../dir/layout.js';
+import { withUsableEdits } from '../../../dir/plan-store.js';
+import { recordApplied } from '../../../dir/record-write.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -26,10 +28,10 @@ import type { Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { Fact } from '../../layout.js';
-import { printSummary } from '../../result.js';
+import { printResult, printSummary } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
 import { requireConfirmation } from '../confirm.js';
-import { findPlan, readWorkspace } from '../plan-file.js';
+import { findPlan, readPlan, readWorkspace } from '../plan-file.js';
 import { isOnlyRestore, printRecovery, printRestore, sayRevision, warnOfStaleTokens } from '../recovery-review.js';
 import { restorePrefix } from './restore-prefix.js';
 
@@ -80,11 +82,28 @@ function printPrepared(terminal: Terminal, file: string, result: RestoreResult, 
   printSummary(terminal, { headline: `restored ${basename(file)} into these folders`, facts, notes });
 }
 
+/**
+ * A restore is the only way to change the engine or the run mode of a cluster with data. With such an edit it builds a
+ * new cluster, and so applies the pending `cluster` and `members`. Any other edit stays pending.
+ */
+async function withNewIdentity(context: Context): Promise<Context> {
+  const applied = await readPlan(context);
+  const moving = await withUsableEdits(context, [['cluster'], ['members']]);
+  const { cluster } = await readPlan(moving);
+  const changed = (['engine', 'run', 'instance'] as const).filter((field) => cluster[field] !== applied.cluster[field]);
+  if (changed.length === 0) return context;
+  context.terminal.say(
+    `the restore applies the plan's cluster and members, because of its new ${changed.join(' and ')}`,
+  );
+  return moving;
+}
+
 async function restorePlannedMembers(
-  context: Context,
+  session: Context,
   given: Options<'snapshot restore'>,
   options: RestoreOptions,
 ): Promise<void> {
+  const context = await withNewIdentity(session);
   const { terminal } = context;
   const workspace = await readWorkspace(context);
   const { engine } = workspace.plan.cluster;
@@ -100,12 +119,14 @@ async function restorePlannedMembers(
       sayRestored(terminal, given, result);
     },
   });
+  await recordApplied(context);
   if (restored === undefined) return;
   if (next === 'start') warnOfStaleTokens(terminal, restored);
   printPrepared(terminal, options.file, restored);
   if (next === 'start')
     return terminal.next('to start the members on this data', workspace.runtime.texts.startRestored);
-  await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
+  const result = await (await import('../deploy.js')).deployCommand(session, { restore: true, yes: given.yes });
+  await printResult(terminal, {}, result);
   warnOfStaleTokens(terminal, restored);
 }
 

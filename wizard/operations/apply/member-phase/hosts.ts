@@ -4,20 +4,21 @@ import { basename } from 'node:path';
 import type { ApplyStep } from '../../../artifacts/apply.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
-import type { ReleaseOptions } from '../../../packaging/release.js';
 import type { Member } from '../../../plan/plan.js';
 import type { PlannedRollout } from '../../../rollout/rollout.js';
 import type { MemberFacts, RolloutStep } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace.js';
 import { deploy, describeDowngrades } from '../../deploy/deploy.js';
 import { findDataLeftBehind } from '../../deploy/left-behind.js';
+import { importOtherCaRevocations } from '../../deploy/recover.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange, isAutomatic, manualChange, refusedChange } from '../../edits/change.js';
 import type { LiveMembers } from '../../member-state/live.js';
+import { deployWithTakeover } from '../../takeover/takeover.js';
 import { findWorkByHand, type WorkByHand } from './by-hand.js';
 import { checkHostsFirst, unrenderedFiles } from './check-first.js';
 import { listSettingChanges, listUploads, releaseChange, type Upload } from './host-differences.js';
-import type { ChangeList, MemberPhase } from './phase.js';
+import type { ChangeList, ListOptions, MemberPhase } from './phase.js';
 import { changeOfMembers, joinChange, listPreparations, stepsOfMember } from './phase.js';
 import { compareEtcdVersion } from './running-version.js';
 
@@ -90,7 +91,7 @@ async function previewRollout(
   workspace: Workspace,
   live: LiveMembers,
   ofDir: DirState,
-  release: ReleaseOptions,
+  { release = {}, allowsDowngrade }: ListOptions,
 ): Promise<ChangeList> {
   const rollout = await deploy(workspace, {
     members: workspace.plan.members,
@@ -108,11 +109,11 @@ async function previewRollout(
     upgradeWaitsFor: awaitedBy(rollout, 'switch-release'),
   };
   const changes = [
-    ...describeDowngrades(rollout).map((versions) =>
+    ...(allowsDowngrade ? [] : describeDowngrades(rollout)).map((versions) =>
       refusedChange(
         'release',
         `this is a downgrade (${versions})`,
-        `use the newer version, or run ${command('deploy --allow-downgrade')}`,
+        `use the newer version, or run ${command('apply --allow-downgrade')}`,
       ),
     ),
     ...listUploads(rollout.facts.flatMap((facts) => uploadsTo(workspace, facts, ofDir, byHand))),
@@ -129,7 +130,8 @@ async function previewRollout(
 }
 
 export const hostMembers: MemberPhase = {
-  async list(workspace, { live, added, steps, depth, release = {} }) {
+  async list(workspace, observed) {
+    const { live, added, steps, depth } = observed;
     const { plan, dir, runtime } = workspace;
     if ((await runtime.driver.manager(dir)) !== 'ssh') {
       const install = (member: Member): Change => ({
@@ -145,7 +147,7 @@ export const hostMembers: MemberPhase = {
     const { changes, unknown } =
       depth === 'quick'
         ? ofDir
-        : await previewRollout(workspace, live, { steps, outdated }, release).catch((error: unknown) => {
+        : await previewRollout(workspace, live, { steps, outdated }, observed).catch((error: unknown) => {
             if (error instanceof WizardError && error.code === 'host-failed') return { ...ofDir, unknown: [error] };
             const refused = error instanceof WizardError ? findDataLeftBehind(workspace, live, error) : [];
             if (refused.length === 0) throw error;
@@ -160,10 +162,12 @@ export const hostMembers: MemberPhase = {
       await checkHostsFirst(workspace, { members: plan.members, release });
   },
 
-  async apply(workspace, release) {
-    const { phases, error } = await deploy(workspace, { members: workspace.plan.members, release });
-    const restarted = membersWith(phases.flat(), 'restart');
-    if (restarted.length > 0) workspace.report.done(`restarted ${restarted.join(', ')}`);
-    return error;
+  async apply(workspace, { members = workspace.plan.members, onDeployed, ...options }) {
+    if (options.replaceCa === true) await importOtherCaRevocations(workspace);
+    const deployment = await deployWithTakeover(workspace, { ...options, members });
+    const restarted = membersWith(deployment.phases.flat(), 'restart');
+    if (onDeployed !== undefined) onDeployed(deployment);
+    else if (restarted.length > 0) workspace.report.done(`restarted ${restarted.join(', ')}`);
+    return deployment.error;
   },
 };

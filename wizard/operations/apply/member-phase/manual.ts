@@ -7,13 +7,13 @@ import { readTextIfPresent } from '#pki';
 import { tlsHandshake } from '../../../client/handshake.js';
 import { listEntryOf } from '../../../client/member-match.js';
 import { memberFiles, memberFolder } from '../../../dir/layout.js';
+import { readAppliedMember } from '../../../dir/plan-store.js';
 import { command } from '../../../errors/hints.js';
 import { urlHost } from '../../../plan/address.js';
 import type { Member } from '../../../plan/plan.js';
 import { isFilesOnly, peerUrl } from '../../../plan/plan.js';
 import { isAccepted, probeRevocations } from '../../../probes/revocations.js';
 import { unverified, type Verification } from '../../../probes/verification.js';
-import { readWrittenMember } from '../../../runtime/written.js';
 import { mapConcurrent } from '../../../util/concurrent.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Change } from '../../edits/change.js';
@@ -40,11 +40,10 @@ async function servesOtherCertificate(
  * Returns the instruction to update a member's peer URL before its restart, or '' if the URL is unchanged. The update
  * is needed because the cluster stores peer URLs in its data.
  */
-async function describeMove({ plan, dir }: Workspace, member: Member, { list }: LiveMembers): Promise<string> {
-  if (!isFilesOnly(plan)) return '';
+async function describeMove(workspace: Workspace, member: Member, { list }: LiveMembers): Promise<string> {
+  if (!isFilesOnly(workspace.plan)) return '';
   const entry = list && listEntryOf(list, member);
-  const written = (await readWrittenMember(dir, member.name))?.variables.get('ETCD_INITIAL_ADVERTISE_PEER_URLS');
-  const known = entry?.peerUrls ?? [written ?? peerUrl(member)];
+  const known = entry?.peerUrls ?? [peerUrl(await readAppliedMember(workspace, member))];
   if (known.includes(peerUrl(member))) return '';
   const id = entry === undefined ? 'ID' : formatHexId(entry.id);
   return `with root's kit, run etcdctl member update ${id} --peer-urls=${peerUrl(member)}; then `;

@@ -11,6 +11,7 @@ import type { Verification } from '../../../probes/verification.js';
 import { describePreparations } from '../../../rollout/describe.js';
 import type { MinorChange } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace.js';
+import type { Deployment, DeployOptions } from '../../deploy/deploy.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange } from '../../edits/change.js';
 import type { LiveMembers } from '../../member-state/live.js';
@@ -19,6 +20,9 @@ export interface ListOptions {
   /** How thorough the comparison is. `quick` does not log in to hosts or test passwords. */
   readonly depth: 'quick' | 'full';
   readonly release?: ReleaseOptions;
+  readonly allowsDowngrade?: boolean;
+  /** False if a new or stopped cluster is to stay that way. */
+  readonly starts?: boolean;
   /** The cluster's state, if the caller has already read it. Such a caller also checks the portal and upkeep itself. */
   readonly observed?: { readonly live: LiveMembers; readonly access: LiveAccess };
 }
@@ -39,6 +43,12 @@ export interface ChangeList {
   readonly unverified?: readonly Verification[];
 }
 
+/** How hosts are updated. By default, all members are. */
+export interface MemberOptions extends Partial<DeployOptions> {
+  /** Called after the rollout. */
+  readonly onDeployed?: (deployment: Deployment) => void;
+}
+
 export interface MemberPhase {
   /** Lists the changes that the members need, without making any. */
   list(workspace: Workspace, observed: MemberObservation): Promise<ChangeList>;
@@ -50,7 +60,7 @@ export interface MemberPhase {
    * Updates the members. It runs once DIR matches the plan.
    * @returns An error if some members could not be updated. The caller reports it after the other phases.
    */
-  apply(workspace: Workspace, release: ReleaseOptions): Promise<WizardError | undefined>;
+  apply(workspace: Workspace, options: MemberOptions): Promise<WizardError | undefined>;
 }
 
 export const joinChange = ({ name, host }: Member): Change =>

@@ -1,35 +1,34 @@
-// `quorate bootstrap`: the access phase, without deleting anything.
+// Enables auth on purpose, for `bootstrap` and `deploy`: reviews who would be locked out, and tests the sign-ins.
 
 import type { EtcdClient } from '#cluster';
-import type { AccessDifference } from '../../../access/access-difference.js';
-import { bootstrapUsersAndRoles } from '../../../access/bootstrap.js';
-import { reportDifference } from '../../../access/difference.js';
+import type { AccessDifference } from '../../access/access-difference.js';
+import { reportDifference } from '../../access/difference.js';
 import {
   disableAuthCommand,
   hasApiServerUser,
   requireClientCertificates,
   rootSignInProbe,
   settleAuth,
-} from '../../../access/enable-auth.js';
-import { verifyAccess } from '../../../access/verify.js';
-import { importCaHint } from '../../../artifacts/missing-ca.js';
-import { servesKubernetes, withRootClient } from '../../../client/client.js';
-import { usesAdoptedFiles } from '../../../dir/admin-files.js';
-import { adoptedLogin } from '../../../dir/admin-login.js';
-import { isAdopted, type KnownClient } from '../../../dir/adoption.js';
-import { recordRun } from '../../../dir/has-run.js';
-import { WizardError } from '../../../errors/errors.js';
-import { command } from '../../../errors/hints.js';
-import { apiServerUser } from '../../../plan/applications.js';
-import { rootUserAndRole } from '../../../plan/plan.js';
-import { verifyGatewayNeedsPassword } from '../../../probes/gateway-user.js';
-import { type Probe, probeMembers } from '../../../probes/members.js';
-import { confirmed, type Verification } from '../../../probes/verification.js';
-import { quoteIfNeeded } from '../../../util/format.js';
-import { reopenWorkspace, type Workspace } from '../../../workspace.js';
-import { watchAccess } from '../../credentials/observe.js';
-import { reconcileUsersAndReport } from '../../credentials/reconcile-report.js';
-import { existingClientProbe, selectByRead } from '../../users/existing-clients.js';
+} from '../../access/enable-auth.js';
+import { importCaHint } from '../../artifacts/missing-ca.js';
+import { servesKubernetes } from '../../client/client.js';
+import { usesAdoptedFiles } from '../../dir/admin-files.js';
+import { adoptedLogin } from '../../dir/admin-login.js';
+import { isAdopted, type KnownClient } from '../../dir/adoption.js';
+import type { Session } from '../../dir/session.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { apiServerUser } from '../../plan/applications.js';
+import { rootUserAndRole } from '../../plan/plan.js';
+import { verifyGatewayNeedsPassword } from '../../probes/gateway-user.js';
+import { type Probe, probeMembers } from '../../probes/members.js';
+import { confirmed, type Verification } from '../../probes/verification.js';
+import { quoteIfNeeded } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+import { watchAccess } from '../credentials/observe.js';
+import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
+import { existingClientProbe, selectByRead } from '../users/existing-clients.js';
+import type { AccessOptions, AccessResult } from './access.js';
 
 export interface ReviewedClients {
   /** The clients that should keep access with their own certificates. */
@@ -93,38 +92,48 @@ async function sayHowToUndo(workspace: Workspace, hasEnabled: boolean): Promise<
   report.say(`to undo it: ${disableAuthCommand(workspace)}`);
 }
 
-/** Applies the plan's users and roles to the running cluster, enables auth, and verifies it. */
-export function bootstrapAuth(before: Workspace, options: AuthOptions): Promise<BootstrapResult> {
-  const { report, dir, signal } = before;
-  return withRootClient(before.plan, dir, async (client) => {
-    await settleAuth(client, before);
-    const mayLockOut = (await isAdopted(dir)) && !(await client.auth.status({ signal })).enabled;
-    if (!mayLockOut && !options.force) await checkApiServerUser(client, before);
-    const clients = mayLockOut ? await prepareAdoptedCluster(before, client, options) : noClients;
-    const hadAccess = await selectByRead(before, clients.withoutRole, 'allowed');
-    const workspace = mayLockOut ? await reopenWorkspace(before) : before;
-    const { plan } = workspace;
+export interface AuthReview {
+  /** The options for the access phase, which keeps the grants that were made directly in the store. */
+  readonly options: Required<Pick<AccessOptions, 'level' | 'announce' | 'reviewAuth'>>;
+  /** Reports and tests what that phase has done. */
+  conclude(workspace: Workspace, result: AccessResult): Promise<BootstrapResult>;
+}
 
-    const compare = await watchAccess(workspace);
-    const { done } = await bootstrapUsersAndRoles(client, workspace, {
-      enablesAuth: mayLockOut || options.force ? 'confirmed' : 'if-safe',
+export function startAuthReview({ report, dir, signal }: Session, options: AuthOptions): AuthReview {
+  let mayLockOut = false;
+  let clients = noClients;
+  let hadAccess: readonly KnownClient[] = [];
+  let compare = async (): Promise<readonly AccessDifference[]> => [];
+  return {
+    options: {
+      level: 'update',
       announce: report.say,
-      announceStep: (line) => report.detail(line),
-    });
-    await recordRun(plan, dir);
-    if (await isAdopted(dir)) await sayHowToUndo(workspace, mayLockOut);
-    await reconcileUsersAndReport(workspace);
-    const { verified, notes } = await verifyAccess(client, workspace);
-    const difference = await compare();
-    reportDifference(report, difference);
-    for (const line of verified) report.detail(line);
-    for (const line of notes) report.say(line);
-    const denied = await selectByRead(workspace, hadAccess, 'denied');
-    for (const { name, file } of denied)
-      report.warn(`had access, and is now denied: ${quoteIfNeeded(name)} (${quoteIfNeeded(file)})`);
-    const lockedOut = denied.map(({ name }) => name);
-    return { done, verified, difference, lockedOut, verifications: await verifySignIns(workspace, clients.kept) };
-  });
+      async reviewAuth(client, workspace) {
+        await settleAuth(client, workspace);
+        mayLockOut = (await isAdopted(dir)) && !(await client.auth.status({ signal })).enabled;
+        if (!mayLockOut && !options.force) await checkApiServerUser(client, workspace);
+        if (mayLockOut) clients = await prepareAdoptedCluster(workspace, client, options);
+        hadAccess = await selectByRead(workspace, clients.withoutRole, 'allowed');
+        compare = await watchAccess(workspace);
+        return mayLockOut || options.force ? 'confirmed' : 'if-safe';
+      },
+    },
+    async conclude(workspace, { done, check }) {
+      if (check === undefined)
+        throw new WizardError('unverified', 'auth is still disabled', { hint: [{ command: ['bootstrap', '--yes'] }] });
+      if (await isAdopted(dir)) await sayHowToUndo(workspace, mayLockOut);
+      await reconcileUsersAndReport(workspace);
+      const difference = await compare();
+      reportDifference(report, difference);
+      for (const line of check.verified) report.detail(line);
+      for (const line of check.notes) report.say(line);
+      const denied = await selectByRead(workspace, hadAccess, 'denied');
+      for (const { name, file } of denied)
+        report.warn(`had access, and is now denied: ${quoteIfNeeded(name)} (${quoteIfNeeded(file)})`);
+      const verifications = await verifySignIns(workspace, clients.kept);
+      return { done, verified: check.verified, difference, lockedOut: denied.map(({ name }) => name), verifications };
+    },
+  };
 }
 
 function needsRoot(): WizardError {

@@ -1,24 +1,23 @@
-// `quorate up`: the phases for local members and for access, on the files that DIR has.
+// `quorate up` and `quorate down`: starts the local members with the applied plan, and stops them.
 
-import { gitExposureWarning, protectFromGit } from '../../../dir/gitignore.js';
-import type { Session } from '../../../dir/session.js';
-import { command } from '../../../errors/hints.js';
-import type { Plan } from '../../../plan/plan.js';
-import type { UpOptions } from '../../../runtime/local/checks.js';
-import type { StartedMember } from '../../../runtime/local/member-process.js';
-import { stopAllMembers } from '../../../runtime/local/member-process.js';
-import { describeOrphans, findOrphans } from '../../../runtime/local/orphans.js';
-import type { MemberFault } from '../../../runtime/runtime.js';
-import type { Workspace } from '../../../workspace.js';
-import { warnOfMissingUsers } from '../../credentials/missing-users.js';
-import { printPendingAccess } from '../../credentials/pending-access.js';
-import { reviewEdits } from '../../edits/lockouts.js';
-import { stopBackgroundPortal } from '../../portal/background.js';
-import { resumePortal } from '../../portal/start.js';
-import { warnOfUnfinishedRecovery } from '../../recovery/unfinished.js';
-import { type Alarms, warnOfAlarms } from '../../start/alarms.js';
-import { startCluster } from '../../start/local.js';
-import { type ApplyProgress, type Phase, recordPhase, runPhases } from '../phases.js';
+import { gitExposureWarning, protectFromGit } from '../../dir/gitignore.js';
+import type { Session } from '../../dir/session.js';
+import { command } from '../../errors/hints.js';
+import type { Plan } from '../../plan/plan.js';
+import type { UpOptions } from '../../runtime/local/checks.js';
+import type { StartedMember } from '../../runtime/local/member-process.js';
+import { stopAllMembers } from '../../runtime/local/member-process.js';
+import { describeOrphans, findOrphans } from '../../runtime/local/orphans.js';
+import type { MemberFault } from '../../runtime/runtime.js';
+import type { Workspace } from '../../workspace.js';
+import { printPendingAccess } from '../credentials/pending-access.js';
+import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
+import { stopBackgroundPortal } from '../portal/background.js';
+import { resumePortal } from '../portal/start.js';
+import { warnOfUnfinishedRecovery } from '../recovery/unfinished.js';
+import { type Alarms, warnOfAlarms } from '../start/alarms.js';
+import type { StartupResult } from '../start/local.js';
+import { startCluster } from '../start/local.js';
 
 export interface LocalStart {
   readonly started: readonly StartedMember[];
@@ -36,35 +35,26 @@ type StartOptions = Pick<UpOptions, 'newCluster' | 'only'>;
  * healthy.
  */
 export async function startLocalCluster(workspace: Workspace, options: StartOptions = {}): Promise<LocalStart> {
-  const { started, faults, alarms } = await runPhases(workspace, {
-    check: reviewEdits,
-    members: () => startMembers(workspace, options),
-    portal: unlessCancelled(resumePortal),
-    records: unlessCancelled(recordPhase),
-    report: unlessCancelled(reportPendingWork),
-  });
+  const { started, faults, alarms } = await startMembers(workspace, options);
+  try {
+    for (const step of [resumePortal, reconcileUsersAndReport, printPendingAccess, warnOfUnfinishedRecovery]) {
+      workspace.signal.throwIfAborted();
+      await step(workspace);
+    }
+  } catch (error) {
+    // After Ctrl-C, the caller still needs the list of started members in order to stop them.
+    if (!workspace.signal.aborted) throw error;
+  }
   const isHealthy = faults.length === 0 && alarms.length === 0;
   const unavailable = faults.map(({ name }) => name);
   return { started, summary: summary(workspace.plan, started, faults, alarms), isHealthy, unavailable };
 }
 
-/**
- * Wraps a phase so that Ctrl-C skips it instead of throwing. The caller still needs the list of started members in
- * order to stop them.
- */
-const unlessCancelled =
-  (phase: (workspace: Workspace) => Promise<unknown>): Phase =>
-  async (workspace) => {
-    try {
-      workspace.signal.throwIfAborted();
-      await phase(workspace);
-    } catch (error) {
-      if (!workspace.signal.aborted) throw error;
-    }
-  };
-
 /** Starts the local members, and applies users and roles as soon as they respond. */
-async function startMembers(workspace: Workspace, options: StartOptions): Promise<Partial<ApplyProgress>> {
+async function startMembers(
+  workspace: Workspace,
+  options: StartOptions,
+): Promise<Required<Pick<StartupResult, 'started' | 'faults' | 'alarms'>>> {
   const { plan, report, dir } = workspace;
   const {
     started,
@@ -87,12 +77,6 @@ async function startMembers(workspace: Workspace, options: StartOptions): Promis
     report.hint(next);
   }
   return { started, faults, alarms };
-}
-
-async function reportPendingWork(workspace: Workspace): Promise<void> {
-  await printPendingAccess(workspace);
-  await warnOfUnfinishedRecovery(workspace);
-  await warnOfMissingUsers(workspace);
 }
 
 function summary(

@@ -1,15 +1,15 @@
 // `quorate down MEMBER…`: stops some of the members on this machine, while the others keep serving.
 
-import { withLock } from '../../../dir/lock.js';
-import { WizardError } from '../../../errors/errors.js';
-import type { Member } from '../../../plan/plan.js';
-import type { ObservedState } from '../../../rollout/model.js';
-import { observeCluster } from '../../../rollout/observe.js';
-import { canStop, hasQuorum } from '../../../rollout/quorum.js';
-import { stopMembers } from '../../../runtime/local/member-process.js';
-import { formatNames } from '../../../util/format.js';
-import type { Workspace } from '../../../workspace.js';
-import { describeQuorumNeed } from '../../members/restart.js';
+import { withLock } from '../../dir/lock.js';
+import { WizardError } from '../../errors/errors.js';
+import type { Member } from '../../plan/plan.js';
+import type { ObservedState } from '../../rollout/model.js';
+import { observeCluster } from '../../rollout/observe.js';
+import { canStop, hasQuorum } from '../../rollout/quorum.js';
+import { stopMembers } from '../../runtime/local/member-process.js';
+import { formatNames } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+import { describeQuorumNeed } from '../members/restart.js';
 
 /**
  * Returns which members serve. If no majority responds, every running member is assumed to serve, because it may only

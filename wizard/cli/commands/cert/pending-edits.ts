@@ -1,0 +1,36 @@
+// The edits of the plan that only new keys or a new CA put into effect.
+
+import { withUsableEdits } from '../../../dir/plan-store.js';
+import { WizardError } from '../../../errors/errors.js';
+import { formatFields, listEditedFields } from '../../../plan/differences.js';
+import type { Workspace } from '../../../workspace.js';
+import { reopenWorkspace } from '../../../workspace.js';
+import type { Context } from '../../command.js';
+
+const caFields = [
+  'keyType',
+  'authority',
+  'caDays',
+  'intermediateDays',
+  'organization',
+  'key',
+  'nameConstraints',
+  'peerDomain',
+];
+
+/** Returns the context of a command that creates a CA. That is how edits of the CA are applied, and no others. */
+export const withCaEdits = (context: Context): Promise<Context> =>
+  withUsableEdits(
+    context,
+    caFields.map((field) => ['pki', field]),
+  );
+
+/** Refuses to generate keys while an edit of their type is pending, because they would silently get the old type. */
+export async function refusePendingKeyTypes(workspace: Workspace): Promise<void> {
+  const { plan } = await reopenWorkspace(await withUsableEdits({ ...workspace, edited: undefined }));
+  const fields = listEditedFields(workspace.plan, plan).filter((path) => path.endsWith('.keyType'));
+  if (fields.length === 0) return;
+  throw new WizardError('plan-differs', `new keys would not get the type of a pending edit: ${formatFields(fields)}`, {
+    hint: [{ text: 'undo that edit, or first run', command: ['apply'] }],
+  });
+}

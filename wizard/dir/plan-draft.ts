@@ -1,0 +1,140 @@
+// Works out what a command's edit does to the plan file and to the record, and writes nothing.
+
+import { join } from 'node:path';
+import { readTextIfPresent } from '#pki';
+import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
+import { type Merged, mergeEdits } from '../plan/merge.js';
+import type { Plan } from '../plan/plan.js';
+import { revisionOf, withRevision } from '../plan/revision.js';
+import { withValue } from '../plan/yaml-edit.js';
+import { readYamlValue } from '../plan/yaml-text.js';
+import { type PlanRecord, readRecord } from './applied-plan.js';
+import { planFile } from './layout.js';
+import { parseDirPlan } from './plan-store.js';
+import { findOutdatedPlan, latestRevision } from './revisions.js';
+import type { Session } from './session.js';
+
+/**
+ * Returns the changed text of a plan, which is then checked.
+ * @throws {@link WizardError} `answer-refused`
+ */
+export type PlanEdit = (text: string, plan: Plan) => string;
+
+/** Optionally replaces a changed plan's validation error with a clearer one. */
+export type Explain = (error: unknown) => unknown;
+
+export const noEdit: PlanEdit = (text) => text;
+
+export type PlanEditor = Pick<Session, 'dir' | 'edited' | 'isUrgent'>;
+
+/** The texts after an edit, each with the new revision. */
+interface EditedTexts {
+  readonly revision: number;
+  /** The plan that the command works with. */
+  readonly own: string;
+  /** Undefined if the plan file can't take the edit. It then keeps its revision, and so becomes outdated. */
+  readonly file: string | undefined;
+  /** Undefined if DIR has no record. */
+  readonly record: string | undefined;
+  readonly warning?: string;
+}
+
+/** An edit that is checked, but not written. */
+export interface PlanDraft {
+  readonly before: Plan;
+  readonly plan: Plan;
+  /** Undefined if the edit changes nothing. */
+  readonly texts: EditedTexts | undefined;
+}
+
+/** An edit, as the texts before and after it. */
+interface Edit {
+  readonly base: string;
+  readonly ours: string;
+}
+
+const mergeInto = (theirs: string, { base, ours }: Edit): Merged =>
+  mergeEdits({ base: readYamlValue(base), ours: readYamlValue(ours), theirs: readYamlValue(theirs) });
+
+/** Makes the same edit in another version of the plan. */
+const repeatIn = (theirs: string, edit: Edit): string =>
+  theirs === edit.base ? edit.ours : withValue(theirs, mergeInto(theirs, edit).value);
+
+const mistakeIn = (dir: string, text: string): Promise<unknown> =>
+  parseDirPlan(dir, text).then(
+    () => undefined,
+    (error: unknown) => error,
+  );
+
+const conflictError = (what: string): WizardError =>
+  new WizardError('plan-differs', `this change conflicts with a pending edit of ${what}`, {
+    hint: `undo that edit in ${planFile}, or first run ${command('apply')}`,
+  });
+
+/**
+ * Repeats the edit in the plan file, which may have pending edits, or mistakes elsewhere. A conflict with them is
+ * refused, unless the command is urgent.
+ */
+async function editPlanFile(
+  { dir, isUrgent = false }: PlanEditor,
+  record: PlanRecord,
+  written: string,
+  edit: Edit,
+): Promise<{ readonly text: string; readonly warning?: string }> {
+  const mistake = written === edit.base ? undefined : await mistakeIn(dir, written);
+  if (readYamlValue(written) === undefined) throw mistake;
+  const outdated = await findOutdatedPlan(dir, record, written);
+  if (outdated !== undefined) throw mistake ?? outdated;
+  if (written === edit.base) return { text: edit.ours };
+  const { value, conflicts } = mergeInto(written, edit);
+  if (conflicts.length > 0 && (mistake !== undefined || !isUrgent))
+    throw mistake ?? conflictError(conflicts.join(', '));
+  const text = withValue(written, value);
+  const becomesInvalid = mistake === undefined && (await mistakeIn(dir, text)) !== undefined;
+  if (becomesInvalid && !isUrgent) throw conflictError('the plan, which would become invalid');
+  if (conflicts.length === 0 && !becomesInvalid) return { text };
+  const what = conflicts.join(', ') || 'the plan';
+  return { text, warning: `this change also affects a pending edit of ${what}; to review that: ${command('plan')}` };
+}
+
+/**
+ * Applies an edit to the plan that the command works with, and checks the result.
+ * @throws {@link WizardError} `answer-refused` or `plan-refused` if the result is invalid, `plan-differs` if the edit
+ * conflicts with a pending one, or `plan-refused` if the plan file is unreadable or outdated. An urgent command is
+ * refused only for its own result.
+ * @throws {@link PkiError} for file system errors
+ */
+export async function draftPlan(editor: PlanEditor, edit: PlanEdit, explain?: Explain): Promise<PlanDraft> {
+  const { dir, edited, isUrgent = false } = editor;
+  const written = (await readTextIfPresent(join(dir, planFile))) ?? '';
+  const record = await readRecord(dir);
+  const base = edited?.text ?? record.text ?? written;
+  const { plan: before } = await parseDirPlan(dir, base);
+  const ours = edit(base, before);
+  if (ours === base) return { before, plan: before, texts: undefined };
+  const revision = Math.max(await latestRevision(dir, record), revisionOf(written)) + 1;
+  const own = withRevision(ours, revision);
+  const { plan } = await parseDirPlan(dir, own).catch((error: unknown) => Promise.reject(explain?.(error) ?? error));
+  const { text, ...remark } = await editPlanFile(editor, record, written, { base, ours }).catch((error: unknown) => {
+    if (!isUrgent || !(error instanceof WizardError)) throw error;
+    const warning = `${planFile} lacks this change, and can't be applied until it has it; ${command('plan')} says why`;
+    return { text: undefined, warning };
+  });
+  const raised = (each: string): string => (each === ours ? own : withRevision(each, revision));
+  const texts = {
+    revision,
+    own,
+    file: text && raised(text),
+    record: record.text && raised(repeatIn(record.text, { base, ours })),
+    ...remark,
+  };
+  return { before, plan, texts };
+}
+
+/**
+ * The plan as `edit` would change it.
+ * @throws The errors of `draftPlan`
+ */
+export const previewPlanEdit = async (editor: PlanEditor, edit: PlanEdit): Promise<Plan> =>
+  (await draftPlan(editor, edit)).plan;

@@ -1,0 +1,52 @@
+// Updates the record as the pending edits take effect.
+
+import { WizardError } from '../errors/errors.js';
+import { describeEdits } from '../plan/differences.js';
+import { revisionOf } from '../plan/revision.js';
+import type { FieldPath } from '../plan/selected-fields.js';
+import { withFieldsFrom } from '../plan/selected-fields.js';
+import { readRecord, writeRecord } from './applied-plan.js';
+import { withLock } from './lock.js';
+import { parseDirPlan } from './plan-store.js';
+import { latestRevision, logRevision } from './revisions.js';
+import type { Session } from './session.js';
+
+/**
+ * Makes a text the record, unless it is invalid, as a part of the pending edits may be. A raised revision is logged.
+ * @returns Whether the record has this text now.
+ */
+export function replaceRecord({ dir, now }: Pick<Session, 'dir' | 'now'>, text: string): Promise<boolean> {
+  return withLock(dir, {}, async () => {
+    const record = await readRecord(dir);
+    if (text === record.text) return true;
+    const parsed = await parseDirPlan(dir, text).catch((error: unknown) => {
+      if (!(error instanceof WizardError)) throw error;
+    });
+    if (parsed === undefined) return false;
+    const isRaised = revisionOf(text) > (await latestRevision(dir, record));
+    await writeRecord(dir, text);
+    if (!isRaised) return true;
+    const before = record.text && (await parseDirPlan(dir, record.text)).plan;
+    await logRevision(dir, revisionOf(text), before ? describeEdits(before, parsed.plan) : [], now());
+    return true;
+  });
+}
+
+/**
+ * Records that the session's pending edits have taken effect. Does nothing for a session that works with the record.
+ * @param fields - Limits that to these fields. A part can only be added to an existing record.
+ * @returns False if nothing could be recorded.
+ */
+export async function recordApplied(session: Session, fields?: readonly FieldPath[]): Promise<boolean> {
+  const { dir, edited } = session;
+  if (edited === undefined) return true;
+  if (fields === undefined) return replaceRecord(session, edited.text);
+  const { text } = await readRecord(dir);
+  return text !== undefined && replaceRecord(session, withFieldsFrom(edited.text, text, fields));
+}
+
+/** Records one effect of an apply as soon as it has happened, such as the removal of a user. */
+export async function amendRecord(session: Session, edit: (text: string) => string): Promise<void> {
+  const { text } = await readRecord(session.dir);
+  if (session.edited !== undefined && text !== undefined) await replaceRecord(session, edit(text));
+}

@@ -1,0 +1,62 @@
+// Recognizes an outdated plan. Every command that edits the plan raises its `revision`, and an edit by hand keeps it. A
+// copy from before such a command, as in an older checkout, therefore has a lower number. A hash of the text would not
+// do, because an edit by hand can reproduce an earlier text on purpose.
+
+import * as z from 'zod';
+import { currentUsername } from '#pki';
+import { WizardError } from '../errors/errors.js';
+import { revisionOf } from '../plan/revision.js';
+import { escapeInvisible, formatTimestamp } from '../util/format.js';
+import type { PlanRecord } from './applied-plan.js';
+import { copyRecordCommand } from './applied-plan.js';
+import { StateSection } from './state.js';
+
+const entrySchema = z.object({ revision: z.int(), by: z.string(), at: z.string(), changes: z.array(z.string()) });
+type Entry = z.infer<typeof entrySchema>;
+
+/** Who made the last revisions, and what they changed. */
+const log = new StateSection('planRevisions', z.array(entrySchema));
+
+const maxEntries = 20;
+const maxChanges = 5;
+
+/** The caller must hold DIR's lock. */
+export function logRevision(dir: string, revision: number, all: readonly string[], now: Date): Promise<void> {
+  const more = all.length > maxChanges ? [`and ${all.length - maxChanges} more`] : [];
+  const entry = {
+    revision,
+    by: currentUsername(),
+    at: now.toISOString(),
+    changes: [...all.slice(0, maxChanges), ...more],
+  };
+  return log.update(dir, (entries = []) => [...entries, entry].slice(-maxEntries));
+}
+
+/** Returns the revision that DIR has reached. The log knows it even if the record is lost. */
+export const latestRevision = async (dir: string, { text }: PlanRecord): Promise<number> =>
+  text === undefined ? ((await log.read(dir))?.at(-1)?.revision ?? 0) : revisionOf(text);
+
+const describeEntry = ({ revision, by, at, changes }: Entry): string =>
+  escapeInvisible(`revision ${revision}, by ${by} at ${formatTimestamp(at)} UTC: ${changes.join('; ')}`);
+
+/** Returns the error for a plan whose revision is lower than DIR's, or undefined if the plan is current. */
+export async function findOutdatedPlan(
+  dir: string,
+  record: PlanRecord,
+  text: string,
+): Promise<WizardError | undefined> {
+  const [revision, latest] = [revisionOf(text), await latestRevision(dir, record)];
+  if (revision >= latest) return undefined;
+  const later = ((await log.read(dir)) ?? []).filter((entry) => entry.revision > revision);
+  const what = `the plan is outdated: it has revision ${revision}, and the cluster has revision ${latest}`;
+  const lines = later.map((entry) => `\n  ${describeEntry(entry)}`).join('');
+  return new WizardError('plan-refused', lines === '' ? what : `${what}. Applying it would undo:${lines}`, {
+    fields: ['revision'],
+    hint: [
+      ...(record.text === undefined
+        ? []
+        : [{ text: 'to continue from the applied plan', shell: copyRecordCommand(dir) }]),
+      { text: `to keep this plan, add the changes that you want to it, and set revision: ${latest}` },
+    ],
+  });
+}

@@ -1,0 +1,166 @@
+// `quorate deploy`: the part of an apply that concerns members on hosts, with its own review of the rollout. It keeps
+// the grants that were made directly in the store.
+
+import type { EtcdClient } from '#cluster';
+import { isPortalRunning } from '../../access/records/synchronize.js';
+import type { ApplyStep } from '../../artifacts/apply.js';
+import { computePendingSteps } from '../../artifacts/apply.js';
+import { verifyWrites } from '../../client/verify-writes.js';
+import { adoptedMembers } from '../../dir/adoption.js';
+import { withPendingEdits } from '../../dir/plan-store.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import { requireNoRefutation } from '../../probes/verification.js';
+import type { Workspace } from '../../workspace.js';
+import { reopenWorkspace } from '../../workspace.js';
+import { warnOfOpenConnections } from '../credentials/connections.js';
+import { printPendingAccess } from '../credentials/pending-access.js';
+import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
+import { releaseHeldNames } from '../credentials/verify.js';
+import { printPendingHostChanges } from '../deliver-certificates.js';
+import type { Deployment } from '../deploy/deploy.js';
+import { warnOfDropIns } from '../deploy/deploy.js';
+import { portalPlacementAdvice } from '../portal/placement.js';
+import { startPortalOnHost, warnOfPortalError } from '../portal/start.js';
+import { deployWithTakeover } from '../takeover/takeover.js';
+import { checkEdits } from './apply.js';
+import type { AuthOptions, BootstrapResult } from './auth-review.js';
+import { startAuthReview } from './auth-review.js';
+import { needsOnlyFiles } from './idle.js';
+import type { CheckOptions } from './member-phase/check-first.js';
+import { checkHostsFirst } from './member-phase/check-first.js';
+import { hostMembers } from './member-phase/hosts.js';
+import type { ApplyPart } from './phases.js';
+import { applyPlan } from './phases.js';
+
+export interface DeployPlanOptions extends CheckOptions {
+  readonly auth: AuthOptions;
+  /** If true, differences in users and roles are reported but not applied. */
+  readonly keepAccess: boolean;
+  /** Called before the users who were deleted from the plan are removed. Throw to abort. */
+  readonly reviewRevocations: (names: readonly string[]) => Promise<void>;
+  /** Called in a dry run, with the steps that would write DIR's files and the users who would be removed. */
+  readonly onPendingFiles: (steps: readonly ApplyStep[], revoke: readonly string[]) => void;
+  /** Called after the members are deployed, and before users and roles are applied. */
+  readonly onDeployed: (deployment: Deployment) => void;
+}
+
+/** Checks the pending edits, if the deployment has any, and returns the users who would be removed. */
+async function checkDeployment(workspace: Workspace, options: DeployPlanOptions): Promise<readonly string[]> {
+  const { plan, dir, now, edited } = workspace;
+  const missing = edited === undefined ? [] : await checkEdits(workspace);
+  const revoke = options.keepAccess ? [] : missing;
+  if (options.dryRun === true && options.onlyCertificates !== true)
+    options.onPendingFiles(await computePendingSteps(plan, dir, now()), revoke);
+  await warnOfDropIns(workspace);
+  return revoke;
+}
+
+/**
+ * Writes DIR's files for installers. A dry run only checks and lists them. Users and roles stay pending, unless the
+ * cluster is new.
+ * @returns The updated workspace.
+ */
+export async function writeFilesToDeploy(workspace: Workspace, options: DeployPlanOptions): Promise<Workspace> {
+  const revoke = await checkDeployment(workspace, options);
+  if (options.dryRun === true) return workspace;
+  if (revoke.length > 0) await options.reviewRevocations(revoke);
+  const endsWithFiles = await needsOnlyFiles(workspace);
+  return (await applyPlan(workspace, { parts: ['files'], revoke, endsWithFiles })).workspace;
+}
+
+async function previewDeployment(workspace: Workspace, options: DeployPlanOptions): Promise<void> {
+  options.onDeployed(await deployWithTakeover(workspace, options));
+  const isInstalled = (await workspace.runtime.driver.manager(workspace.dir)) !== 'user';
+  if (isInstalled && options.onlyCertificates !== true) await printPendingAccess(workspace);
+}
+
+function partsOf({ onlyCertificates, keepAccess }: DeployPlanOptions): readonly ApplyPart[] {
+  if (onlyCertificates === true) return ['members'];
+  return keepAccess ? ['files', 'members'] : ['files', 'members', 'access'];
+}
+
+/**
+ * Runs `quorate deploy` over SSH.
+ * @returns The members whose hosts were reached.
+ */
+export async function deployPlan(before: Workspace, options: DeployPlanOptions): Promise<readonly string[]> {
+  const revoke = await checkDeployment(before, options);
+  if (options.dryRun === true) return previewDeployment(before, options).then(() => []);
+  if (options.onlyCertificates !== true) await checkHostsFirst(before, options, revoke);
+  if (revoke.length > 0) await options.reviewRevocations(revoke);
+  const review = startAuthReview(before, options.auth);
+  let deployed: readonly string[] = [];
+  const { workspace, access, incomplete } = await applyPlan(before, {
+    parts: partsOf(options),
+    revoke,
+    members: {
+      ...options,
+      phase: hostMembers,
+      onDeployed(deployment) {
+        deployed = deployment.facts.flatMap(({ member, failure }) => (failure === undefined ? member.name : []));
+        options.onDeployed(deployment);
+      },
+    },
+    access: {
+      ...review.options,
+      reviewAuth: async (client, at) =>
+        (await staysWithoutAuth(client, at)) ? 'skip' : review.options.reviewAuth(client, at),
+    },
+  }).catch(async (error: unknown) => {
+    // DIR may already have new revocations that the hosts lack.
+    if (error instanceof WizardError && error.code === 'cancelled') await printPendingHostChanges(before);
+    throw error;
+  });
+  try {
+    if (options.onlyCertificates !== true) {
+      await reportOnAccess(workspace, options, access && (await review.conclude(workspace, access)));
+      await deployPortal(workspace, deployed);
+    }
+    await printPendingHostChanges(workspace);
+  } catch (error) {
+    throw incomplete ?? error;
+  }
+  if (incomplete !== undefined) throw incomplete;
+  return deployed;
+}
+
+/** Reports on users and roles, and verifies that the cluster accepts writes. */
+async function reportOnAccess(
+  workspace: Workspace,
+  { keepAccess, replaceCa }: DeployPlanOptions,
+  result: BootstrapResult | undefined,
+): Promise<void> {
+  const { plan, report, dir, signal } = workspace;
+  if (result !== undefined) {
+    requireNoRefutation(report, result.verifications);
+    report.done('users, roles and auth are up to date');
+  } else if (keepAccess) await printPendingAccess(await reopenWorkspace(await withPendingEdits(workspace)));
+  else {
+    await reconcileUsersAndReport(workspace);
+    report.say(
+      `auth is off, as it was: ${command('bootstrap')} enables it; from then on, only clients whose certificates name a user have access`,
+    );
+  }
+  await releaseHeldNames(workspace);
+  await warnOfOpenConnections(workspace);
+  await verifyWrites(plan, { dir, signal, progress: report.progress });
+  report.done('verified: a key was written, read and deleted');
+  if (replaceCa === true)
+    report.say(`the hosts trust only the CA in ${dir}: send clients of the other CA their new kits from users/`);
+}
+
+async function deployPortal(workspace: Workspace, deployed: readonly string[]): Promise<void> {
+  const { plan, report } = workspace;
+  if (deployed.includes(plan.portal?.member ?? ''))
+    await startPortalOnHost(workspace).catch(warnOfPortalError(workspace));
+  const advice = await portalPlacementAdvice(plan);
+  if (advice !== undefined && !(await isPortalRunning(plan, workspace))) report.warn(advice);
+}
+
+/**
+ * Whether this is an adopted cluster with auth disabled. Auth then stays disabled, because its clients may have no etcd
+ * user and would be locked out.
+ */
+const staysWithoutAuth = async (client: EtcdClient, { dir, signal }: Workspace): Promise<boolean> =>
+  (await adoptedMembers(dir)) !== undefined && !(await client.auth.status({ signal })).enabled;

@@ -1,0 +1,82 @@
+// A cluster that is new or stopped gets the plan from its files, so a script's apply only writes those.
+
+import { byName } from '../../access/desired/facts.js';
+import { endOf } from '../../access/difference.js';
+import { effectiveUserPermissions, toUsersAndRoles } from '../../access/users-and-roles.js';
+import { coversPermissions } from '../../client/permissions.js';
+import { readRecord } from '../../dir/applied-plan.js';
+import { listPendingFields, readAppliedPlan } from '../../dir/plan-store.js';
+import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
+import type { Plan, User } from '../../plan/plan.js';
+import { grantExpiry } from '../../plan/until.js';
+import { isStopped } from '../../runtime/runtimes.js';
+import { findWrittenInstallers } from '../../runtime/written-installers.js';
+import { formatNames } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
+import type { Change } from '../edits/change.js';
+import { manualChange } from '../edits/change.js';
+import { hasRun } from '../member-state/has-run.js';
+import type { LiveMembers } from '../member-state/live.js';
+import { isAnyReachable, observeLiveMembers } from '../member-state/live.js';
+
+/** A host that does not respond may have a running member. */
+async function areHostsStopped(workspace: Workspace): Promise<boolean> {
+  const { plan, runtime } = workspace;
+  try {
+    const driver = await runtime.driver.openRollout(workspace, { members: plan.members, scopes: new Set() });
+    return (await driver.inspect()).every(({ host }) => host?.isRunning === false);
+  } catch (error) {
+    if (error instanceof WizardError && error.code === 'host-failed') return false;
+    throw error;
+  }
+}
+
+/** Whether the cluster has never been seen to run, or all of its members are known to be stopped. */
+export async function isNewOrStopped(edited: Workspace, live: LiveMembers): Promise<boolean> {
+  const { dir } = edited;
+  if ((await readRecord(dir)).state === 'unapplied') return true;
+  const workspace = openWorkspace(edited, (await readAppliedPlan(dir)) ?? edited.plan);
+  const { driver } = workspace.runtime;
+  const manager = await driver.manager(dir);
+  if (manager === 'local') return isStopped(workspace.plan, dir);
+  if (isAnyReachable(live)) return false;
+  if (manager === 'ssh') return areHostsStopped(workspace);
+  return manager === 'adopted-local' || !((await hasRun(workspace)) || (await driver.foreignMembers(dir)).length > 0);
+}
+
+/** Returns the users who may do less, or for a shorter time, with the second plan. */
+function findLosers(applied: Plan, plan: Plan, now: Date): readonly string[] {
+  const [before, after] = [toUsersAndRoles(applied.access, now), toUsersAndRoles(plan.access, now)];
+  const planned = byName(plan.access.users);
+  const loses = (user: User): boolean => {
+    const entry = planned.get(user.name);
+    if (entry === undefined || (user.password && !entry.password)) return true;
+    if (user.roles.some((role) => endOf(grantExpiry(entry, role)) < endOf(grantExpiry(user, role)))) return true;
+    return !coversPermissions(effectiveUserPermissions(after, user.name), effectiveUserPermissions(before, user.name));
+  };
+  return applied.access.users.filter(loses).map(({ name }) => name);
+}
+
+/**
+ * Lists the access that the plan withdraws, but that may work again before an apply has reached the store: hosts start
+ * their members at boot, and installers may have been run. Local members get the applied access when they are started.
+ */
+export async function listWithdrawnAccess({ plan, dir, now, runtime }: Workspace): Promise<readonly Change[]> {
+  const applied = await readAppliedPlan(dir);
+  const mayStart = (await runtime.driver.manager(dir)) === 'ssh' || (await findWrittenInstallers(dir)).length > 0;
+  const names = applied === undefined || !mayStart ? [] : findLosers(applied, plan, now());
+  if (names.length === 0) return [];
+  const effect = 'is withdrawn by the plan, but works once the members run';
+  const hint = `once this machine can reach the members: ${command('apply --live')}`;
+  return [manualChange('user', `access of ${formatNames(names)}`, effect, hint)];
+}
+
+/** Whether writing DIR's files puts the whole plan into effect, because nothing is pending or the cluster does not run. */
+export async function needsOnlyFiles(workspace: Workspace): Promise<boolean> {
+  const { state } = await readRecord(workspace.dir);
+  if (state === 'unapplied' || (state === 'present' && (await listPendingFields(workspace)).length === 0)) return true;
+  const isIdle = await isNewOrStopped(workspace, await observeLiveMembers(workspace));
+  return isIdle && (await listWithdrawnAccess(workspace)).length === 0;
+}

@@ -1,0 +1,115 @@
+// Gives a record of the applied plan to a DIR that an earlier release wrote, or whose record was lost. The plan becomes
+// the record only if nothing shows a pending edit: no earlier plan is rebuilt from DIR's files.
+
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { readText } from '#pki';
+import { desiredAccess } from '../../access/desired/desired.js';
+import { readDeclaredAccess, readDeclaredAccessWith } from '../../access/ever-declared.js';
+import { previewAccess } from '../../access/preview.js';
+import { usersMissingFromPlan } from '../../access/records/roster.js';
+import type { UsersAndRoles } from '../../access/users-and-roles.js';
+import type { ApplyStep } from '../../artifacts/apply.js';
+import { computePendingSteps } from '../../artifacts/apply.js';
+import { filesBeforeDirMove } from '../../artifacts/own-paths.js';
+import type { PlanRecord } from '../../dir/applied-plan.js';
+import { describeLostRecord, readRecord } from '../../dir/applied-plan.js';
+import { kitsFolder, planFile } from '../../dir/layout.js';
+import { withLock } from '../../dir/lock.js';
+import { parseDirPlan } from '../../dir/plan-store.js';
+import { replaceRecord } from '../../dir/record-write.js';
+import { findOutdatedPlan } from '../../dir/revisions.js';
+import { WizardError } from '../../errors/errors.js';
+import { rootUserAndRole } from '../../plan/plan.js';
+import type { Workspace } from '../../workspace.js';
+import { openWorkspace } from '../../workspace.js';
+import { lastDirCopySection } from '../sharing/contents.js';
+import type { AccessState } from '../users/state.js';
+import { readAccessState } from '../users/state.js';
+
+/** A new release may reword comments, and the members' initial list matters only at their first start. */
+const isIncidentalLine = (line: string): boolean => /^[-+]\s*#|INITIAL_CLUSTER|value: .*=https:/.test(line);
+
+/** Whether an edit of the plan may explain a step. Time, a moved DIR and a new release cause the others. */
+function showsEdit({ action, artifact, diff }: ApplyStep): boolean {
+  if (action === 'renew' || action === 'restrict' || artifact.kind === 'folder' || artifact.kind === 'crl')
+    return false;
+  if (/\.(md|sh|ps1)$/.test(artifact.path)) return false;
+  // Kits have the path of DIR. Their addresses are in the members' files too.
+  if (artifact.kind === 'file' && artifact.path.startsWith(kitsFolder)) return false;
+  return diff === undefined || diff.length === 0 || !diff.filter((line) => /^[-+]/.test(line)).every(isIncidentalLine);
+}
+
+async function filesDiffer(workspace: Workspace): Promise<boolean> {
+  const { plan, dir, now, runtime } = workspace;
+  const moved = await filesBeforeDirMove(plan, dir);
+  const steps = await computePendingSteps(plan, dir, now());
+  if (steps.some((step) => showsEdit(step) && moved?.paths.has(step.artifact.path) !== true)) return true;
+  if ((await runtime.driver.pendingChanges(dir)).some(({ scope }) => scope === 'settings')) return true;
+  return moved === undefined && (await runtime.driver.runsOtherSettings?.(dir)) === true;
+}
+
+/** The users and roles that the store had when it was last read. */
+function storeInHistory({ history, facts: { log } }: AccessState): UsersAndRoles {
+  const changed = history.filter(({ kind, role = '' }) => kind === 'role-changed' && !log.removedRoles.has(role));
+  const users = [...log.users].filter(([, { claim, open }]) => claim !== undefined || open.length > 0);
+  return {
+    roles: new Map(changed.map(({ role = '', ranges = [] }) => [role, ranges])),
+    users: new Map(users.map(([name, { open }]) => [name, open.map(({ role }) => role)])),
+  };
+}
+
+/** Grants that were made directly in the store, and end dates that have passed, are no edits of the plan. */
+async function accessDiffers(workspace: Workspace): Promise<boolean> {
+  const { plan, dir } = workspace;
+  if ((await usersMissingFromPlan(workspace)).length > 0) return true;
+  const declared = await readDeclaredAccess(dir);
+  if (declared.users.size > 0 && !isDeepStrictEqual(declared, await readDeclaredAccessWith(dir, plan.access)))
+    return true;
+  const state = await readAccessState(workspace);
+  const store = state.unreachable === undefined ? state.facts.store : storeInHistory(state);
+  if (store.users.size === 0) return false;
+  const observed = { ...state.facts, store, redated: undefined };
+  const facts = { ...observed, store: desiredAccess(observed, { level: 'decisions' }).target };
+  const { changes } = previewAccess(facts, { desired: desiredAccess(facts, { level: 'update' }) });
+  return changes.some(({ kind, name, action }) => action !== 'keep' && !(kind === 'role' && name === rootUserAndRole));
+}
+
+async function adminsDiffer({ plan: { admins = [] }, dir }: Workspace): Promise<boolean> {
+  const keys = admins.map(({ key }) => key).toSorted();
+  const last = await lastDirCopySection.read(dir);
+  return last === undefined ? keys.length > 0 : !isDeepStrictEqual(last.recipients?.toSorted() ?? keys, keys);
+}
+
+async function findDifference(workspace: Workspace, record: PlanRecord, text: string): Promise<string | undefined> {
+  if ((await findOutdatedPlan(workspace.dir, record, text)) !== undefined) return 'the plan is outdated';
+  if (await adminsDiffer(workspace)) return 'the plan has other admins than the last copy of DIR';
+  if (await filesDiffer(workspace)) return "the plan differs from DIR's files, or from the members";
+  return (await accessDiffers(workspace)) ? "the plan differs from the cluster's users and roles" : undefined;
+}
+
+/**
+ * Makes the plan the record, if DIR's files and the store's users and roles match it.
+ * @returns Otherwise, the error for a command that needs the record.
+ */
+export function restoreRecord(given: Workspace): Promise<WizardError | undefined> {
+  const { dir, report, signal } = given;
+  return withLock(dir, given, async () => {
+    const record = await readRecord(dir);
+    if (record.state === 'present' || record.state === 'unapplied') return undefined;
+    const text = await readText(join(dir, planFile));
+    const workspace = openWorkspace(given, (await parseDirPlan(dir, text)).plan);
+    const lost = describeLostRecord(dir, record.state);
+    // A revocation has to go on, whatever is wrong with the files or the store.
+    const difference = await findDifference(workspace, record, text).catch((error: Error) =>
+      signal.aborted ? Promise.reject(error) : `the plan can't be compared: ${error.message}`,
+    );
+    if (difference !== undefined)
+      return new WizardError('plan-differs', `${lost}, and ${difference}`, {
+        hint: [{ text: 'to review the plan, apply it and record it', command: ['apply'] }],
+      });
+    await replaceRecord(workspace, text);
+    report.say(`${lost}: the plan matches the cluster, and is recorded now`);
+    return undefined;
+  });
+}
