@@ -1,5 +1,5 @@
 // The edits that commands make to the text of a plan. Each states the wanted value, and `withValue` writes the
-// difference. All of them throw `answer-refused` if YAML anchors, aliases or merge keys make that impossible.
+// difference.
 
 import { WizardError } from '../errors/errors.js';
 import { asRecord, valueAt } from '../util/input.js';

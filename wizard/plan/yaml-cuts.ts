@@ -22,20 +22,20 @@ import { readYaml, readYamlValue } from './yaml-text.js';
 export type Path = readonly (string | number)[];
 
 /** Replaces the text from `from` to `to`. */
-interface Cut {
+export interface Cut {
   readonly from: number;
   readonly to: number;
   readonly text: string;
 }
 
 /** Applies all cuts. Their positions refer to the original text. */
-const applyCuts = (text: string, cuts: readonly Cut[]): string =>
+export const applyCuts = (text: string, cuts: readonly Cut[]): string =>
   cuts
     .toSorted((a, b) => b.from - a.from)
     .reduce((all, cut) => all.slice(0, cut.from) + cut.text + all.slice(cut.to), text);
 
 type Range = readonly [start: number, valueEnd: number];
-const rangeOf = (node: unknown): Range | undefined =>
+export const rangeOf = (node: unknown): Range | undefined =>
   isNode(node) && node.range ? [node.range[0], node.range[1]] : undefined;
 
 /** The end of the line in which a value ends. The range of a value may include its line break. */
@@ -45,10 +45,10 @@ const lineEnd = (text: string, [, end]: Range): number => {
   return text[at - 1] === '\r' ? at - 1 : at;
 };
 
-const newlineOf = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n');
+export const newlineOf = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n');
 
 /** Returns the indentation of a block list's dashes, or of a block map's field names. */
-function indentOf(text: string, node: Node): string | undefined {
+export function indentOf(text: string, node: Node): string | undefined {
   const start = rangeOf(node)?.[0] ?? 0;
   const indent = text.slice(text.lastIndexOf('\n', start) + 1, start);
   // The first field of a list item follows its dash.
@@ -127,12 +127,10 @@ export function* insertionCuts(text: string, path: Path, at: number, added: read
 }
 
 export function* removalCuts(text: string, path: Path, at: number): Generator<string> {
-  const { document } = readYaml(text);
-  const list = listAt(document, path);
-  const item = list?.items[at];
+  const list = listAt(readYaml(text).document, path);
   const cut = list && cutListItem(text, list, at);
-  if (cut === undefined || !isNode(item)) return;
-  const rest = applyCuts(text, [cut, ...relocateAnchors(text, document, item)]);
+  if (cut === undefined) return;
+  const rest = applyCuts(text, [cut]);
   yield rest;
   // A block sequence without items would be null.
   yield* fieldCuts(rest, path, []);
@@ -167,6 +165,8 @@ function cutListItem(text: string, items: YAMLSeq, at: number): Cut | undefined 
   if (item === undefined || list === undefined) return undefined;
   if (items.flow === true) {
     if (before !== undefined) return { from: before[1], to: item[1], text: '' };
+    if (items.items.length === 1 && /^\[ +\]$/.test(text.slice(list[0], item[0]) + text.slice(item[1], list[1])))
+      return { from: list[0], to: list[1], text: '[]' };
     const from = list[0] + 1 + (/^\s*/.exec(text.slice(list[0] + 1))?.[0].length ?? 0);
     const comma = /^\s*,\s*/.exec(text.slice(item[1]))?.[0].length;
     if (comma === undefined && items.items.length > 1) return undefined;
@@ -196,7 +196,7 @@ const formatListItem = (text: string, value: unknown): string =>
   text.trimStart().startsWith('{') ? JSON.stringify(value) : toFlowYaml(value);
 
 /** Removes a field, with the comment on its line; undefined if it is the only one. */
-function cutField(text: string, map: YAMLMap, at: number): Cut | undefined {
+export function cutField(text: string, map: YAMLMap, at: number): Cut | undefined {
   const [before, pair, next] = [map.items[at - 1], map.items[at], map.items[at + 1]];
   const key = rangeOf(pair?.key);
   const value = rangeOf(pair?.value) ?? key;
@@ -240,29 +240,6 @@ export function* fieldCuts(text: string, path: Path, value: unknown): Generator<
   const [from, to] = rangeOf(map.items[at]?.value) ?? [0, 0];
   const added = from < to ? undefined : addField(text, map, name, value);
   if (added !== undefined) yield added;
-}
-
-/** Before an item with anchors is removed, moves each anchor and its value to the first alias that refers to it. */
-function relocateAnchors(text: string, document: Document, item: Node): readonly Cut[] {
-  const sources = new Map<string, string>();
-  visit(item, (_, node) => {
-    const range = rangeOf(node);
-    if (!isNode(node) || !('anchor' in node) || node.anchor === undefined || range === undefined) return;
-    const own = text.slice(...range);
-    sources.set(node.anchor, `&${node.anchor} ${own.includes('\n') ? toFlowYaml(node.toJS(document)) : own}`);
-  });
-  const behind = rangeOf(item)?.[1] ?? 0;
-  const cuts: Cut[] = [];
-  visit(document, {
-    Alias: (_, alias) => {
-      const range = rangeOf(alias);
-      const source = sources.get(alias.source);
-      if (range === undefined || source === undefined || range[0] < behind) return;
-      sources.delete(alias.source);
-      cuts.push({ from: range[0], to: range[1], text: source });
-    },
-  });
-  return cuts;
 }
 
 /** The list at a path; undefined if there is an alias or none. */

@@ -2,9 +2,11 @@
 // comments and formatting. Each step is parsed and compared with its expected value before it is accepted.
 
 import { isDeepStrictEqual } from 'node:util';
+import { stringify } from 'yaml';
 import { WizardError } from '../errors/errors.js';
 import { asRecord, valueAt } from '../util/input.js';
 import { fieldCuts, insertionCuts, isOnOneLine, type Path, removalCuts, replacementCuts } from './yaml-cuts.js';
+import { unshare } from './yaml-sharing.js';
 import { parseYaml, readYamlValue } from './yaml-text.js';
 
 /** Copies a value with another value at a path. Undefined deletes a field. */
@@ -94,34 +96,56 @@ function* reprinted(text: string, step: Step, expected: unknown): Generator<stri
     else document.setIn(step.path, document.createNode(valueAt(expected, ...step.path), { flow: true }));
     yield document.toString({ lineWidth: 0 });
   } catch {
-    // The path leads through an alias, or an alias has lost its anchor.
+    // The path does not lead through plain maps and lists.
   }
+}
+
+/** Yields texts in which an item or a field is added or removed. */
+function* cutsInPlace(text: string, step: Step): Generator<string> {
+  const { path } = step;
+  if (step.kind === 'insert') yield* insertionCuts(text, path, step.at, step.items);
+  else if (step.kind === 'remove') yield* removalCuts(text, path, step.at);
+  else yield* fieldCuts(text, path, step.value);
+}
+
+function unshareFor(text: string, step: Step): string | undefined {
+  if (step.kind === 'insert') return unshare(text, step.path, 'edit');
+  if (step.kind === 'remove') return unshare(text, [...step.path, step.at], 'deletion');
+  return unshare(text, step.path, step.value === undefined ? 'deletion' : 'replacement');
 }
 
 /** Yields texts that may have the expected value, beginning with the smallest change. */
 function* candidates(text: string, step: Step, expected: unknown): Generator<string> {
   const { path } = step;
-  if (step.kind === 'insert') yield* insertionCuts(text, path, step.at, step.items);
-  else if (step.kind === 'remove') yield* removalCuts(text, path, step.at);
-  else yield* fieldCuts(text, path, step.value);
-  yield* replacementCuts(text, path, valueAt(expected, ...path));
-  // An alias or an empty map has no place for a field. Replacing more than a line would reformat other entries.
+  const replaced = (at: Path): Generator<string> => replacementCuts(text, at, valueAt(expected, ...at));
+  yield* cutsInPlace(text, step);
+  if (step.kind === 'set') yield* replaced(path);
+  const unshared = unshareFor(text, step);
+  if (unshared !== undefined && unshared !== text && isDeepStrictEqual(readYamlValue(unshared), readYamlValue(text))) {
+    yield* candidates(unshared, step, expected);
+    return;
+  }
+  if (step.kind !== 'set') yield* replaced(path);
+  // An empty map has no place for a field. Replacing more than a line would reformat other entries.
   const around = path.slice(0, -1);
-  if (isOnOneLine(text, around)) yield* replacementCuts(text, around, valueAt(expected, ...around));
+  if (isOnOneLine(text, around)) yield* replaced(around);
   yield* reprinted(text, step, expected);
+  // A revocation must not fail for the form of the text, such as an alias in place of a field's name.
+  yield stringify(expected, { lineWidth: 0, aliasDuplicateObjects: false });
 }
 
 function writeStep(text: string, step: Step): string {
   const expected = applyStep(readYamlValue(text), step);
-  for (const candidate of candidates(text, step, expected))
+  const isValid = readYamlValue(text) !== undefined;
+  for (const candidate of isValid ? candidates(text, step, expected) : [])
     if (isDeepStrictEqual(readYamlValue(candidate), expected)) return candidate;
-  const what = `can't change ${step.path.join('.')} in the plan: it shares YAML anchors, aliases or merge keys with other entries`;
-  throw new WizardError('answer-refused', what, { hint: 'edit quorate.yaml yourself, then run the command again' });
+  const hint = 'edit quorate.yaml yourself, then run the command again';
+  throw new WizardError('answer-refused', `can't change ${step.path.join('.') || 'the text'} in the plan`, { hint });
 }
 
 /**
- * Edits a YAML text so that it parses to `wanted`.
- * @throws {@link WizardError} `answer-refused` if anchors, aliases or merge keys would change other values too.
+ * Edits a YAML text so that it parses to `wanted`. Values that share an anchor with an edited one stay as they are.
+ * @throws {@link WizardError} `answer-refused` if the text is not valid YAML.
  */
 export const withValue = (text: string, wanted: unknown): string =>
   findSteps(readYamlValue(text), wanted).reduce(writeStep, text);

@@ -104,11 +104,10 @@ test('editing a JSON plan keeps it JSON, and preserves the unchanged text', (t) 
   t.deepEqual(JSON.parse(withoutMember(joined, 'm2')), JSON.parse(more));
 });
 
-test('an edit of a list that others share is rejected, and an edit of an alias replaces only the alias', (t) => {
+test('an edit of a list that others share moves its anchor, and an edit of an alias replaces only the alias', (t) => {
   const list = '[{ name: ann, roles: [w] }]';
   const shared = `${head}  users: &people ${list}\npeople: *people\n`;
-  for (const change of [() => withoutUser(shared, 'ann'), () => withUser(shared, { name: 'eve', roles: ['w'] })])
-    t.throws(change, { message: /^can't change access\.users in the plan: .* anchors, aliases/ });
+  t.is(withoutUser(shared, 'ann'), `${head}  users: []\npeople: &people ${list}\n`);
   const aliased = `people: &people ${list}\n${head}  users: *people\n`;
   t.is(withoutUser(aliased, 'ann'), aliased.replace('*people', '[]'));
 });
