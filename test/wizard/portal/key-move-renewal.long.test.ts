@@ -37,7 +37,7 @@ requires('etcdctl', 'curl', 'openssl', 'git').test(
     await shell(`cd ${home} && curl -sk ${link?.split('#')[0]}/script | sh`, { QUORATE_CODE: code });
     const eve = { name: 'eve', folder: `${home}/eve` };
 
-    t.regex(await runOk(t, cluster, 'cert', 'rotate-ca', '--finish'), /locks out:\n +dan: .*\n +any client/);
+    t.regex(await runOk(t, cluster, 'cert', 'rotate-ca', '--finish', '--yes'), /locks out:\n +dan: .*\n +any client/);
     for (const kit of [ann, bob, cy, eve]) {
       t.true(await canRenew(kit), kit.name);
       t.true(await writes(kit), kit.name);

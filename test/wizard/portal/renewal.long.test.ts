@@ -74,7 +74,14 @@ serial(`${engine}: one renewal takes an invited user through a CA rotation`, asy
   t.false((await shell(`cd ${old.folder} && ${remedy}`)).failed);
   t.is((await lockoutsOf(cluster)).length, 1);
 
-  const { lockedOut } = await jsonOf<{ lockedOut: { name: string }[] }>(t, cluster, 'cert', 'rotate-ca', '--finish');
+  const { lockedOut } = await jsonOf<{ lockedOut: { name: string }[] }>(
+    t,
+    cluster,
+    'cert',
+    'rotate-ca',
+    '--finish',
+    '--yes',
+  );
   t.deepEqual(
     lockedOut.map(({ name }) => name),
     ['late'],

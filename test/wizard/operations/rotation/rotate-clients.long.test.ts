@@ -191,7 +191,7 @@ tools.serial('--finish changes nothing while a member is down', async (t) => {
   t.true(await canWrite(cluster, old));
 });
 
-test('--finish names certificates without a successor, and goes ahead without a terminal', async (t) => {
+test('--finish names certificates without a successor, and locks them out only with --yes', async (t) => {
   const cluster = await appliedCluster(t);
   await exits(t, cluster, 0, 'cert', 'issue', 'metrics-client', 'scraper');
   await exits(t, cluster, 0, 'cert', 'issue', 'client', 'app', '--out', cluster.at('../laptop'));
@@ -207,7 +207,10 @@ test('--finish names certificates without a successor, and goes ahead without a 
   const exported = cluster.at('../exported');
   await exits(t, cluster, 0, 'cert', 'export', cluster.at(`${name}.crt`), '--format', 'pem', '--out', exported);
   t.is(readFileSync(join(exported, 'ca.crt'), 'utf8').match(/BEGIN CERTIFICATE/g)?.length, 2);
-  const finished = await exits(t, cluster, 0, ...finish, '--json');
+  const refused = await exits(t, cluster, 1, ...finish);
+  t.regex(refused.stderr, /would lock out app,.*nothing was changed\n.*--finish --yes/);
+  t.is(issuerOf(cluster, 'm1'), 'CN=demo CA');
+  const finished = await exits(t, cluster, 0, ...finish, '--yes', '--json');
   t.deepEqual(namesIn(finished), ['app']);
   t.regex(finished.stderr, /^ +app: client certificate [0-9a-f]+ of the old CA/m);
 });
