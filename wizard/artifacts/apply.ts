@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { isFolder, removeStaleTempFiles } from '#pki';
-import { recordAdoptedMembers } from '../dir/adoption.js';
+import { recordAdoptedMembers, recordIfNotAdopted } from '../dir/adoption.js';
 import { withDirLedgers } from '../dir/authority.js';
 import { requireRevocationRecords } from '../dir/compromised-keys.js';
 import { gitExposureWarning, protectFromGit } from '../dir/gitignore.js';
@@ -162,6 +162,7 @@ async function work(
   try {
     await prepare(workspace, run, steps);
     if (steps.length > 0) beginWork();
+    await recordIfNotAdopted(dir);
     await options.beforeWriting?.();
     await protectKeys(workspace, steps);
     for (const phase of Object.values(artifactPhases)) {

@@ -23,7 +23,7 @@ import {
   validateAuthorityChain,
 } from '#pki';
 import { authorityArtifact } from '../artifacts/desired.js';
-import { isAdopted } from '../dir/adoption.js';
+import { isAdopted, recordIfNotAdopted } from '../dir/adoption.js';
 import { protectFromGit } from '../dir/gitignore.js';
 import { issuedFolder, membersFolder, pkiFolder, requestedPkiFolder } from '../dir/layout.js';
 import { withLock } from '../dir/lock.js';
@@ -54,6 +54,7 @@ export type ConfirmWarnings = (warnings: readonly string[]) => Promise<void>;
 const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) => Promise<Result>): Promise<Result> =>
   withLock(dir, { signal }, async () => {
     await protectFromGit(dir);
+    await recordIfNotAdopted(dir);
     return change(join(dir, pkiFolder));
   });
 

@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import * as z from 'zod';
-import { readTextIfPresent } from '#pki';
-import { planFile } from './layout.js';
+import { pathExists, readTextIfPresent } from '#pki';
+import { adoptedFolder, kitsFolder, membersFolder, pkiFolder, planFile } from './layout.js';
 import { StateSection } from './state.js';
 
 /**
@@ -92,7 +92,23 @@ export async function adoptedMembers(dir: string): Promise<ReadonlySet<string> |
   return names && new Set(names);
 }
 
-export const isAdopted = async (dir: string): Promise<boolean> =>
-  (await clients.read(dir)) !== undefined ||
-  (await members.read(dir)) !== undefined ||
+/** Set if DIR was set up from a copy of an adopted cluster's plan, which still begins with `adoptedHeader`. */
+const newCluster = new StateSection('isNewCluster', z.literal(true));
+
+const hasAdoptedHeader = async (dir: string): Promise<boolean> =>
   ((await readTextIfPresent(join(dir, planFile))) ?? '').includes(adoptedHeader);
+
+/** The comment in the plan counts only beside credentials or a CA, because the plan may be a copy in an empty DIR. */
+async function isAdoptedWithoutRecord(dir: string): Promise<boolean> {
+  if (!(await hasAdoptedHeader(dir)) || (await newCluster.read(dir))) return false;
+  const folders = [kitsFolder, adoptedFolder, pkiFolder, membersFolder];
+  return (await Promise.all(folders.map((folder) => pathExists(join(dir, folder))))).includes(true);
+}
+
+export const isAdopted = async (dir: string): Promise<boolean> =>
+  (await clients.read(dir)) !== undefined || (await members.read(dir)) !== undefined || isAdoptedWithoutRecord(dir);
+
+/** Call it before DIR gets its first CA or kit. With those, the comment in a copied plan would look like an adoption. */
+export async function recordIfNotAdopted(dir: string): Promise<void> {
+  if ((await hasAdoptedHeader(dir)) && !(await isAdopted(dir))) await newCluster.write(dir, true);
+}
