@@ -355,12 +355,13 @@ export class Terminal {
     return this.#colors ? styleText(style, text, { validateStream: false }) : text;
   }
 
-  /** Shows progress on one line that is updated in place, or else prints a line every few seconds. */
+  /** Shows progress on one line that is updated in place, or else prints a line every few seconds. A pipe gets none. */
   readonly progress = (text: string): void => {
     const { plain, stderr } = this.#options;
+    if (stderr.isTTY !== true) return;
     eraseLiveLines();
     // With a width of 0, the spinner would erase an infinite number of lines.
-    if (!this.#colors || plain || stderr.isTTY !== true || !stderr.columns) {
+    if (!this.#colors || plain || !stderr.columns) {
       this.#sayProgress(text);
       return;
     }

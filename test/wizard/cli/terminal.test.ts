@@ -41,6 +41,23 @@ test('a terminal and a pipe get the result, the warnings and three next steps; -
   t.is(output(false), 'done\nwarning: late\n\nNext\n  - a: quorate up\n  - b\n  - c\n');
 });
 
+test('a terminal that is not redrawn gets a progress line every few seconds, and a pipe gets none', (t) => {
+  let elapsed = 0;
+  performance.now = () => elapsed;
+  t.teardown(() => Reflect.deleteProperty(performance, 'now'));
+  const output = (isTTY: boolean): string => {
+    const stdout = Object.assign(new PassThrough(), { isTTY, columns: 80 });
+    const options = { stdout, stderr: stdout, stdin: process.stdin, colors: false, plain: true };
+    const terminal = new Terminal(options as unknown as ConstructorParameters<typeof Terminal>[0]);
+    terminal.progress('[0/2] folder');
+    elapsed += 6_000;
+    terminal.progress('[1/2] key');
+    return String(stdout.read() ?? '');
+  };
+  t.is(output(true), '[1/2] key\n');
+  t.is(output(false), '');
+});
+
 test('paths in results are relative to the working directory only on a terminal', (t) => {
   const shown = (isTTY: boolean, path: string): string => {
     const options = { stdout: { isTTY }, stderr: { isTTY } };
