@@ -34,6 +34,11 @@ const replaceCa: Advice = ({ value }) => [
   ),
 ];
 
+const useFilesOnly: Advice = ({ cluster: { plan } }) =>
+  plan?.cluster.filesOnly === true
+    ? [{ text: 'omit it: the plan already has cluster.filesOnly' }]
+    : [step('to stop using SSH for these hosts', 'apply --set cluster.filesOnly=true')];
+
 const moveData: Advice = () => [
   step('a cluster keeps its name, engine and run mode. To move its data to a new one, begin with', 'snapshot save'),
   { text: `the steps are in ${manualPath('how-to/restore')}` },
@@ -104,7 +109,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['apply --members', resize],
   ['apply --for', withValue("to add the application's user and kit", 'user add NAME --for', '--for')],
   ['apply --ca-cert, apply --ca-key', replaceCa],
-  ['apply --files-only', run('to stop using SSH for these hosts', 'apply --set cluster.filesOnly=true')],
+  ['apply --files-only', useFilesOnly],
   ['apply --installers, apply --arch', writeInstallers],
   ['apply --name, apply --engine, apply --static-pods', moveData],
 

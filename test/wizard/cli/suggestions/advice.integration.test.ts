@@ -161,6 +161,12 @@ test('init names the members as in NAME=HOST, and does not resume with other nam
   t.not((await init('other=192.0.2.1,192.0.2.2,db3=192.0.2.3')).code, 0);
 });
 
+test('apply --files-only is not told to set a field that the plan has', async (t) => {
+  const dir = join(temporaryFolder(t), 'quorate');
+  await runHere(['init', '192.0.2.1', '--files-only', '--yes', '--dir', dir]);
+  t.regex((await runHere(['apply', '--files-only', '--dir', dir])).stderr, /hint: omit it/);
+});
+
 test('only commands that check the plan warn of an even number of members', async (t) => {
   const dir = await folderIn(t, 'local');
   const path = join(dir, 'quorate.yaml');
