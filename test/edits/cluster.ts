@@ -9,7 +9,7 @@ import { checkCluster } from '../support/final-checks/index.js';
 import { temporaryFolder } from '../support/folders.js';
 import { freePorts } from '../support/ports.js';
 import { etcdPath } from '../support/required-tools.js';
-import { localSite, type Site, type SiteKind, serverSite } from './site.js';
+import { localSite, type Site, type SiteKind, serverSite, unbootedSite } from './site.js';
 
 export interface Member {
   readonly name: string;
@@ -64,6 +64,21 @@ export class Cluster {
     await mkdir(cluster.dir, { recursive: true });
     await writeFile(cluster.planFile, stringify(firstPlan(site, engine)));
     t.teardown(() => checkCluster(t, cluster.dir, (args) => cluster.attempt(...args)));
+    return cluster;
+  }
+
+  /** Like `create`, for tests that only edit the plan. No server is booted, and no command can run. */
+  static async createUnbooted(
+    t: ExecutionContext,
+    kind: SiteKind,
+    engine: EngineName,
+    spareHosts = 0,
+  ): Promise<Cluster> {
+    const folder = temporaryFolder(t);
+    const site = kind === 'local' ? await localSite(t, folder, 3 + spareHosts) : unbootedSite(3 + spareHosts);
+    const cluster = new Cluster(t, site, engine, folder, await freePorts(24));
+    await mkdir(cluster.dir, { recursive: true });
+    await writeFile(cluster.planFile, stringify(firstPlan(site, engine)));
     return cluster;
   }
 

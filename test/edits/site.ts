@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { LocalSite } from '../lifecycle/local-site.js';
@@ -46,5 +47,20 @@ export async function serverSite(t: ExecutionContext, hostCount: number): Promis
     memberFields: (host) => ({ host: servers[host]?.address, clientPort: 2379, peerPort: 2380 }),
     onAdminMachine: booted.admin,
     quorate: (args) => booted.runCommand(args),
+  };
+}
+
+/** Servers that have only an address, for plans that are never applied. */
+export function unbootedSite(hostCount: number): Site {
+  const servers = Array.from({ length: hostCount }, (_, host) => ({ address: `10.78.0.${11 + host}` }) as Server);
+  const fail = (): never => assert.fail('the servers are not booted');
+  return {
+    kind: 'servers',
+    servers,
+    adminAddress: '10.78.0.1',
+    clusterFields: { run: 'systemd' },
+    memberFields: (host) => ({ host: servers[host]?.address, clientPort: 2379, peerPort: 2380 }),
+    onAdminMachine: fail,
+    quorate: fail,
   };
 }

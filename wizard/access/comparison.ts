@@ -3,12 +3,12 @@
 // what each user can do. The functions are pure.
 
 import { type EffectivePermissions, noPermissions, subtractPermissions } from '../client/permissions.js';
-import { rootUserAndRole } from '../plan/plan.js';
+import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { toPlanExpiry } from '../plan/until.js';
 import { type DesiredAccess, existsAmong } from './desired/desired.js';
 import { type AccessFacts, byName } from './desired/facts.js';
 import { resolveUser } from './desired/user.js';
-import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
+import { effectiveRolePermissions, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
 
 /** A role that a user has. */
 export interface DatedRole {
@@ -63,6 +63,14 @@ export function accessInEffect(facts: AccessFacts): DatedAccess {
 export function accessAfter(facts: AccessFacts, { target, users }: DesiredAccess): DatedAccess {
   const resolved = byName(users);
   return withEndDates(target, (user) => [...(resolved.get(user)?.grants ?? []), ...loggedGrants(facts, user)]);
+}
+
+/** Returns the access that a plan declares. It includes grants that have ended, so that it does not depend on the time. */
+export function declaredAccess({ access }: Plan): DatedAccess {
+  const users = byName(access.users);
+  return withEndDates(toUsersAndRoles(access, new Date(0)), (user) =>
+    Object.entries(users.get(user)?.until ?? {}).map(([role, until]) => ({ role, until })),
+  );
 }
 
 /** A user or role. `before` is undefined if it is added, and `after` if it is deleted. */

@@ -50,6 +50,8 @@ function podSettings(node: unknown, path: readonly string[] = []): Setting[] {
   return node.flatMap((item) => {
     if (typeof item?.name !== 'string') return podSettings(item, path);
     const { name, ...fields } = item;
+    // An item such as an image pull secret consists of its name.
+    if (Object.keys(fields).length === 0) return podSettings(name, path);
     const isVariable = path.at(-1) === 'env' && 'value' in fields;
     return isVariable ? variableSettings(name, String(fields.value)) : podSettings(fields, [...path, name]);
   });

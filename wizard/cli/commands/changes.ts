@@ -38,6 +38,14 @@ export function printChanges(
   const { changes } = planned;
   if (changes.length === 0) return;
   print(describeState(plan, planned));
+  printChangeLines(terminal, changes, print);
+}
+
+export function printChangeLines(
+  terminal: Terminal,
+  changes: readonly Change[],
+  print = (line: string): void => terminal.finding(line),
+): void {
   const width = changes.reduce((widest, { subject }) => Math.min(maxSubjectWidth, Math.max(widest, subject.length)), 0);
   for (const change of changes) {
     const [style, mark] = isAutomatic(change) ? marks[change.action] : (['red', '!'] as const);

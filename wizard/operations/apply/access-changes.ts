@@ -17,7 +17,12 @@ import { automaticChange, type Change } from '../edits/change.js';
  * A role that both gains and loses permissions is described as "new instead of old". The exact difference of two
  * prefixes would be a set of ranges that is hard to read.
  */
-function effectsOnRole({ before = noPermissions, after = noPermissions, gained, lost }: RoleComparison): string[] {
+export function effectsOnRole({
+  before = noPermissions,
+  after = noPermissions,
+  gained,
+  lost,
+}: RoleComparison): string[] {
   const effects = [
     ...formatPermissions(gained).map((line) => `gains ${line}`),
     ...formatPermissions(lost).map((line) => `loses ${line}`),
@@ -31,7 +36,7 @@ function effectsOnRole({ before = noPermissions, after = noPermissions, gained, 
 
 const passwordEffects = { set: 'gains password of the client kit', removed: 'loses password' } as const;
 
-const effectsOnUser = ({ gained, lost, redated, password }: UserComparison): string[] => [
+export const effectsOnUser = ({ gained, lost, redated, password }: UserComparison): string[] => [
   ...gained.map((held) => `gains ${formatRole(held)}${describeEnd({ ...held, change: 'gains' })}`),
   ...lost.map((held) => `loses ${formatRole(held)}`),
   ...redated.map((held) => `keeps ${formatRole(held)}${describeEnd({ ...held, change: 'keeps' })}`),

@@ -1,0 +1,30 @@
+// Lists what changes between two versions of a plan, for a review. It needs no DIR, key or cluster. Pure.
+
+import { listEditedFields } from '../../plan/differences.js';
+import type { Plan } from '../../plan/plan.js';
+import type { Change } from '../edits/change.js';
+import { compareAdmins, compareUsersAndRoles } from './review/access.js';
+import { describeField, type ListedChange } from './review/fields.js';
+import { listAddedMembers, listRestarts } from './review/members.js';
+import { comparePortals } from './review/portal.js';
+import { listRefusals } from './review/refusals.js';
+
+/**
+ * Lists the refused edits, the gains and losses of access, the added members and the restarts. Every edited field that
+ * none of these describes is listed by its path, so that a new field of the plan can't go unlisted.
+ */
+export function listChangesBetween(base: Plan, plan: Plan): readonly Change[] {
+  const refusals = listRefusals(base, plan);
+  const listed: readonly ListedChange[] = [
+    ...refusals,
+    ...compareAdmins(base, plan),
+    ...compareUsersAndRoles(base, plan),
+    ...comparePortals(base, plan),
+    ...listAddedMembers(base, plan),
+    // The start files of another engine or run mode can't be compared.
+    ...(refusals.some(({ subject }) => subject.startsWith('cluster.')) ? [] : listRestarts(base, plan)),
+  ];
+  const described = new Set(listed.flatMap(({ fields }) => fields));
+  const others = listEditedFields(base, plan).filter((path) => !described.has(path));
+  return [...listed.map(({ fields, ...change }) => change), ...others.map(describeField)];
+}

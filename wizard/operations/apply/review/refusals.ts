@@ -1,0 +1,69 @@
+// The edits that `apply` refuses for any existing cluster, as far as two plans show them.
+
+import { command } from '../../../errors/hints.js';
+import { entryPath } from '../../../plan/differences.js';
+import { type Member, type Plan, peerUrl } from '../../../plan/plan.js';
+import { accountField, formatAccount, serviceAccount } from '../../../plan/service-account.js';
+import { otherAccountHint } from '../../../runtime/hints.js';
+import { refusedChange } from '../../edits/change.js';
+import type { ListedChange } from './fields.js';
+
+const refuseField = (field: string, effect: string, hint: string): ListedChange => ({
+  ...refusedChange(field, effect, hint),
+  fields: [field],
+});
+
+function checkRevision({ revision: before = 0 }: Plan, { revision = 0 }: Plan): ListedChange[] {
+  if (revision >= before) return [];
+  const effect = `the plan is outdated: it has revision ${revision}, and the base has ${before}`;
+  return [
+    refuseField('revision', effect, `make your edits in the newer plan; to undo its changes, set revision: ${before}`),
+  ];
+}
+
+export const runsOnHosts = ({ cluster: { run } }: Plan): boolean => run === 'systemd' || run === 'static-pod';
+
+function checkIdentity(base: Plan, plan: Plan): ListedChange[] {
+  // An instance has no effect in other run modes.
+  const fields = ['name', 'engine', 'run', ...(runsOnHosts(base) ? (['instance'] as const) : [])] as const;
+  return fields
+    .filter((field) => base.cluster[field] !== plan.cluster[field])
+    .map((field) => {
+      const before = base.cluster[field];
+      const undo = before === undefined ? 'delete it from the plan' : `set it back to ${before}`;
+      const hint = `${undo}; to change it, set up a new cluster and restore a snapshot there`;
+      return refuseField(`cluster.${field}`, "can't be changed for an existing cluster", hint);
+    });
+}
+
+function checkAccount(base: Plan, plan: Plan): ListedChange[] {
+  const before = formatAccount(serviceAccount(base));
+  if (plan.cluster.run !== 'systemd' || before === formatAccount(serviceAccount(plan))) return [];
+  const effect = `can't be changed, because the account ${before} owns the data`;
+  return [refuseField(accountField, effect, otherAccountHint(plan))];
+}
+
+/** Returns the members of `plan` whose names `other` lacks. */
+export const membersOnlyIn = (plan: Plan, other: Plan): readonly Member[] =>
+  plan.members.filter(({ name }) => !other.members.some((member) => member.name === name));
+
+function checkMembers(base: Plan, plan: Plan): ListedChange[] {
+  return membersOnlyIn(base, plan).map((member) => {
+    const path = entryPath('members', member.name);
+    const renamed = membersOnlyIn(plan, base).find((each) => peerUrl(each) === peerUrl(member));
+    const hint = `put its entry back; to remove it from the cluster and the plan: ${command('member remove', member.name)}`;
+    if (renamed !== undefined)
+      return {
+        ...refusedChange(path, `can't be renamed to ${renamed.name}`, hint),
+        fields: [path, entryPath('members', renamed.name)],
+      };
+    return { ...refuseField(path, "can't be removed by an edit of the plan", hint), action: 'remove' };
+  });
+}
+
+export function listRefusals(base: Plan, plan: Plan): readonly ListedChange[] {
+  const ofIdentity = checkIdentity(base, plan);
+  // The default account is named after the engine and the instance.
+  const ofCluster = ofIdentity.length > 0 ? ofIdentity : checkAccount(base, plan);
+  return [...checkRevision(base, plan), ...ofCluster, ...checkMembers(base, plan)];
+}
