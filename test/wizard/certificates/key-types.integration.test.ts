@@ -66,7 +66,7 @@ test('a plan without keyType keeps the type of its CA, of which doctor makes a n
   await exits(t, cluster, 0, 'cert', 'renew', 'app', '--new-key');
   await exits(t, cluster, 2, 'cert', 'rotate-ca');
   await exits(t, cluster, 0, 'cert', 'renew', 'issued/client/job');
-  await exits(t, cluster, 0, 'cert', 'rotate-ca', '--finish');
+  await exits(t, cluster, 0, 'cert', 'rotate-ca', '--finish', '--yes');
   t.deepEqual(keyTypesIn(cluster.dir), ['prime256v1']);
   const { stdout } = await exits(t, cluster, 0, 'doctor');
   t.deepEqual(stdout.match(/^.*P-256.*$/gm), ['note the CA: demo CA 2 has a P-256 key']);

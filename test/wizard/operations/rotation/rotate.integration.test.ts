@@ -56,7 +56,7 @@ test('a CA is rotated in stages, after which its certificates are rejected', asy
     /rotation is not finished\n.*abandon it with --cancel.*\n.*rotate-ca --finish/,
   );
 
-  const second = await cluster.run(['cert', 'rotate-ca', '--finish']);
+  const second = await cluster.run(['cert', 'rotate-ca', '--finish', '--yes']);
   t.is(second.code, 0, second.stderr);
   t.is(issuerOf(cluster, server), 'demo CA 2');
   t.is(certificatesIn(read(cluster, 'users/app/ca.crt')), 1);
