@@ -12,6 +12,7 @@ import type { Verification } from '../../probes/verification.js';
 import { formatNames, pluralize } from '../../util/format.js';
 import type { Context } from '../command.js';
 import type { Outcome } from '../layout.js';
+import { hintLine, warningLine } from '../report.js';
 import type { Terminal } from '../terminal.js';
 
 const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-'] } as const;
@@ -43,6 +44,14 @@ export function printChanges(
   const { changes } = planned;
   if (changes.length === 0) return;
   print(describeState(plan, planned));
+  printChangeLines(terminal, changes, print);
+}
+
+export function printChangeLines(
+  terminal: Terminal,
+  changes: readonly Change[],
+  print = (line: string): void => terminal.finding(line),
+): void {
   const width = changes.reduce((widest, { subject }) => Math.min(maxSubjectWidth, Math.max(widest, subject.length)), 0);
   for (const change of changes) {
     const [style, mark] = isAutomatic(change) ? marks[change.action] : (['red', '!'] as const);
@@ -70,3 +79,9 @@ export function sayNewKits({ terminal, dir }: Context, plan: Plan, steps: readon
   if (names.length > 0)
     terminal.say(`new client kits to hand out, in ${terminal.path(join(dir, kitsFolder))}: ${formatNames(names)}`);
 }
+
+/** Returns the warnings of these changes, and the hints for those that `printChanges` has marked with "!". */
+export const describeRemarks = (terminal: Terminal, changes: readonly Change[]): readonly string[] => [
+  ...new Set(changes.flatMap(({ warning }) => (warning === undefined ? [] : warningLine(terminal, warning)))),
+  ...new Set(changes.flatMap(({ hint }) => (hint === undefined ? [] : hintLine(terminal, hint)))),
+];
