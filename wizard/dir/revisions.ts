@@ -50,7 +50,7 @@ export async function findOutdatedPlan(
   const later = ((await log.read(dir)) ?? []).filter((entry) => entry.revision > revision);
   const what = `the plan is outdated: it has revision ${revision}, and the cluster has revision ${latest}`;
   const lines = later.map((entry) => `\n  ${describeEntry(entry)}`).join('');
-  return new WizardError('plan-refused', lines === '' ? what : `${what}. Applying it would undo:${lines}`, {
+  return new WizardError('plan-refused', lines === '' ? what : `${what}\nit would undo these changes:${lines}`, {
     fields: ['revision'],
     hint: [
       ...(record.text === undefined

@@ -1,19 +1,15 @@
 import assert from 'node:assert/strict';
-import { usersMissingFromPlan } from '../../access/records/roster.js';
-import { withRootClient } from '../../client/client.js';
 import type { AuthOptions } from '../../operations/apply/auth-review.js';
 import { startAuthReview } from '../../operations/apply/auth-review.js';
 import { applyPlan } from '../../operations/apply/phases.js';
 import type { Plan } from '../../plan/plan.js';
 import { verificationsJson } from '../../probes/verification.js';
-import type { Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
-import type { Context, GlobalOptions } from '../command.js';
+import type { Context } from '../command.js';
 import type { CommandResult } from '../result.js';
 import { reviewLockout } from './access/lockout.js';
+import { prepareAccessPart } from './access/part.js';
 import { sayNewKits } from './changes.js';
-import { revocationPrompt } from './confirm.js';
-import { readWorkspace, withEditedPlan } from './plan-file.js';
 
 export const authOptions = (context: Context, plan: Plan, given: Options<'bootstrap'>): AuthOptions => ({
   force: given.yes === true,
@@ -25,22 +21,6 @@ export const authOptions = (context: Context, plan: Plan, given: Options<'bootst
     return reviewed;
   },
 });
-
-/**
- * Opens a workspace with the pending edits of users and roles, and confirms the removal of deleted users.
- * @throws {@link ClusterError} if the store does not respond. Nothing has been written then.
- */
-export async function prepareAccessPart(
-  context: Context,
-  given: GlobalOptions,
-): Promise<{ readonly workspace: Workspace; readonly revoke: readonly string[] }> {
-  const workspace = await readWorkspace(await withEditedPlan(context, [['access']]));
-  const { plan, dir, signal } = workspace;
-  await withRootClient(plan, dir, (client) => client.auth.status({ signal }));
-  const revoke = await usersMissingFromPlan(workspace);
-  if (revoke.length > 0) await revocationPrompt(context, given)(revoke);
-  return { workspace, revoke };
-}
 
 export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<CommandResult> {
   const { workspace, revoke } = await prepareAccessPart(context, given);

@@ -32,10 +32,10 @@ import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { printPlanFinding } from '../../report.js';
 import type { CommandResult } from '../../result.js';
-import { prepareAccessPart } from '../bootstrap.js';
 import { sayNewKits } from '../changes.js';
 import { readPlan, withEditedPlan } from '../plan-file.js';
 import { type Connection, parseEndpointsOption, withStore } from '../store-connection.js';
+import { prepareAccessPart } from './part.js';
 import { formatChangeCounts, showChanges } from './show.js';
 
 export async function accessPlanCommand(session: Context, given: Options<'access plan'>): Promise<ExitCode> {

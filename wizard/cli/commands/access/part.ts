@@ -1,0 +1,24 @@
+// What `bootstrap` and `access apply` do before they apply the plan's users and roles.
+
+import { usersMissingFromPlan } from '../../../access/records/roster.js';
+import { withRootClient } from '../../../client/client.js';
+import type { Workspace } from '../../../workspace.js';
+import type { Context, GlobalOptions } from '../../command.js';
+import { revocationPrompt } from '../confirm.js';
+import { readWorkspace, withEditedPlan } from '../plan-file.js';
+
+/**
+ * Opens a workspace with the pending edits of users and roles, and confirms the removal of deleted users.
+ * @throws {@link ClusterError} if the store does not respond. Nothing has been written then.
+ */
+export async function prepareAccessPart(
+  context: Context,
+  given: GlobalOptions,
+): Promise<{ readonly workspace: Workspace; readonly revoke: readonly string[] }> {
+  const workspace = await readWorkspace(await withEditedPlan(context, [['access']]));
+  const { plan, dir, signal } = workspace;
+  await withRootClient(plan, dir, (client) => client.auth.status({ signal }));
+  const revoke = await usersMissingFromPlan(workspace);
+  if (revoke.length > 0) await revocationPrompt(context, given)(revoke);
+  return { workspace, revoke };
+}
