@@ -13,6 +13,7 @@ import { checkCluster } from './final-checks/index.js';
 import { temporaryFolder } from './folders.js';
 import { freePort } from './ports.js';
 import { type Ended, quorate, type Running, runHere, start } from './quorate.js';
+import { recordPlan } from './record.js';
 import { until } from './wait.js';
 import { testWorkspace } from './workspace.js';
 
@@ -141,5 +142,6 @@ export async function appliedCluster(t: ExecutionContext, options: ClusterOption
   const { now = new Date(), keyType } = options;
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml', keyType);
   await applyArtifacts(testWorkspace(cluster.dir, plan, { now: () => now }));
+  await recordPlan(cluster.dir);
   return cluster;
 }

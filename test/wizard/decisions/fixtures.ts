@@ -14,6 +14,7 @@ import { startMember } from '../../cluster/api/member.js';
 import type { TlsFiles } from '../../support/certificates.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
+import { recordPlan } from '../../support/record.js';
 import { testWorkspace } from '../../support/workspace.js';
 
 export const { signal } = new AbortController();
@@ -35,6 +36,7 @@ export const writePlan = (dir: string, plan: Plan): void => writeFileSync(join(d
 export async function writeDir(dir: string, plan: Plan): Promise<void> {
   writePlan(dir, plan);
   await applyArtifacts(testWorkspace(dir, plan));
+  await recordPlan(dir);
 }
 
 /**
