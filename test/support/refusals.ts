@@ -5,7 +5,7 @@ import { hash } from 'node:crypto';
 import fs, { type Dirent } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { historyFile, portalFiles, stateFile } from '../../wizard/dir/layout.js';
+import { appliedPlanFile, historyFile, portalFiles, stateFile } from '../../wizard/dir/layout.js';
 
 // The originals: a test replaces these functions to see which files a command opens.
 const { closeSync, openSync, readdirSync, readFileSync, statSync } = fs;
@@ -26,15 +26,9 @@ const volatilePaths = /^(run|data|portal-state)$|\.mdb-lock$/;
 const gitignore = '.gitignore';
 
 /** What commands have observed at the members and hosts, and record for the next one. */
-const observations = [
-  'localMembers',
-  'hasRun',
-  'lineage',
-  'lateRejections',
-  'settingsInEffect',
-  'unconfirmedRevocations',
-  'upkeep',
-].map((name) => `${stateFile} ${name}`);
+const observations = ['localMembers', 'hasRun', 'lineage', 'lateRejections', 'unconfirmedRevocations', 'upkeep'].map(
+  (name) => `${stateFile} ${name}`,
+);
 
 const ledgers = ['pki/ledger.mdb', 'pki-old/ledger.mdb', 'pki-next/ledger.mdb'];
 
@@ -100,8 +94,12 @@ export function* fingerprintsIn(dir: string, folder = ''): Generator<[path: stri
 export function changesBetween(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): string[] {
   const paths = [...new Set([...before.keys(), ...after.keys()])];
   const hasPortal = paths.some((path) => path.endsWith(portalFiles.settings));
-  // Until a command records the users, they are derived from the other files.
-  const ignored = [...observations, ...(hasPortal ? portalCopies : []), ...(before.has(roster) ? [] : [roster])];
+  // The first command records the users and the applied plan, if DIR lacks those records.
+  const ignored = [
+    ...observations,
+    ...(hasPortal ? portalCopies : []),
+    ...[roster, appliedPlanFile].filter((path) => !before.has(path)),
+  ];
   return paths.filter((path) => !isDeepStrictEqual(before.get(path), after.get(path)) && !ignored.includes(path));
 }
 

@@ -14,6 +14,7 @@ const commits = {
   '0.6.0': '6e342ad2',
   '0.7.0': '5815d20c',
   '0.8.0': '6ab4c0dd',
+  '0.9.0': 'fe6f43ff',
 } as const;
 
 export type Release = keyof typeof commits;

@@ -3,6 +3,8 @@
 
 import pLimit from 'p-limit';
 import type { ExitCode } from '../errors/errors.js';
+import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { trackWork } from '../errors/work.js';
 import type { ChangeEffects } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
@@ -31,26 +33,44 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Glob
   };
 }
 
+/** A user, role or profile that a command does not know may be in the plan file, where it waits for an apply. */
+async function mentionPendingEdits(context: Context, error: unknown): Promise<void> {
+  if (!(error instanceof WizardError) || !['answer-refused', 'no-such-user', 'usage'].includes(error.code)) return;
+  const { parseDirPlan, listPendingFields, withPendingEdits } = await import('../dir/plan-store.js');
+  const { dir, terminal } = context;
+  const fields = await withPendingEdits(context)
+    .then(({ edited }) => parseDirPlan(dir, edited?.text ?? ''))
+    .then(({ plan }) => listPendingFields({ plan, dir }))
+    .catch(() => []);
+  if (fields.length === 0) return;
+  const { formatFields } = await import('../plan/differences.js');
+  terminal.say(`note: this command does not see the edits that wait for ${command('apply')}: ${formatFields(fields)}`);
+}
+
 /** Runs a command with an SSH connection pool, and inside `guardChange` if it may change DIR or the cluster. */
 export function runGuarded(
-  command: Effects,
+  entry: Effects,
   context: Context,
   given: GuardedOptions,
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
-  const mayChange = command.changesDir || command.changesCluster || command.changesLedger;
-  const effects = effectsOf(command, given);
+  const mayChange = entry.changesDir || entry.changesCluster || entry.changesLedger;
+  const effects = effectsOf(entry, given);
   const isChanging = Boolean(effects.changesDir || effects.changesCluster || effects.changesLedger);
   const guarded = async (): Promise<ExitCode> => {
-    if (given.dryRun !== true && !leavesRootKit.test(command.name)) await ensureRootKit(context);
+    if (given.dryRun !== true && !leavesRootKit.test(entry.name)) await ensureRootKit(context);
     if (!mayChange) return run();
     // Import the guard lazily, because it loads every runtime, which read-only commands do not need.
     const { guardChange } = await import('../operations/guard.js');
     const { watchInstallers } = await import('./outdated-installers.js');
-    const watched = reportsInstallers.test(command.name) ? run : () => watchInstallers(context, run);
-    const change = (): Promise<ExitCode> => guardChange(context, effects, watched);
-    if (!isChanging || effects.dryRun || skipsEndDates.test(command.name)) return change();
-    const options = { name: command.name, mayAsk: given.yes !== true && given.json !== true };
+    const watched = reportsInstallers.test(entry.name) ? run : () => watchInstallers(context, run);
+    const change = (): Promise<ExitCode> =>
+      guardChange(context, effects, watched).catch(async (error: unknown) => {
+        if (effects.applies === undefined) await mentionPendingEdits(context, error);
+        throw error;
+      });
+    if (!isChanging || effects.dryRun || skipsEndDates.test(entry.name)) return change();
+    const options = { name: entry.name, mayAsk: given.yes !== true && given.json !== true };
     return (await import('./end-dates.js')).watchEndDates(context, options, change);
   };
   return withSshPool(poolOptions(context, given), () => trackWork(isChanging, guarded));

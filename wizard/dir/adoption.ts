@@ -96,7 +96,7 @@ export async function adoptedMembers(dir: string): Promise<ReadonlySet<string> |
 const newCluster = new StateSection('isNewCluster', z.literal(true));
 
 const hasAdoptedHeader = async (dir: string): Promise<boolean> =>
-  ((await readTextIfPresent(join(dir, planFile))) ?? '').includes(adoptedHeader);
+  ((await readTextIfPresent(join(dir, planFile)).catch(() => '')) ?? '').includes(adoptedHeader);
 
 /** The comment in the plan counts only beside credentials or a CA, because the plan may be a copy in an empty DIR. */
 async function isAdoptedWithoutRecord(dir: string): Promise<boolean> {

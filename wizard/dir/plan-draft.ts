@@ -1,9 +1,10 @@
 // Works out what a command's edit does to the plan file and to the record, and writes nothing.
 
 import { join } from 'node:path';
-import { readTextIfPresent } from '#pki';
+import { PkiError, readText } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { isMapping } from '../plan/differences.js';
 import { type Merged, mergeEdits } from '../plan/merge.js';
 import type { Plan } from '../plan/plan.js';
 import { revisionOf, withRevision } from '../plan/revision.js';
@@ -11,7 +12,7 @@ import { withValue } from '../plan/yaml-edit.js';
 import { readYamlValue } from '../plan/yaml-text.js';
 import { type PlanRecord, readRecord } from './applied-plan.js';
 import { planFile } from './layout.js';
-import { parseDirPlan } from './plan-store.js';
+import { parseDirPlan, readPlanFile } from './plan-store.js';
 import { findOutdatedPlan, latestRevision } from './revisions.js';
 import type { Session } from './session.js';
 
@@ -82,8 +83,8 @@ async function editPlanFile(
   written: string,
   edit: Edit,
 ): Promise<{ readonly text: string; readonly warning?: string }> {
-  const mistake = written === edit.base ? undefined : await mistakeIn(dir, written);
-  if (readYamlValue(written) === undefined) throw mistake;
+  const mistake = written === edit.base ? undefined : await mistakeIn(dir, await readText(join(dir, planFile)));
+  if (!isMapping(readYamlValue(written))) throw mistake;
   const outdated = await findOutdatedPlan(dir, record, written);
   if (outdated !== undefined) throw mistake ?? outdated;
   if (written === edit.base) return { text: edit.ours };
@@ -107,8 +108,8 @@ async function editPlanFile(
  */
 export async function draftPlan(editor: PlanEditor, edit: PlanEdit, explain?: Explain): Promise<PlanDraft> {
   const { dir, edited, isUrgent = false } = editor;
-  const written = (await readTextIfPresent(join(dir, planFile))) ?? '';
   const record = await readRecord(dir);
+  const written = (await readPlanFile(dir, record)) ?? '';
   const base = edited?.text ?? record.text ?? written;
   const { plan: before } = await parseDirPlan(dir, base);
   const ours = edit(base, before);
@@ -117,7 +118,7 @@ export async function draftPlan(editor: PlanEditor, edit: PlanEdit, explain?: Ex
   const own = withRevision(ours, revision);
   const { plan } = await parseDirPlan(dir, own).catch((error: unknown) => Promise.reject(explain?.(error) ?? error));
   const { text, ...remark } = await editPlanFile(editor, record, written, { base, ours }).catch((error: unknown) => {
-    if (!isUrgent || !(error instanceof WizardError)) throw error;
+    if (!isUrgent || !(error instanceof WizardError || error instanceof PkiError)) throw error;
     const warning = `${planFile} lacks this change, and can't be applied until it has it; ${command('plan')} says why`;
     return { text: undefined, warning };
   });

@@ -1,9 +1,11 @@
 // What `quorate up` does about pending edits of the plan, before it starts the members.
 
+import { PkiError } from '#pki';
 import { describeLostRecord, readRecord } from '../../dir/applied-plan.js';
 import { listPendingFields } from '../../dir/plan-store.js';
 import { exitCodes, WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { isBeforeWork } from '../../errors/work.js';
 import { formatFields } from '../../plan/differences.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { reopenWorkspace } from '../../workspace.js';
@@ -62,7 +64,8 @@ export async function offerPendingEdits(context: Context, given: Options<'up'>):
   const { terminal, dir } = context;
   runtimeFor(await readPlan(context)).driver.requireLocal();
   const pending = await applyIfConfirmed(context, given).catch((error: unknown) => {
-    if (given.yes === true || !(error instanceof WizardError) || error.code !== 'plan-refused') throw error;
+    const isAboutPlan = error instanceof PkiError || (error instanceof WizardError && error.code === 'plan-refused');
+    if (given.yes === true || !isAboutPlan || !isBeforeWork()) throw error;
     return `the plan can't be applied, and ${command('plan')} says why`;
   });
   if (pending === undefined) return;
