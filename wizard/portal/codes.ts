@@ -33,6 +33,9 @@ const hashWith = (code: string, salt: string): string =>
 export const hashCode = (code: string): string => hashWith(code, randomBytes(12).toString('base64url'));
 export const hashTicket = digestOf;
 
+/** Derives the id of an access request from its ticket, so that a repeated request finds the first one. */
+export const requestIdOf = (ticket: string): string => digestOf(`request ${ticket}`).slice(0, 16);
+
 function same(one: string, other: string): boolean {
   const a = Buffer.from(one);
   const b = Buffer.from(other);

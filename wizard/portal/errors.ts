@@ -3,7 +3,7 @@ import { WizardError } from '../errors/errors.js';
 /** A response header for clients, which must not depend on a message's wording. */
 export const refusalHeader = 'quorate-refusal';
 
-/** The values of that header. With `ended`, the code was right, so a client should not ask for it again. */
+/** The values of that header. With `ended`, no code can help, so a client should not ask for it again. */
 export type Refusal = 'ended' | 'ca-replaced';
 
 const newInvitationHint = 'ask the administrator for a new invitation';
@@ -20,7 +20,7 @@ export class EnrolmentError extends WizardError {
   }
 }
 
-/** The error for a caller with the right code, who may be told the reason. */
+/** The error for the holder of an invitation that has ended, who may be told the reason. */
 export const invitationEndedError = (reason: string, what: string, hint = newInvitationHint): EnrolmentError =>
   new EnrolmentError(reason, what, hint, 'ended');
 

@@ -1,7 +1,7 @@
 import { newTicket } from './codes.js';
 
 /**
- * Short-lived, single-use values in memory, keyed by a random ticket. The oldest is evicted when the limit is reached.
+ * Short-lived values in memory, keyed by a random ticket. The oldest is evicted when the limit is reached.
  */
 export class Sessions<Content> {
   readonly #known = new Map<string, { readonly content: Content; readonly ends: number }>();

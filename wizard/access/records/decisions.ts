@@ -1,6 +1,6 @@
 // The state of invitations and access requests after the administrators' decisions.
 
-import type { AccessHistory, NewAccessEvent } from '../history/events.js';
+import type { AccessEvent, AccessHistory, NewAccessEvent } from '../history/events.js';
 import { groupByUser } from '../history/grants.js';
 import { type InvitationWithId, invitationDigest, maxCodeTries, type PortalRecords } from './invitations.js';
 import type { Revocations } from './revocations.js';
@@ -24,6 +24,14 @@ const isFromLostDevice = ({ name, at, deviceName, request }: InvitationWithId, r
   request?.proof === 'kit' &&
   revocations.some((event) => event.user === name && event.deviceName === deviceName && event.at >= at);
 
+const decisionKinds: readonly string[] = ['withdrawn', 'rejected', 'approved', 'role-approved'];
+
+/** Returns the last decision about an invitation or an access request. It outlasts the record in the store. */
+export function findDecision(history: AccessHistory, id: string): AccessEvent | undefined {
+  const digest = invitationDigest(id);
+  return history.findLast(({ kind, invitation }) => invitation === digest && decisionKinds.includes(kind));
+}
+
 /** Reapplies the decisions in the history to the invitations, since a restore may have undone them in the store. */
 export function applyDecisions(
   invitations: readonly InvitationWithId[],
@@ -31,8 +39,7 @@ export function applyDecisions(
 ): readonly InvitationWithId[] {
   const decisions = new Map<string, string>();
   for (const { kind, invitation } of history)
-    if (invitation !== undefined && ['withdrawn', 'rejected', 'approved', 'role-approved'].includes(kind))
-      decisions.set(invitation, kind);
+    if (invitation !== undefined && decisionKinds.includes(kind)) decisions.set(invitation, kind);
   const lostDevices = history.filter(({ kind }) => kind === 'device-revoked');
   return invitations.flatMap((each) => {
     if (isFromLostDevice(each, lostDevices)) return [];

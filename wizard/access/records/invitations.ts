@@ -63,6 +63,10 @@ const invitationSchema = z.object({
   renewable: z.boolean().optional(),
   /** For an automated job, the lifetime of its certificate in minutes. */
   minutes: z.number().optional(),
+  /** The hashes of the tickets before `ticket`, which are still valid. */
+  earlierTickets: z.array(z.string()).optional(),
+  /** The hashes of the tickets that became invalid when another key replaced the waiting one. */
+  replacedTickets: z.array(z.string()).optional(),
 });
 
 export type Invitation = z.infer<typeof invitationSchema>;

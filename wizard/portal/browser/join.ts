@@ -1,7 +1,16 @@
 // The script of the pages for an invitation, a sign-in and an access request.
 
 import { createKeys, deviceKind, deviceName, type KeyPair, type Kit, presentKit } from './kit.js';
-import { PortalRejectionError, post, requireElement, setElementText, setListItems, showError } from './page.js';
+import {
+  newSecret,
+  PortalRejectionError,
+  post,
+  requireElement,
+  Saved,
+  setElementText,
+  setListItems,
+  showError,
+} from './page.js';
 
 interface Offer {
   readonly ticket: string;
@@ -16,10 +25,24 @@ interface Offer {
   readonly at: string;
 }
 
-/** An enrolment that is still waiting for its kit. It survives a page reload. */
+/** An enrolment that is still waiting for its kit. */
 interface Progress {
   readonly id: string;
   readonly ticket: string;
+  readonly keys: KeyPair;
+  /** For an access request, the name and role that the portal has recorded. */
+  readonly requested?: { readonly name: string; readonly role: string };
+}
+
+/** An access request whose response has not arrived. The portal may have recorded it. */
+interface UnconfirmedRequest extends Pick<Progress, 'ticket' | 'keys'> {
+  readonly fields: Readonly<Record<string, string>>;
+}
+
+interface Finished {
+  /** Missing if the tab has stored the kit before the portal was upgraded from 0.9.0. */
+  readonly id?: string;
+  readonly kit: Kit;
   readonly keys: KeyPair;
 }
 
@@ -28,19 +51,26 @@ const maxClockDifferenceMs = 5 * 60_000;
 
 const { base = '' } = requireElement('main').dataset;
 const form = requireElement<HTMLFormElement>('form');
-const storageKey = `quorate ${location.pathname}`;
+// After SSO the URL has no invitation id, so it comes from the form.
+const invitationId = form.dataset.id || (location.pathname.split('/').at(-1) ?? '');
 
-/**
- * Reads the saved value, writes `value`, or with null deletes it. If the browser refuses to store anything, the page
- * still works until it is reloaded.
- */
-function stored(storage: 'localStorage' | 'sessionStorage', value?: object | null): unknown {
-  try {
-    if (value === undefined) return JSON.parse(window[storage].getItem(storageKey) ?? 'null');
-    if (value === null) window[storage].removeItem(storageKey);
-    else window[storage].setItem(storageKey, JSON.stringify(value));
-  } catch {}
-  return null;
+/** A key is saved before it is sent, and all tabs use the saved one. The portal then never knows a key that is lost. */
+const unfinished = new Saved<Progress | UnconfirmedRequest>('localStorage');
+/** Once the kit has arrived, the key is kept only as long as this tab is open. */
+const finished = new Saved<Finished>('sessionStorage');
+const lastRejection = new Saved<string>('sessionStorage', ' rejection');
+
+/** Deletes the saved key, unless another tab has saved a different one since. */
+function forget({ publicKey }: KeyPair): void {
+  if (unfinished.read()?.keys.publicKey === publicKey) unfinished.write(null);
+}
+
+/** All sign-ins have the same URL, so what is saved for it may belong to an earlier one. */
+const isOfThisPage = ({ id }: { readonly id?: string }): boolean => !form.dataset.id || id === form.dataset.id;
+
+function savedProgress(): Progress | undefined {
+  const saved = unfinished.read();
+  return saved !== null && 'id' in saved && isOfThisPage(saved) ? saved : undefined;
 }
 
 /** Shows one part of the page, and moves the focus there, so that screen readers read it. */
@@ -96,16 +126,20 @@ async function awaitKit({ id, ticket, keys }: Progress): Promise<Kit> {
 }
 
 async function complete(progress: Progress): Promise<void> {
-  stored('localStorage', progress);
-  const kit = await awaitKit(progress).catch((error: unknown) => {
-    stored('localStorage', null);
+  const { id, keys, requested } = progress;
+  unfinished.write(progress);
+  lastRejection.write(null);
+  if (requested !== undefined)
+    setElementText('[data-requested]', `You have requested the role ${requested.role} as ${requested.name}.`);
+  const kit = await awaitKit(progress).catch((error: PortalRejectionError) => {
+    forget(keys);
+    lastRejection.write(error.message);
     show(form.id);
     throw error;
   });
-  // From here on, the key is kept only as long as this tab is open.
-  stored('sessionStorage', { kit, keys: progress.keys });
-  stored('localStorage', null);
-  presentKit(kit, progress.keys).click();
+  finished.write({ id, kit, keys });
+  forget(keys);
+  presentKit(kit, keys).click();
   show('done');
 }
 
@@ -123,9 +157,11 @@ const fieldValues = (names: readonly string[]): Record<string, string> =>
   Object.fromEntries(names.map((name) => [name, requireElement<HTMLInputElement>(`#${name}`).value]));
 
 async function enterCode(): Promise<void> {
-  // After SSO the URL has no invitation id, so it comes from the form.
-  const id = form.dataset.id || (location.pathname.split('/').at(-1) ?? '');
+  const id = invitationId;
   const offer = await post<Offer>(`${base}/join/${id}/code`, { code: requireElement<HTMLInputElement>('#code').value });
+  // Another tab has sent a key since this page was loaded.
+  const begun = savedProgress();
+  if (begun !== undefined) return complete({ ...begun, ticket: offer.ticket });
   if (offer.used) throw new Error('This invitation was used already. Ask the administrator for a new one.');
   setElementText('[data-name]', offer.name);
   setElementText('[data-by]', offer.by === undefined ? '' : `${offer.by} has invited you. You may:`);
@@ -135,7 +171,11 @@ async function enterCode(): Promise<void> {
   requireElement('[data-approve]').hidden = !offer.approve;
   requireElement('[data-once]').hidden = offer.renewable;
   const get = requireElement<HTMLButtonElement>('#get');
-  get.onclick = () => void attempt(get, async () => complete({ id, ticket: offer.ticket, keys: await createKeys() }));
+  get.onclick = () =>
+    void attempt(get, async () => {
+      const keys = await createKeys();
+      await complete({ id, ticket: offer.ticket, keys: savedProgress()?.keys ?? keys });
+    });
   document.querySelector('#more')?.addEventListener('submit', (event) => {
     event.preventDefault();
     void attempt(requireElement('#more button'), async () => {
@@ -148,13 +188,42 @@ async function enterCode(): Promise<void> {
 }
 
 async function sendRequest(): Promise<void> {
-  const keys = await createKeys();
-  const { id, ticket } = await post<Progress>(`${base}/request`, {
-    ...fieldValues(['name', 'role', 'reason']),
-    key: keys.publicKey,
-    device: deviceName(),
-  });
-  await complete({ id, ticket, keys });
+  const fresh = { keys: await createKeys(), ticket: newSecret() };
+  const begun = savedProgress();
+  if (begun !== undefined) return complete(begun);
+  const { keys, ticket } = unfinished.read() ?? fresh;
+  const fields = fieldValues(['name', 'role', 'reason']);
+  unfinished.write({ keys, ticket, fields });
+  lastRejection.write(null);
+  const body = { ...fields, ticket, key: keys.publicKey, device: deviceName() };
+  const { id, name, role } = await post<Record<'id' | 'name' | 'role', string>>(`${base}/request`, body).catch(
+    (error: unknown) => {
+      if (error instanceof PortalRejectionError && savedProgress() === undefined) forget(keys);
+      throw error;
+    },
+  );
+  await complete({ id, ticket, keys, requested: { name, role } });
+}
+
+/** Continues where the page was before a reload, or where another tab is. */
+function resume(): void {
+  const [progress, unconfirmed, done] = [savedProgress(), unfinished.read(), finished.read()];
+  const button = requireElement<HTMLButtonElement>('form button');
+  if (progress !== undefined) void attempt(button, () => complete(progress));
+  else if (unconfirmed !== null && 'fields' in unconfirmed) {
+    for (const [name, value] of Object.entries(unconfirmed.fields))
+      requireElement<HTMLInputElement>(`#${name}`).value = value;
+    void attempt(button, sendRequest);
+  } else if (done !== null && isOfThisPage(done)) {
+    presentKit(done.kit, done.keys);
+    show('done');
+  }
+  // After a sign-in the page has the code already.
+  else if (form.dataset.id) form.requestSubmit();
+  else {
+    placeErrorsIn(form);
+    setElementText('#problem', lastRejection.read() ?? '');
+  }
 }
 
 form.addEventListener('submit', (event) => {
@@ -176,13 +245,4 @@ if (roleChoice !== null) {
 }
 
 adaptToDevice();
-
-const earlier = stored('localStorage') as Progress | null;
-const finished = stored('sessionStorage') as { readonly kit: Kit; readonly keys: KeyPair } | null;
-// After a sign-in the page has the code already.
-if (form.dataset.id) form.requestSubmit();
-else if (earlier !== null) void attempt(requireElement('form button'), () => complete(earlier));
-else if (finished !== null) {
-  presentKit(finished.kit, finished.keys);
-  show('done');
-}
+resume();

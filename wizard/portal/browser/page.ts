@@ -13,14 +13,52 @@ export const setElementText = (selector: string, text: string): void => {
 /** A permanent rejection by the portal: retrying would not help. */
 export class PortalRejectionError extends Error {}
 
+const timeoutMs = 60_000;
+
+export const newSecret = (): string =>
+  Array.from(crypto.getRandomValues(new Uint8Array(32)), (byte) => byte.toString(16).padStart(2, '0')).join('');
+
+/** A value that survives a reload. If the browser refuses to store it, the page still works until it is reloaded. */
+export class Saved<Value> {
+  readonly #storage: 'localStorage' | 'sessionStorage';
+  readonly #key: string;
+  #unstored: Value | null = null;
+
+  constructor(storage: 'localStorage' | 'sessionStorage', suffix = '') {
+    this.#storage = storage;
+    this.#key = `quorate ${location.pathname}${suffix}`;
+  }
+
+  read(): Value | null {
+    try {
+      return this.#unstored ?? JSON.parse(window[this.#storage].getItem(this.#key) ?? 'null');
+    } catch {
+      return null;
+    }
+  }
+
+  /** @param value - null deletes the value */
+  write(value: Value | null): void {
+    try {
+      if (value === null) window[this.#storage].removeItem(this.#key);
+      else window[this.#storage].setItem(this.#key, JSON.stringify(value));
+      this.#unstored = null;
+    } catch {
+      this.#unstored = value;
+    }
+  }
+}
+
 export async function post<Result>(path: string, body: object): Promise<Result> {
   const response = await fetch(path, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(body),
+    signal: AbortSignal.timeout(timeoutMs),
   });
-  const value = (await response.json().catch(() => ({}))) as Result & { readonly error?: string };
-  if (response.ok) return value;
+  // A response that breaks off is no success, whatever its status.
+  if (response.ok) return response.json();
+  const value = (await response.json().catch(() => ({}))) as { readonly error?: string };
   const message = value.error ?? `the portal answered with ${response.status}`;
   throw response.status >= 500 || response.status === 429 || value.error === undefined
     ? new Error(message)
@@ -29,9 +67,10 @@ export async function post<Result>(path: string, body: object): Promise<Result> 
 
 export function showError(error: unknown): void {
   const message = error instanceof Error ? error.message : String(error);
+  const isNetworkError = error instanceof TypeError || (error instanceof DOMException && error.name === 'TimeoutError');
   setElementText(
     '#problem',
-    error instanceof TypeError ? 'The portal does not respond: check your VPN or firewall, and try again.' : message,
+    isNetworkError ? 'The portal does not respond: check your VPN or firewall, and try again.' : message,
   );
 }
 

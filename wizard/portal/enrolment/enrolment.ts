@@ -4,7 +4,7 @@ import { invitationSuffix } from '../../access/records/decisions.js';
 import { deviceIdOf } from '../../access/records/devices.js';
 import type { Invitation, IssuedCertificate } from '../../access/records/invitations.js';
 import { storeCallOptions } from '../../access/records/sealed.js';
-import { hashTicket, newTicket } from '../codes.js';
+import { newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { portalKeyTypeFor } from '../device-keys.js';
 import { EnrolmentError, invitationEndedError } from '../errors.js';
@@ -20,6 +20,7 @@ import { describeLastRequest } from '../request-state.js';
 import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedError } from './invitation.js';
 import type { Admission } from './method.js';
 import { SerialQueue } from './serial-queue.js';
+import { withOnlyTicket, withTicket } from './tickets.js';
 
 /** The access that an invitation offers, as shown to its holder. */
 export interface EnrolmentOffer {
@@ -103,6 +104,12 @@ const isBoundToKey = ({ state, request }: Invitation): boolean => state === 'joi
 const isApproved = (stored: Invitation, decided: Admission): boolean =>
   stored.state === 'approved' || (stored.request !== undefined && decided.state === 'approved');
 
+interface SentKey {
+  readonly key: KeyObject;
+  readonly deviceName: string | undefined;
+  readonly ticket: string | undefined;
+}
+
 /** What becomes of an invitation when a device sends its key. */
 interface Transition {
   readonly next: Invitation;
@@ -147,7 +154,7 @@ export class Enrolment {
     const { name, by, method, approve, state, renewable = true } = await this.#invitations.authorize({ id, code });
     const permissions = await this.turns.take(async () => {
       await records.change(id, async (known) => ({
-        next: { ...requireInvitation(known), ticket: hashTicket(ticket), tries: 0 },
+        next: { ...withTicket(requireInvitation(known), ticket), tries: 0 },
       }));
       return requireAccess(context, name);
     });
@@ -184,23 +191,24 @@ export class Enrolment {
   /** Like `certify`, for the holder of a link. */
   async join(id: string, proof: InvitationProof, device: NewDevice): Promise<JoinResult> {
     readPublicKey(device.key);
-    return this.certify(await this.#invitations.authorize({ ...proof, id }), device);
+    return this.certify(await this.#invitations.authorize({ ...proof, id }), device, proof.ticket);
   }
 
   /**
    * Issues a certificate for a public key, once. The same key gets the same certificate again, so that a lost response
    * does no harm.
+   * @param ticket - The ticket that the device has sent, if any.
    * @throws {@link WizardError} `not-invited`, `busy`
    * @throws {@link PkiError} `request-refused` for a key that is too weak
    */
-  async certify(admission: Admission, device: NewDevice): Promise<JoinResult> {
+  async certify(admission: Admission, device: NewDevice, ticket?: string): Promise<JoinResult> {
     const context = this.#context;
     const key = readPublicKey(device.key);
     context.files.authority.checkKey(key);
     // Refuse a revoked key now, so that it never waits for approval.
     await refuseRevokedKey(context, admission.name, key);
     const { name, certificate, minutes, deviceName, by } = await this.turns.take(() =>
-      this.#advance(admission, key, deviceNameOf(device)),
+      this.#advance(admission, { key, deviceName: deviceNameOf(device), ticket }),
     );
     if (certificate === undefined) return { waiting: shortFingerprint(key) };
     // Also records the certificate in the journal.
@@ -230,7 +238,8 @@ export class Enrolment {
   }
 
   /** Advances the admission for this key: to waiting for approval, or to an issued certificate. */
-  async #advance(admission: Admission, key: KeyObject, deviceName: string | undefined): Promise<Invitation> {
+  async #advance(admission: Admission, sent: SentKey): Promise<Invitation> {
+    const { key } = sent;
     const context = this.#context;
     const { id, ...decided } = admission;
     const { records } = await context.connection();
@@ -238,7 +247,7 @@ export class Enrolment {
     if (decided.state === 'waiting' && decided.key === publicKeyPem(key) && decided.tries === 0) return decided;
     let event: Transition['event'];
     const invitation = await records.change(id, async (stored) => {
-      const transition = await this.#transition(admission, requireInvitation(stored), key, deviceName);
+      const transition = await this.#transition(admission, requireInvitation(stored), sent);
       event = transition.event;
       return transition;
     });
@@ -250,12 +259,12 @@ export class Enrolment {
   async #transition(
     admission: Admission,
     known: Invitation,
-    key: KeyObject,
-    deviceName: string | undefined,
+    { key, deviceName, ticket }: SentKey,
   ): Promise<Transition> {
     const pem = publicKeyPem(key);
     const isSameKey = known.key === undefined || known.key === pem;
-    const next = { ...known, key: pem, tries: 0, deviceName: deviceName ?? known.deviceName };
+    const current = isSameKey ? known : withOnlyTicket(known, ticket);
+    const next = { ...current, key: pem, tries: 0, deviceName: deviceName ?? known.deviceName };
     if (!isSameKey && isBoundToKey(known)) throw alreadyUsed(known);
     if (known.state === 'joined') return { next };
     if (this.#wasUsedForOtherKey(admission.id, key)) throw alreadyUsed(known);

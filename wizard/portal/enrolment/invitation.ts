@@ -1,17 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { applyDecisions } from '../../access/records/decisions.js';
-import {
-  type Invitation,
-  invitationDigest,
-  maxCodeTries,
-  type PortalRecords,
-} from '../../access/records/invitations.js';
+import type { AccessHistory } from '../../access/history/events.js';
+import { applyDecisions, findDecision } from '../../access/records/decisions.js';
+import { type Invitation, maxCodeTries, type PortalRecords } from '../../access/records/invitations.js';
 import { predatesRemoval } from '../../access/records/revocations.js';
-import { codeMatches, dummyCodeHash, ticketMatches } from '../codes.js';
+import { codeMatches, dummyCodeHash } from '../codes.js';
 import type { PortalContext } from '../context.js';
+import { replacementReason } from '../decisions.js';
 import { EnrolmentError, invitationEndedError } from '../errors.js';
 import type { Admission, EnrolmentMethod } from './method.js';
 import type { SerialQueue } from './serial-queue.js';
+import { checkTicket } from './tickets.js';
 
 /** The delay before responding to a wrong code. */
 const wrongCodeDelayMs = 1_000;
@@ -30,9 +28,10 @@ export function requireInvitation(invitation: Invitation | undefined): Invitatio
 
 /**
  * Counts a try, and checks the code of an invitation.
+ * @returns undefined if the store has no such invitation
  * @throws {@link WizardError} `not-invited`
  */
-async function checkCode(records: PortalRecords, id: string, code: string): Promise<Invitation> {
+async function checkCode(records: PortalRecords, id: string, code: string): Promise<Invitation | undefined> {
   if (code.length > 64) throw new EnrolmentError('a wrong code');
   // Count the try before checking the code, so that several portals or a lost connection give no extra tries.
   const counted = await records.find(id).then((found) =>
@@ -45,7 +44,7 @@ async function checkCode(records: PortalRecords, id: string, code: string): Prom
         }),
   );
   const isRight = codeMatches(code, counted?.code ?? dummyCodeHash);
-  if (counted === undefined) throw new EnrolmentError('an unknown link');
+  if (counted === undefined) return undefined;
   if (!isRight) throw new EnrolmentError(`wrong code number ${counted.tries} for ${counted.name}`);
   return counted;
 }
@@ -67,38 +66,31 @@ export class InvitationMethod implements EnrolmentMethod<InvitationProof & { rea
     const { records } = await this.#context.connection();
     if (code === undefined) {
       const invitation = await records.find(id);
-      if (invitation === undefined) throw this.#rejection(id) ?? new EnrolmentError('an unknown link');
-      if (!ticketMatches(ticket ?? '', invitation.ticket)) throw new EnrolmentError('a wrong ticket');
+      if (invitation === undefined) throw this.#missingError(id);
+      checkTicket(invitation, ticket ?? '');
       return this.#current({ ...invitation, id });
     }
     try {
-      return await this.#turns.take(async () => this.#current({ ...(await checkCode(records, id, code)), id }));
+      return await this.#turns.take(async () => {
+        const invitation = await checkCode(records, id, code);
+        if (invitation === undefined) throw this.#missingError(id);
+        return this.#current({ ...invitation, id });
+      });
     } catch (error) {
       if (error instanceof EnrolmentError) await delay(wrongCodeDelayMs);
       throw error;
     }
   }
 
-  /** The error for a rejected request. The id is secret, so its holder may be told the reason. */
-  #rejection(id: string): EnrolmentError | undefined {
-    const digest = invitationDigest(id);
-    const event = this.#context.history.events.findLast(
-      ({ kind, invitation }) => kind === 'rejected' && invitation === digest,
-    );
-    if (event === undefined) return undefined;
-    const what = `an administrator has rejected your request${event.reason ? ` (${event.reason})` : ''}`;
-    return new EnrolmentError(`the request of ${event.user} was rejected`, what, 'ask them before you try again');
+  #missingError(id: string): EnrolmentError {
+    return decisionError(this.#context.history.events, id) ?? new EnrolmentError('an unknown link');
   }
 
   async #current(stored: Admission): Promise<Admission> {
     const { history, register } = this.#context;
     const { id, name, ends } = stored;
     const [admission] = applyDecisions([stored], history.events);
-    if (admission === undefined)
-      throw (
-        this.#rejection(id) ??
-        invitationEndedError(`the invitation of ${name} was withdrawn`, 'this invitation was withdrawn')
-      );
+    if (admission === undefined) throw decisionError(history.events, id) ?? withdrawnError(name);
     if (Date.parse(ends) <= this.#context.now().getTime())
       throw invitationEndedError(
         `the invitation of ${name} expired ${ends}`,
@@ -108,6 +100,19 @@ export class InvitationMethod implements EnrolmentMethod<InvitationProof & { rea
     return admission;
   }
 }
+
+/** The error for a withdrawal or a rejection. The id is secret, so its holder may be told about it. */
+export function decisionError(history: AccessHistory, id: string): EnrolmentError | undefined {
+  const event = findDecision(history, id);
+  if (event?.reason === replacementReason) return withdrawnError(event.user, 'use the newer one that replaced it');
+  if (event?.kind === 'withdrawn') return withdrawnError(event.user);
+  if (event?.kind !== 'rejected') return undefined;
+  const what = `an administrator has rejected your request${event.reason ? ` (${event.reason})` : ''}`;
+  return invitationEndedError(`the request of ${event.user} was rejected`, what, 'ask them before you try again');
+}
+
+const withdrawnError = (name: string, hint?: string): EnrolmentError =>
+  invitationEndedError(`the invitation of ${name} was withdrawn`, 'this invitation was withdrawn', hint);
 
 export const userRemovedError = (reason: string): EnrolmentError =>
   invitationEndedError(reason, 'the user of this invitation was removed');

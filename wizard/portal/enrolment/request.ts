@@ -8,19 +8,20 @@ import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
 import { parseExpiry } from '../../plan/until.js';
 import { quoteValue } from '../../util/format.js';
-import { hashTicket, newTicket } from '../codes.js';
+import { hashTicket, newTicket, requestIdOf } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { requestEvent } from '../decisions.js';
 import { EnrolmentError } from '../errors.js';
 import { refuseRevokedKey } from '../issuing.js';
 import type { RoleRequest } from '../signed-renewal.js';
 import { deviceNameOf, type NewDevice, publicKeyPem, readPublicKey, sanitizeText } from './enrolment.js';
+import { decisionError } from './invitation.js';
 import { type Admission, admit, type EnrolmentMethod } from './method.js';
 import type { SerialQueue } from './serial-queue.js';
 
 export const maxReasonLength = 500;
 const maxOpenRequests = 100;
-const requestLifeMs = 7 * dayMs;
+export const requestLifeMs = 7 * dayMs;
 
 export interface AccessRequest extends NewDevice {
   readonly name: string;
@@ -28,6 +29,8 @@ export interface AccessRequest extends NewDevice {
   readonly reason: string;
   /** The address of the client. */
   readonly from: string;
+  /** A secret that the client has chosen as its ticket. With it, the request can be repeated. */
+  readonly ticket?: string | undefined;
 }
 
 export const requestsDisabledError = (): EnrolmentError =>
@@ -76,6 +79,10 @@ function reasonOf(request: { readonly reason: string }): string {
  */
 export function parseEndDate(text: string, now: Date): string | undefined {
   if (text === '') return undefined;
+  if (Number.isNaN(parseExpiry(text)))
+    throw new WizardError('usage', `the last day of access, ${quoteValue(text)}, is not a valid date`, {
+      hint: 'write it like 2030-01-31; nothing was changed',
+    });
   if (parseExpiry(text) > now.getTime()) return new Date(parseExpiry(text)).toISOString();
   throw new WizardError('usage', 'the last day of access has to be today or later', { hint: 'nothing was changed' });
 }
@@ -84,6 +91,18 @@ export function parseEndDate(text: string, now: Date): string | undefined {
 export interface Requester extends Required<Pick<AccessRequestTerms, 'proof' | 'from'>> {
   readonly name: string;
   readonly deviceName?: string | undefined;
+}
+
+function checkRoom(open: readonly Admission[], name: string): void {
+  // With two requests for a name, an administrator could approve the wrong one.
+  if (open.some((each) => each.name === name))
+    throw new EnrolmentError(
+      `a second request for ${name}`,
+      `a request for ${name} is already waiting`,
+      'to send another one, ask the administrator to reject it',
+    );
+  if (open.length >= maxOpenRequests)
+    throw new WizardError('busy', 'too many requests are waiting', { hint: 'ask the administrator to answer them' });
 }
 
 const waitingTerms = { method: 'request', approve: true, state: 'waiting', lifeMs: requestLifeMs } as const;
@@ -101,26 +120,41 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
     this.#turns = turns;
   }
 
-  /** @returns an admission that waits for approval, and the ticket with which to poll for it */
+  /**
+   * Records a newcomer's request. If a request with its ticket has arrived before, that one is returned unchanged, or
+   * its rejection is thrown.
+   * @returns The admission, and the ticket with which to poll for the decision.
+   * @throws {@link WizardError} `not-invited`, `usage`, `busy`
+   */
   async authorize(request: AccessRequest): Promise<Admission & { readonly secret: string }> {
+    const { ticket: secret = newTicket() } = request;
+    const id = requestIdOf(secret);
+    return this.#turns.take(async () => {
+      const { history } = this.#context;
+      const stored = await (await this.#context.connection()).records.find(id);
+      if (stored !== undefined) return { ...stored, id, secret };
+      const rejection = decisionError(history.events, id);
+      if (rejection !== undefined) throw rejection;
+      return { ...(await this.#record(request, id, secret)), secret };
+    });
+  }
+
+  async #record(request: AccessRequest, id: string, secret: string): Promise<Admission> {
     const context = this.#context;
     const name = request.name.trim();
     const { role, from } = request;
     checkOffered(context, name, role);
     checkNewName(name, context);
-    const reason = reasonOf(request);
+    const terms = { role, reason: reasonOf(request), from };
     const key = readPublicKey(request.key);
     context.files.authority.checkKey(key);
     await refuseRevokedKey(context, name, key);
-    const secret = newTicket();
-    const admission = await this.#turns.take(async () => {
-      await this.#checkName(name);
-      await this.#checkRoom(name);
-      const device = { key: publicKeyPem(key), deviceName: deviceNameOf(request), ticket: hashTicket(secret) };
-      return admit(context, { ...waitingTerms, name, by: name, ...device, request: { role, reason, from } });
-    });
+    await this.#checkName(name);
+    checkRoom(await this.#openRequests(), name);
+    const device = { key: publicKeyPem(key), deviceName: deviceNameOf(request), ticket: hashTicket(secret) };
+    const admission = await admit(context, { ...waitingTerms, id, name, by: name, ...device, request: terms });
     context.log('requested', { name, role, from });
-    return { ...admission, secret };
+    return admission;
   }
 
   /**
@@ -143,12 +177,22 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
           obstacle,
           'nothing was requested; an administrator can change roles and end dates with quorate user grant',
         );
-      await this.#checkRoom(name);
+      const open = await this.#openRequests();
+      const isRepeated = ({ request: sent, ...each }: Admission): boolean =>
+        sent !== undefined &&
+        each.name === name &&
+        each.deviceName === deviceName &&
+        sent.proof === origin.proof &&
+        sent.role === role &&
+        sent.reason === reason &&
+        sent.until === until;
+      if (open.some(isRepeated)) return;
+      checkRoom(open, name);
       const terms = { role, reason, until, ...origin };
       const admission = await admit(context, { ...waitingTerms, name, by: name, deviceName, request: terms });
       await context.history.record([requestEvent(admission, terms)], new Date(admission.at));
+      context.log('requested', { name, role, from: origin.from });
     });
-    context.log('requested', { name, role, from: origin.from });
     return until;
   }
 
@@ -161,19 +205,9 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
     if ((await access.claimTo(name)) !== undefined) throw nameTakenError(name, `${name} is a user already`);
   }
 
-  async #checkRoom(name: string): Promise<void> {
+  async #openRequests(): Promise<readonly Admission[]> {
     const { history } = this.#context;
     const { records } = await this.#context.connection();
-    const now = this.#context.now();
-    const open = (await readWaitingRequests(records, history.events, now)).filter((each) => each.request);
-    // With two requests for a name, an administrator could approve the wrong one.
-    if (open.some((each) => each.name === name))
-      throw new EnrolmentError(
-        `a second request for ${name}`,
-        `a request for ${name} is already waiting`,
-        'to send another one, ask the administrator to reject it',
-      );
-    if (open.length >= maxOpenRequests)
-      throw new WizardError('busy', 'too many requests are waiting', { hint: 'ask the administrator to answer them' });
+    return (await readWaitingRequests(records, history.events, this.#context.now())).filter((each) => each.request);
   }
 }

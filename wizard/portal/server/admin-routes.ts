@@ -3,17 +3,16 @@ import * as z from 'zod';
 import { grantColumns, toCsv } from '../../access/history/csv.js';
 import { grantsFromHistory } from '../../access/history/grants.js';
 import { readAccess } from '../../access/live.js';
-import { type ApprovalContext, currentInvitations, isPending } from '../../access/records/decisions.js';
 import { listDevices } from '../../access/records/devices.js';
-import type { InvitationWithId } from '../../access/records/invitations.js';
 import { readAccessFacts } from '../../access/sync.js';
 import { WizardError } from '../../errors/errors.js';
 import { basePathOf } from '../../operations/portal/contact.js';
-import { approveInvitation, withdrawInvitation } from '../decisions.js';
 import { sanitizeText } from '../enrolment/enrolment.js';
-import { maxReasonLength, parseEndDate } from '../enrolment/request.js';
-import { type AdminView, adminLinkPage, historyPage, peoplePage, rolesPage } from './admin-pages.js';
+import { decide, decisionSchema, isDecidable, readInvitations } from './admin-decisions.js';
+import { type AdminView, type Filter, queryOf } from './admin-layout.js';
+import { adminLinkPage, historyPage, rolesPage } from './admin-pages.js';
 import { sessionLifetimeMs } from './administrators.js';
+import { peoplePage } from './people-page.js';
 import {
   cookieHeader,
   htmlResponse,
@@ -29,16 +28,7 @@ import {
 const cookie = 'administrator';
 const readTimeoutMs = 20_000;
 
-const decisionSchema = z.object({
-  id: z.string(),
-  /** The public key that was shown to the administrator. */
-  key: z.string().default(''),
-  action: z.enum(['approve', 'reject']).default('approve'),
-  until: z.string().default(''),
-  /** The end date that the page proposed, whose time a date field can't show. */
-  proposed: z.string().default(''),
-  reason: z.string().default(''),
-});
+const linkSchema = z.object({ token: z.string(), tab: z.string().min(32).optional() });
 
 /**
  * @returns the administrator's name
@@ -57,26 +47,28 @@ async function administratorOf(request: PortalRequest): Promise<string> {
   return caller.name;
 }
 
-async function pendingInvitations({ portal }: PortalRequest): Promise<readonly InvitationWithId[]> {
-  const invitations = await (await portal.connection()).records.invitations();
-  return currentInvitations(invitations, await portal.history.synchronize()).filter(
-    (each) => isPending(each, portal.now()) && (each.method === undefined || each.state === 'waiting'),
-  );
-}
+const filterOf = (query: URLSearchParams): Filter => ({
+  q: sanitizeText(query.get('q') ?? '', 100),
+  user: query.get('user') ?? '',
+  role: query.get('role') ?? '',
+  invitations: query.get('invitations') === 'open' ? 'open' : '',
+});
 
 async function viewOf(request: PortalRequest): Promise<AdminView> {
   const { portal, query } = request;
   const administrator = await administratorOf(request);
-  const pending = await pendingInvitations(request);
+  const invitations = await readInvitations(portal);
+  const now = portal.now();
   return {
     files: portal.files,
     administrator,
     hasSession: readCookie(request, cookie) !== '',
-    pending,
+    invitations,
+    pending: invitations.filter((each) => isDecidable(each, now)),
     history: portal.history.events,
-    search: sanitizeText(query.get('q') ?? '', 100),
+    filter: filterOf(query),
     pageNumber: Number.parseInt(query.get('page') ?? '', 10) || 1,
-    now: portal.now(),
+    now,
   };
 }
 
@@ -99,49 +91,16 @@ async function people(request: PortalRequest): Promise<PortalResponse> {
   return htmlResponse(peoplePage(view, { facts, devices, last }));
 }
 
-async function decide(request: PortalRequest): Promise<PortalResponse> {
-  const { portal } = request;
-  const { id, key, action, until, proposed, reason } = decisionSchema.parse(request.body);
-  const by = await administratorOf(request);
-  // One at a time: two administrators may decide the same request.
-  const { name } = await portal.enrolment.turns.take(async () => {
-    const invitation = (await pendingInvitations(request)).find((each) => each.id === id);
-    // Browsers submit forms with CRLF line endings.
-    if (
-      invitation === undefined ||
-      (action === 'approve' && (invitation.state !== 'waiting' || (invitation.key ?? '') !== key.replaceAll('\r', '')))
-    )
-      throw new WizardError('answer-refused', 'this was answered or changed in the meantime', {
-        hint: 'load the page again',
-      });
-    const { store } = await portal.connection();
-    const desk: ApprovalContext = {
-      store,
-      by,
-      now: portal.now(),
-      revocations: await portal.register.revocations(),
-      record: (events, at) => portal.history.record(events, at),
-    };
-    if (action === 'reject')
-      await withdrawInvitation(desk, invitation, sanitizeText(reason, maxReasonLength) || undefined);
-    else {
-      const chosen = parseEndDate(until === proposed.slice(0, 10) ? proposed : until, desk.now);
-      const terms = {
-        offered: portal.files.settings.requests?.roles ?? [],
-        until: chosen ?? invitation.request?.until,
-      };
-      await portal.access.exclusively(() => approveInvitation(desk, invitation, terms));
-    }
-    return invitation;
-  });
-  portal.log(action === 'approve' ? 'approved' : 'rejected', { name, by });
-  const done = portal.history.events.findLast((event) => event.user === name && event.by === by)?.id ?? '';
-  return redirect(`${basePathOf(portal.files.contact)}/people?done=${done}`);
+async function submitDecision(request: PortalRequest): Promise<PortalResponse> {
+  const { portal, query, body } = request;
+  const outcome = await decide(portal, decisionSchema.parse(body), await administratorOf(request));
+  const shown = queryOf({ ...filterOf(query), page: query.get('page') ?? '', done: outcome?.id ?? '' });
+  return redirect(`${basePathOf(portal.files.contact)}/people${shown}`);
 }
 
 export const adminRoutes: Routes = {
   'GET /people': people,
-  'POST /people': decide,
+  'POST /people': submitDecision,
   'GET /people/roles': async (request) => htmlResponse(rolesPage(await viewOf(request), await accessOf(request))),
   'GET /people/history': async (request) => htmlResponse(historyPage(await viewOf(request))),
   'GET /people/history.csv': async (request) => ({
@@ -149,8 +108,9 @@ export const adminRoutes: Routes = {
     body: toCsv(grantsFromHistory((await viewOf(request)).history), grantColumns),
   }),
   'GET /people/link': ({ portal }) => htmlResponse(adminLinkPage(portal.files)),
-  'POST /people/link': async ({ portal, body }) => {
-    const ticket = await portal.administrators.openSession(z.string().parse(body.token));
+  'POST /people/link': async (request) => {
+    const { token, tab } = linkSchema.parse(request.body);
+    const ticket = await request.portal.administrators.openSession(token, tab, readCookie(request, cookie));
     return { ...jsonResponse({}), headers: { 'set-cookie': cookieHeader(cookie, ticket, sessionLifetimeMs / 1000) } };
   },
   'POST /people/sign-out': (request) => {

@@ -1,7 +1,9 @@
+import pLimit from 'p-limit';
 import { isSignedBy, parseCertificate } from '#pki';
-import { redeemAdminLink } from '../../access/records/admin-links.js';
+import { adminLinkMinutes, redeemAdminLink } from '../../access/records/admin-links.js';
 import { recordKeyId } from '../../access/records/sealed.js';
 import { rootUserAndRole } from '../../plan/plan.js';
+import { hashTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { certificateRejectedError, EnrolmentError } from '../errors.js';
 import { readUserPermissions } from '../issuing.js';
@@ -15,6 +17,9 @@ const maxSessions = 100;
 export class AdminAuthenticator {
   readonly #context: PortalContext;
   readonly #sessions = new Sessions<{ readonly by: string; readonly sealId: string }>(sessionLifetimeMs, maxSessions);
+  /** The session that each link has opened, by a digest of the link's token and the secret of the tab that sent it. */
+  readonly #opened = new Sessions<string>(adminLinkMinutes * 60_000, maxSessions);
+  readonly #opening = pLimit(1);
 
   constructor(context: PortalContext) {
     this.#context = context;
@@ -50,20 +55,35 @@ export class AdminAuthenticator {
   }
 
   /**
-   * @returns the ticket of a new session
+   * Exchanges the token of a link for a session. A link opens only one session, but the tab that used it gets that
+   * session again, since the response may have been lost.
+   * @param tab - A secret that the browser's tab has chosen.
+   * @param current - The ticket that the browser has sent. It is returned if it is valid and the link is not.
+   * @returns the session's ticket
    * @throws {@link WizardError} `not-invited`
    */
-  async openSession(token: string): Promise<string> {
-    const { store } = await this.#context.connection();
-    const by = await redeemAdminLink(store, token, this.#context.now());
-    if (by === undefined)
-      throw new EnrolmentError(
-        'an invalid link for administrators',
-        'this link was used, or has expired',
-        'quorate portal admin prints another one',
-      );
-    this.#context.log('administrator signed in', { by });
-    return this.#sessions.add({ by, sealId: store.sealId }, this.#context.now());
+  openSession(token: string, tab: string | undefined, current: string): Promise<string> {
+    return this.#opening(async () => {
+      const { store } = await this.#context.connection();
+      const now = this.#context.now();
+      const attempt = hashTicket(JSON.stringify([token, tab]));
+      const by = await redeemAdminLink(store, token, now);
+      if (by === undefined) {
+        const known = [this.#opened.find(attempt, now) ?? '', current].find(
+          (each) => this.ofSession(each) !== undefined,
+        );
+        if (known !== undefined) return known;
+        throw new EnrolmentError(
+          'an invalid link for administrators',
+          'this link was used, or has expired',
+          'quorate portal admin prints another one',
+        );
+      }
+      this.#context.log('administrator signed in', { by });
+      const ticket = this.#sessions.add({ by, sealId: store.sealId }, now);
+      if (tab !== undefined) this.#opened.add(ticket, now, attempt);
+      return ticket;
+    });
   }
 
   /**

@@ -15,7 +15,15 @@ import { refusalHeader } from '../errors.js';
 import { contentSecurityPolicy, errorPage } from './pages.js';
 import type { Portal } from './portal.js';
 import { RateLimit, TooManyRequestsError } from './rate-limit.js';
-import { htmlResponse, isJson, jsonResponse, type PortalResponse, type Route, textResponse } from './route.js';
+import {
+  htmlResponse,
+  isJson,
+  jsonResponse,
+  type PortalResponse,
+  type Route,
+  redirect,
+  textResponse,
+} from './route.js';
 import { routes } from './routes.js';
 
 const maxBodyBytes = 32 * 1024;
@@ -111,6 +119,7 @@ export class RequestHandler {
     'POST /request': new RateLimit(20, 10 * minuteMs),
     'POST /request/role': new RateLimit(60, 10 * minuteMs),
     'GET /sign-in': new RateLimit(300, minuteMs),
+    'POST /sign-in/terminal': new RateLimit(300, minuteMs),
     'POST /sign-in/device': new RateLimit(30, 10 * minuteMs),
   };
 
@@ -135,12 +144,15 @@ export class RequestHandler {
     const portal = this.#portal;
     const target = [message.url ?? '/', 'https://portal'] as const;
     if (!URL.canParse(...target)) return notFound;
-    const { pathname, searchParams: query } = new URL(...target);
+    const { pathname, search, searchParams: query } = new URL(...target);
     // A reverse proxy may or may not remove the path under which the portal is.
     const base = basePathOf(portal.files.contact);
     const inner = `${pathname}/`.startsWith(`${base}/`) ? pathname.slice(base.length) || '/' : pathname;
     const match = matchRoute(message.method, inner) ?? matchRoute(message.method, pathname);
-    if (match === undefined) return notFound;
+    if (match === undefined) {
+      const page = inner.replace(/\/$/, '');
+      return message.method === 'GET' && matchRoute('GET', page) ? redirect(base + page + search) : notFound;
+    }
     const from = clientAddress(portal, message);
     try {
       this.#checkLimits(match.name, from);

@@ -84,6 +84,7 @@ const installSection = ({
 /** The page sections shown after a code or an access request is submitted. */
 const laterSteps = (files: PortalFiles): Markup => html`<section id="waiting" class="card" hidden>
 <h2 tabindex="-1">Waiting for an administrator</h2>
+<p data-requested></p>
 <p>They will ask you for the fingerprint of your key:</p>
 <p><strong><code data-fingerprint></code></strong></p>
 ${contactLine(files)}
@@ -126,7 +127,7 @@ function roleRequestForm(files: PortalFiles): Markup | '' {
 <label for="reason">What do you need it for?</label>
 <textarea id="reason" name="reason" required maxlength="${maxReasonLength}" rows="3"></textarea>
 <label for="until">Last day of access (optional)</label>
-<input id="until" name="until" type="date">
+<input id="until" name="until" type="date" max="9999-12-31">
 <p class="actions"><button>Send request</button></p>
 </form></details>`;
 }

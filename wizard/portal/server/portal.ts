@@ -8,7 +8,7 @@ import { SignInAccounts } from '../accounts.js';
 import type { Log } from '../base.js';
 import type { PortalContext } from '../context.js';
 import { Enrolment } from '../enrolment/enrolment.js';
-import { AccessRequestMethod } from '../enrolment/request.js';
+import { AccessRequestMethod, requestLifeMs } from '../enrolment/request.js';
 import type { SignInMethod } from '../enrolment/sign-in/sign-in.js';
 import type { TokenMethod } from '../enrolment/token.js';
 import { type PortalFiles, portalFilesStamp, readPortalFiles } from '../files.js';
@@ -166,8 +166,11 @@ export class Portal implements PortalContext {
     await this.register.maintain();
     await this.access.enforce();
     await this.accounts.maintain();
-    for (const { id, method, ends } of await records.invitations())
-      if (method !== undefined && Date.parse(ends) < this.now().getTime()) await records.withdraw(id);
+    for (const { id, method, state, ends } of await records.invitations()) {
+      // A request that expired without a decision stays for as long again, so that both sides can see what happened.
+      const keptUntil = Date.parse(ends) + (state === 'waiting' ? requestLifeMs : 0);
+      if (method !== undefined && keptUntil < this.now().getTime()) await records.withdraw(id);
+    }
   }
 
   async close(): Promise<void> {

@@ -35,7 +35,15 @@ import { signInRoutes } from './sign-in-routes.js';
 
 const deviceSchema = z.object({ key: z.string(), device: z.string().optional() });
 const proofSchema = z.object({ code: z.string().optional(), ticket: z.string().optional() });
-const requestSchema = deviceSchema.extend({ name: z.string(), role: z.string(), reason: z.string() });
+const requestSchema = deviceSchema.extend({
+  name: z.string(),
+  role: z.string(),
+  reason: z.string(),
+  ticket: z
+    .string()
+    .regex(/^[\w-]{32,128}$/)
+    .optional(),
+});
 const roleRequestSchema = z.object({ role: z.string(), reason: z.string(), until: z.string().default('') });
 const signInProofSchema = z.object({ id: z.string(), ticket: z.string() });
 const tokenSchema = z.object({ token: z.string().trim() });
@@ -91,8 +99,14 @@ async function exchangeToken({ portal, body }: PortalRequest): Promise<JoinResul
 
 async function askForAccess({ portal, body, from }: PortalRequest): Promise<PortalResponse> {
   const request = requestSchema.parse(body);
-  const { id, name, secret } = await portal.requests.authorize({ ...request, from });
-  return jsonResponse({ id, name, ticket: secret, waiting: shortFingerprint(readPublicKey(request.key)) });
+  const { id, name, request: terms, secret } = await portal.requests.authorize({ ...request, from });
+  return jsonResponse({
+    id,
+    name,
+    role: terms?.role,
+    ticket: secret,
+    waiting: shortFingerprint(readPublicKey(request.key)),
+  });
 }
 
 async function askForRole({ portal, body, from }: PortalRequest): Promise<PortalResponse> {

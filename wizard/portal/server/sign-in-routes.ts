@@ -21,7 +21,7 @@ import {
   redirect,
 } from './route.js';
 
-/** One cookie for each sign-in, since a user may start in several tabs. */
+/** One cookie for each sign-in, since a user may start in several tabs. It stays until it expires, for a reload. */
 const cookieFor = (state: string): string => `sign-in-${state.replace(/\W/g, '').slice(0, 12)}`;
 
 function flowsOf({ portal: { signIn } }: PortalRequest): SignInFlows {
@@ -57,14 +57,12 @@ async function finish(request: PortalRequest): Promise<PortalResponse> {
     );
   const search = /\?.*/.exec(message.url ?? '')?.[0] ?? '';
   const entry = await flowsOf(request).finish(readCookie(request, cookieFor(state)), search);
-  const used = cookieHeader(cookieFor(state), '', 0);
-  if (entry !== undefined && 'address' in entry)
-    return redirect(entry.address, { 'set-cookie': [used, withCookie(entry)] });
+  if (entry !== undefined && 'address' in entry) return leadTo(entry);
   const shown =
     entry === undefined
       ? messagePage(portal.files, 'You are signed in. Continue in your terminal.')
       : joinPage(portal.files, entry);
-  return { ...htmlResponse(shown), headers: { 'set-cookie': used } };
+  return htmlResponse(shown);
 }
 
 export const signInRoutes: Routes = {

@@ -34,9 +34,13 @@ export interface BrowserSignIn {
 interface Browser {
   readonly checks: AuthorizationChecks;
   readonly consent: boolean;
-  /** Set if the browser signs in on behalf of a terminal. */
-  readonly terminal: Handover | undefined;
+  /** The code of the terminal on whose behalf the browser signs in, if any. */
+  readonly terminal: string | undefined;
+  /** Set once the browser is back. The provider accepts its code only once, so a repeated callback gets this result. */
+  outcome?: Promise<Outcome> | undefined;
 }
+
+type Outcome = AdmissionCode | BrowserSignIn | undefined;
 
 type Handover = (entry: Promise<AdmissionCode>) => void;
 
@@ -44,6 +48,13 @@ interface Terminal {
   readonly entry: Promise<AdmissionCode>;
   readonly stop: AbortController;
 }
+
+const unknownTerminalError = (): WizardError =>
+  noAccessError(
+    'an unknown code of a terminal',
+    'no sign-in is pending for this code',
+    'check it, or run the command again',
+  );
 
 export class SignInFlows {
   readonly #context: PortalContext;
@@ -65,7 +76,7 @@ export class SignInFlows {
     this.#closing.abort();
   }
 
-  async start(consent = false, terminal?: Handover): Promise<BrowserSignIn> {
+  async start(consent = false, terminal?: string): Promise<BrowserSignIn> {
     const { address, checks } = await this.#provider.start(consent);
     return {
       address,
@@ -75,17 +86,12 @@ export class SignInFlows {
   }
 
   /**
-   * Starts a browser's sign-in for the terminal that shows this code.
+   * Starts a browser's sign-in for the terminal that shows this code. The code is valid until a sign-in is complete.
    * @throws {@link WizardError} `not-invited`
    */
   startForTerminal(code: string): Promise<BrowserSignIn> {
-    const terminal = this.#handovers.take(normalizeCode(code), this.#context.now());
-    if (terminal === undefined)
-      throw noAccessError(
-        'an unknown code of a terminal',
-        'no sign-in is pending for this code',
-        'check it, or run the command again',
-      );
+    const terminal = normalizeCode(code);
+    if (this.#handovers.find(terminal, this.#context.now()) === undefined) throw unknownTerminalError();
     return this.start(false, terminal);
   }
 
@@ -94,16 +100,28 @@ export class SignInFlows {
    * @returns The admission; another sign-in if the provider needs a consent; or undefined if a terminal continues.
    * @throws {@link WizardError} `not-invited`, `not-running`
    */
-  async finish(ticket: string, search: string): Promise<AdmissionCode | BrowserSignIn | undefined> {
-    const started = this.#browsers.take(ticket, this.#context.now());
+  async finish(ticket: string, search: string): Promise<Outcome> {
+    const started = this.#browsers.find(ticket, this.#context.now());
     if (started === undefined)
       throw noAccessError('a callback with an unknown state', 'you are not signed in', 'sign in again');
-    const { checks, consent, terminal } = started;
+    started.outcome ??= this.#redeem(started, search).catch((error: unknown) => {
+      // After an outage, the provider may still accept the code.
+      if (error instanceof WizardError && error.code === 'not-running') started.outcome = undefined;
+      throw error;
+    });
+    return started.outcome;
+  }
+
+  async #redeem({ checks, consent, terminal }: Browser, search: string): Promise<Outcome> {
     const account = await this.#provider.finish(search, checks);
     if (account.needsConsent === true && !consent) return this.start(true, terminal);
+    if (terminal === undefined) return this.#admit(account);
+    const handOver = this.#handovers.take(terminal, this.#context.now());
+    if (handOver === undefined) throw unknownTerminalError();
     const entry = this.#admit(account);
-    terminal?.(entry);
-    return entry.then((admitted) => (terminal === undefined ? admitted : undefined));
+    handOver(entry);
+    await entry;
+    return undefined;
   }
 
   /** Starts a terminal's sign-in. The user then opens the returned address in any browser, and enters the code. */
