@@ -1,5 +1,6 @@
 // With `invite --approve`, an approval is for the one key that the administrator has seen.
 
+import { recordPlan } from '../../support/record.js';
 import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
@@ -22,6 +23,7 @@ async function inviteAnn(t: ExecutionContext): Promise<(step: string) => Promise
   const { port } = await startStore(t, dir);
   const portalSection = { host: 'localhost', port: await freePort() };
   writePlan(dir, createPlan({ members: membersAt([port]), access, portal: portalSection }));
+  await recordPlan(dir);
   const invitees = [{ name: 'ann', roles: ['dev'] }];
   const { invited } = await invite(createContext(dir), { invitees, lifeMs: dayMs, approve: true });
   const { id = '', code = '' } = invited[0] ?? {};

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { bothEngines } from '../../../support/engines.js';
-import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
+import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
@@ -26,7 +26,7 @@ test('a deleted end date is listed, and takes effect only once it is confirmed',
     t.regex(preview.stdout, /user ann +keeps role writer without an end date, instead of until 2098-01-31\n/);
     t.like(await run('access plan'), { code: 2 });
     t.like(await run('apply --live'), { code: 2 });
-    t.regex(await runOk('apply'), /not in effect yet: user ann/);
+    t.like(await run('apply'), { code: 2 });
     t.is(endDate(), '2098-02-01T00:00:00.000Z');
     t.regex((await run('user list')).stdout, /writer \(until 2098-01-31\)/);
     t.regex(await runOk(confirmed), /ann keeps .* without an end date/, confirmed);
@@ -35,15 +35,15 @@ test('a deleted end date is listed, and takes effect only once it is confirmed',
   }
 });
 
-test('a restore lists the edits of access that it applies, before it asks', async (t) => {
+test('a restore leaves edits of access pending', async (t) => {
   const { cluster, run, runOk } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
   const snapshot = join(temporaryFolder(t), 'saved.db');
   await runOk('up -d');
   await runOk(`snapshot save ${snapshot}`);
-  t.notRegex((await run(`recover --backup ${snapshot} --dry-run`)).stderr, /also applies/);
   cluster.writePlan((text) => text.replace('/app/', '/'));
-  for (const line of [`recover --backup ${snapshot} --dry-run`, `snapshot restore ${snapshot} --yes`])
-    t.regex((await run(line)).stderr, /the restore also applies these edits of the plan:\s+role writer: /, line);
+  await runOk(`snapshot restore ${snapshot} --yes`);
+  t.false(await isAllowed(asUser(cluster, 'app'), 'put', '/other', 'v'));
+  t.regex((await run('plan')).stdout, /role writer +readwrite prefix \/ instead of/);
 });
 
 test('apply leaves auth disabled if it would lock out a Kubernetes API server', async (t) => {
@@ -77,14 +77,13 @@ for (const engine of bothEngines)
       return endpoint;
     };
     for (const [host, move] of [
-      ['127.0.0.12', 'up -d'],
-      ['127.0.0.13', 'apply --live --yes'],
+      ['127.0.0.12', 'up -d --yes'],
+      ['127.0.0.13', 'apply --yes'],
     ] as const) {
       const [before, port] = [await putWithKit(), await freePort()];
       cluster.writePlan((text) => text.replace(/host: .*clientPort: \d+/, `host: ${host}, clientPort: ${port}`));
-      t.regex(await runOk('apply --yes'), /the kits keep .* moves m1/);
+      for (const line of ['up -d', 'user grant app --read /other/']) await runOk(line);
       t.is(await putWithKit(), before);
-      await runOk('user grant app --read /other/');
       await runOk(move);
       t.is(await putWithKit(), `https://${host}:${port}`);
       await runOk('status');

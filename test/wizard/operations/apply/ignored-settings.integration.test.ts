@@ -1,3 +1,4 @@
+import { recordPlan } from '../../../support/record.js';
 import { readFileSync } from 'node:fs';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
@@ -5,7 +6,7 @@ import { requires } from '../../../support/required-tools.js';
 requires('etcd').test(
   'apply refuses a setting that the installed etcd lacks, and up starts with a warning',
   async (t) => {
-    const { at, run, writePlan } = await appliedCluster(t, { engine: 'etcd' });
+    const { dir, at, run, writePlan } = await appliedCluster(t, { engine: 'etcd' });
     const readSettings = (): string => readFileSync(at('members/m1/etc/quorate/member.env'), 'utf8');
     const before = readSettings();
     // No version has both.
@@ -18,6 +19,8 @@ requires('etcd').test(
     );
     t.is(readSettings(), before);
 
+    // As if it had been applied with another version of etcd.
+    await recordPlan(dir);
     const started = await run(['up', '--detach']);
     t.is(started.code, 0, started.stderr);
     t.regex(started.stderr, /warning: etcd 3\.\d\.\d+ ignores the setting/);

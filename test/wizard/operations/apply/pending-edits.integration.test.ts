@@ -12,7 +12,7 @@ test('edits that are not applied yet are described once, and not as faults', asy
     return stdout + stderr;
   };
   t.regex(await print('apply', '--live', '--yes'), /new client kits to hand out, in .*users: app\n/);
-  t.regex(await print('plan'), /no difference from the running cluster/);
+  t.regex(await print('plan'), /demo matches its plan/);
 
   cluster.writePlan((text) => text.replace('name: demo', 'name: prod'));
   t.regex(await print('plan', '--live'), /^prod\n +! cluster\.name .*\nhint: set it back to demo.*\n$/);
@@ -26,7 +26,7 @@ test('edits that are not applied yet are described once, and not as faults', asy
   const entry = `{ name: m2, host: 127.0.0.1, clientPort: ${clientPort}, peerPort: ${peerPort} }`;
   cluster.writePlan((text) => text.replace('members:', `members:\n  - ${entry}`));
   const { found }: { found: DoctorFinding[] } = JSON.parse((await cluster.run(['doctor', '--json'])).stdout);
-  t.true(found.some(({ code, where }) => code === 'members-differ' && where === 'm2'));
+  t.true(found.some(({ code, what }) => code === 'edit-pending' && what.includes('members[m2]')));
   t.deepEqual(
     found.filter(({ severity }) => severity === 'error'),
     [],

@@ -1,3 +1,4 @@
+import { withPendingEdits } from '../../../../wizard/dir/plan-store.js';
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import test from 'ava';
@@ -44,14 +45,15 @@ withEtcdctl.test('apply fails if the cluster differs again when it is compared a
   };
   t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
   cluster.writePlan((text) => text.replace('readwrite', 'read'));
-  const workspace = await reopenWorkspace({
+  const session = {
     dir: cluster.dir,
     signal: new AbortController().signal,
     now: () => new Date(),
     passphrases: noPassphrases,
     confirm: async () => true,
     report: { ...silentReporter, progress },
-  });
+  };
+  const workspace = await reopenWorkspace(await withPendingEdits(session));
   await t.throwsAsync(applyChanges(workspace, await planApply(workspace)), {
     code: 'unverified',
     message: 'these changes have not taken effect: user app',
@@ -81,15 +83,12 @@ test('members with one cluster ID are separate clusters if they do not list each
   t.throws(() => check(member(1n, [1n]), member(2n, [1n, 2n])), { message: /that of m1 lacks m2$/ });
 });
 
-test('plan and apply --yes name a portal that does not run yet, and keep their exit codes', async (t) => {
+test('an apply that is not confirmed names the command that confirms it, with its options', async (t) => {
   const cluster = await plannedCluster(t);
   t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
   cluster.writePlan((text) => `${text}portal: { host: localhost, port: 18443 }\n`);
-  for (const words of [['apply', '--yes'], ['plan']]) {
-    const { code, stderr } = await cluster.run(words);
-    t.is(code, 0);
-    t.regex(stderr, /not in effect yet: portal/);
-  }
-  const { stderr } = await cluster.run(['apply', '--live', '--etcd', '3.6.17']);
+  const { code, stdout, stderr } = await cluster.run(['apply', '--live', '--etcd', '3.6.17']);
+  t.is(code, 2);
+  t.regex(stdout, /\+ portal +is started at/);
   t.regex(stderr, /--etcd, .* have no effect.*hint: quorate apply --live --yes --etcd 3\.6\.17/s);
 });

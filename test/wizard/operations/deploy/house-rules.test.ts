@@ -95,11 +95,11 @@ test.serial('the dry run of deploy --script names the files and the users that i
   t.like(await run('user', 'add', 'leaver', '--read', '/app/'), { code: 0 });
   const dryRun = () => run('deploy', '--script', join(dir, 'members'), '--dry-run');
   t.notRegex((await dryRun()).stderr, /would remove/);
-  writeFileSync(planFile, plan);
+  writeFileSync(planFile, `revision: 1\n${plan}`);
   const { code, stderr } = await dryRun();
   t.is(code, 0, stderr);
   t.regex(stderr, /^would make 1 change in .*users\/leaver.*would remove leaver from the cluster.*would write/ms);
-  t.notRegex(stderr, /missing from the plan/);
+  t.like(await run('deploy', '--script', join(dir, 'members')), { code: 2 }, 'removing a user needs --yes');
 });
 
 test.serial("with filesOnly, cert renew says how to install a member's certificates", async (t) => {

@@ -19,6 +19,7 @@ test('without SSH, commands say what they leave out', async (t) => {
   t.regex(written, /when all run, enable auth.*: quorate bootstrap/);
 
   await appendFile(join(dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
+  await run('apply');
   t.regex(await run('snapshot', 'list'), /^not all hosts could be asked; quorate status/);
 });
 

@@ -10,7 +10,7 @@ export interface ListedChange extends Change {
 }
 
 /** Whether `apply` accepts an edit of these fields depends on the cluster, so two plans can't tell. */
-const preconditions: readonly (readonly [path: RegExp, effect: string, hint: string])[] = [
+const preconditions = (): readonly (readonly [path: RegExp, effect: string, hint: string])[] => [
   [
     /^(cluster|members\[.*\])\.dataDir$/,
     'apply refuses it until the data is in the new folder',
@@ -36,7 +36,7 @@ const effects: readonly (readonly [path: RegExp, effect: string])[] = [
 
 export function describeField(path: string): Change {
   const subject = escapeInvisible(path);
-  const precondition = preconditions.find(([pattern]) => pattern.test(path));
+  const precondition = preconditions().find(([pattern]) => pattern.test(path));
   if (precondition !== undefined) return manualChange('plan', subject, precondition[1], precondition[2]);
   return automaticChange(
     'plan',
