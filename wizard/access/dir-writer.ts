@@ -27,8 +27,8 @@ export interface WritingSiteOptions extends Omit<DirSiteOptions, 'copies'> {
    */
   readonly isUnattended?: boolean;
   /**
-   * Whether the plan's end dates replace those in the history. Otherwise the earlier of the two counts,
-   * so that an edit that is still pending extends nobody's access. `override.redated` makes exceptions from that.
+   * Whether the plan's end dates replace those in the history. Otherwise the earlier of the two counts. They can
+   * differ after an interrupted command, or in a DIR without a record. `override.redated` makes exceptions from that.
    */
   readonly recordsEndDates?: boolean;
 }

@@ -42,8 +42,8 @@ export interface SiteFacts {
   readonly removals: ReadonlyMap<string, Removal>;
   /**
    * If this is set, the plan can't postpone or remove a role's end date that the access history has recorded. The map
-   * lists each user's roles that are exempt. Commands that apply only part of the plan set it, so that a pending edit
-   * extends nobody's access.
+   * lists each user's roles that are exempt. Commands that don't apply the plan set it, so that they extend no access
+   * after an interrupted command, or in a DIR without a record.
    */
   readonly redated?: ReadonlyMap<string, readonly string[]> | undefined;
   /** If set, single sign-on users get the roles that these settings assign to their last known groups. */

@@ -1,4 +1,5 @@
-// Finds the portal that DIR has files for. It may differ from the portal in the plan, if the plan was edited since.
+// Finds the portal that DIR has files for. It may differ from the portal in the plan during an apply, after an
+// interrupted one, or in a DIR without a record.
 
 import { join } from 'node:path';
 import * as z from 'zod';

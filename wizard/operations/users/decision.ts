@@ -152,7 +152,7 @@ export class AccessDecision {
     this.revoked.set(user, [...(this.revoked.get(user) ?? []), role]);
     if (this.#loggedGrant(user, role, 'request') !== undefined)
       this.events.push({ kind: 'revoked', user, role, by: currentUsername(), source: 'request' });
-    // If an edit has deleted the user's entry, the history still grants its roles.
+    // The history may grant roles to a user whose entry is gone, as in a DIR without a record.
     else if (planned === undefined && this.#loggedGrant(user, role, 'plan') !== undefined)
       this.events.push({ kind: 'revoked', user, role, by: currentUsername() });
     if (planned === undefined) return;

@@ -101,8 +101,9 @@ type PrefixGrant = Pick<GrantRequest, 'permissions' | 'until'>;
 
 /**
  * Finds one of the user's own roles to which the permissions can be added. An end date applies to a whole role, so the
- * dates have to match, and a read-only role stays read-only. A role whose grant or end date is a pending edit is
- * skipped, unless an interrupted run has planned it.
+ * dates have to match, and a read-only role stays read-only. A role is skipped if the history has another end date
+ * than the plan, or if the user lacks it in the store, as after a restore or a change with etcdctl, and would gain more
+ * than these permissions.
  */
 function findExtensibleRole(
   decision: AccessDecision,

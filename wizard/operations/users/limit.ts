@@ -15,7 +15,8 @@ import { holdersOf } from './state.js';
 
 /**
  * Removes from the decision every permission and grant that would give a user access beyond `decision.allowed`. Access
- * that a user already has may move to another role. The plan still gets the whole change, so the rest stays pending.
+ * that a user already has may move to another role. The plan can grant more than the store does after a change with
+ * etcdctl, a restore or an interrupted command, or in a DIR without a record. That difference is left to an apply.
  */
 export function dropUnstatedAccess(decision: AccessDecision): void {
   const { state, allowed, storedRoles, granted, events } = decision;
