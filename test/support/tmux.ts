@@ -70,6 +70,13 @@ export async function choose(pane: Pane, question: string, label: string, timeou
   return screen;
 }
 
+/** Answers a question with `y` or `n`, and returns the screen that asked it. */
+export async function reply(pane: Pane, question: string, letter: 'y' | 'n', timeoutMs?: number): Promise<string> {
+  const screen = await pane.shows(new RegExp(`^\\? ${question}.*\\(y/n\\)\\s*$`, 'im'), timeoutMs);
+  answer(pane, letter);
+  return screen;
+}
+
 /** Selects an answer under "Change something", by the label in each menu on the way. */
 export async function chooseToChange(pane: Pane, row: string, answer: string, ofUsers?: string): Promise<void> {
   await choose(pane, '\\w+ it now', 'Change something');

@@ -8,6 +8,7 @@ import {
   toEffectivePermissions,
 } from '../client/permissions.js';
 import { WizardError } from '../errors/errors.js';
+import { command } from '../errors/hints.js';
 import { type ApplicationName, type ApplicationUser, applications } from '../plan/applications.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { type Role, rootUserAndRole, type User } from '../plan/plan.js';
@@ -107,6 +108,6 @@ export function unknownPrefixError(
 ): WizardError {
   const { title } = applications[application];
   return new WizardError('answer-refused', `can't determine the prefix that ${title} uses as ${name}`, {
-    hint: `look up "${setting}" in the configuration of ${title}, ${entry} in the plan, and run the same command again`,
+    hint: `look up "${setting}" in the configuration of ${title}, ${entry} in the plan, and run ${command('apply')}`,
   });
 }

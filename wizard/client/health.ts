@@ -101,7 +101,7 @@ export async function verifyRestoredRevision(
       'unverified',
       `${member.name} serves revision ${revision}, but the restored data has revision ${restored}`,
       {
-        hint: 'it reads another data folder: set dataDir in the plan to that one, and restore the snapshot again',
+        hint: 'it reads another data folder: set dataDir in the plan to that one, apply it, and restore the snapshot again',
       },
     );
   }

@@ -5,7 +5,7 @@ import { freePorts } from '../../support/ports.js';
 import { main, quorate } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { film, withoutChances } from '../../support/screens.js';
-import { answer, choose, openPane, type Pane, select } from '../../support/tmux.js';
+import { answer, choose, openPane, type Pane, reply, select } from '../../support/tmux.js';
 
 const terminal = requires('tmux');
 
@@ -61,7 +61,7 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   answer(pane, 'quota-backend-bytes=lots');
   await pane.shows(/> .*quota-backend-bytes/);
   answer(pane, '--quota-backend-bytes=1G');
-  await choose(pane, 'Apply these changes', 'Yes');
+  await reply(pane, 'Apply these changes', 'y');
   await take('change a setting', ended);
   await again();
 

@@ -8,6 +8,7 @@ import { computePendingSteps } from '../../artifacts/apply.js';
 import { verifyWrites } from '../../client/verify-writes.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { withPendingEdits } from '../../dir/plan-store.js';
+import { recordApplied } from '../../dir/record-write.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { requireNoRefutation } from '../../probes/verification.js';
@@ -91,7 +92,7 @@ export async function deployPlan(before: Workspace, options: DeployPlanOptions):
   if (revoke.length > 0) await options.reviewRevocations(revoke);
   const review = startAuthReview(before, options.auth);
   let deployed: readonly string[] = [];
-  const { workspace, access, incomplete } = await applyPlan(before, {
+  const { workspace, access, hasMembers, incomplete } = await applyPlan(before, {
     parts: partsOf(options),
     revoke,
     members: {
@@ -115,6 +116,7 @@ export async function deployPlan(before: Workspace, options: DeployPlanOptions):
   try {
     if (options.onlyCertificates !== true) {
       await reportOnAccess(workspace, options, access && (await review.conclude(workspace, access)));
+      if (hasMembers) await recordApplied(workspace, [['portal']]);
       await deployPortal(workspace, deployed);
     }
     await printPendingHostChanges(workspace);

@@ -85,7 +85,9 @@ export async function deliverToControlPlane(
     const present = await readHostFiles(shell, folder, ['ca.crt', 'server.crt'], signal);
     if (present.has('server.crt')) {
       const what = `${host}: ${folder} has the certificates of an etcd that kubeadm runs there`;
-      throw new WizardError('host-failed', what, { hint: 'set controlPlane.folder in the plan to another folder' });
+      throw new WizardError('host-failed', what, {
+        hint: 'set controlPlane.folder in the plan to another folder, and apply it',
+      });
     }
     await writeHostFiles(shell, folder, files, signal);
     await recordControlPlaneCopy(dir, host, folder);

@@ -60,10 +60,10 @@ const listen = (server: Server, { host, port }: ListenAddress): Promise<void> =>
   new Promise((resolve, reject) => {
     const failed = (cause: NodeJS.ErrnoException): void => {
       if (cause.code === 'EADDRINUSE') {
-        const hint = 'stop what listens there, or set portal.port in the plan';
+        const hint = 'stop what listens there, or set portal.port in the plan and apply it';
         reject(new WizardError('port-in-use', `port ${port} is in use`, { port, hint, cause }));
       } else if (cause.code === 'EADDRNOTAVAIL') {
-        const hint = 'set portal.listen in the plan to an address of this machine';
+        const hint = 'set portal.listen in the plan to an address of this machine, and apply it';
         reject(new WizardError('plan-refused', `this machine does not have the address ${host}`, { hint, cause }));
       } else reject(cause);
     };

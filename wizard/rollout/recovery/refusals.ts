@@ -65,7 +65,7 @@ export function refusalError(
         'plan-differs',
         `the cluster has members that the plan lacks: ${names}. They would keep the old data as a second cluster`,
         {
-          hint: 'add them to the plan with these addresses, or stop them; then run this command again',
+          hint: 'stop them, or add them to the plan with these addresses and apply it; then run this command again',
         },
       );
     case 'unplanned':

@@ -61,7 +61,7 @@ export class KubeadmDriver implements RolloutDriver {
     const ca = (await readHostFiles(shell, folder, ['ca.crt'], signal)).get('ca.crt');
     if (ca === undefined)
       throw new WizardError('host-unfit', `${name}: ${folder}/ca.crt does not exist`, {
-        hint: 'set cluster.kubeadm.pki in the plan',
+        hint: 'set cluster.kubeadm.pki in the plan, and apply it',
       });
     await requireSameCa(dir, ca, `${folder}/ca.crt on ${name}`);
   }

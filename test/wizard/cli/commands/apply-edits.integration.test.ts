@@ -8,7 +8,7 @@ import { prepared } from '../../../support/prepared-cluster.js';
 import { main } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { inKit, shell } from '../../../support/shell.js';
-import { choose, openPane } from '../../../support/tmux.js';
+import { openPane, reply } from '../../../support/tmux.js';
 
 const quorate = `'${process.execPath}' '${main}'`;
 
@@ -24,14 +24,14 @@ requires('etcdctl', 'tmux').serial('apply --set changes the plan only together w
     ['--yes --set max-txn-ops=200 --set cluster.name=other', 1, /cluster\.name/],
     ['--yes --listen 192.0.2.9', 2, /not an address of this machine/],
     ['--yes --listen 127.0.0.1:99999', 2, /clientPort/],
-    ['--set max-txn-ops=200', 2, /apply --live --yes --set max-txn-ops=200/],
+    ['--set max-txn-ops=200', 2, /apply --yes --set max-txn-ops=200/],
   ] as const) {
     const refused = await run(`apply ${options}`);
     t.is(refused.code, code, refused.stderr);
     t.regex(refused.stderr, message);
   }
   const pane = openPane(t, `${quorate} apply --set max-txn-ops=200 --dir '${cluster.dir}'`);
-  await choose(pane, 'Apply these changes', 'No');
+  await reply(pane, 'Apply these changes', 'n');
   await pane.shows(/ended with 130/);
   t.is(readPlan(), before);
 

@@ -31,10 +31,7 @@ test('init from a plan file, plan, apply and init again agree on one DIR', async
   t.deepEqual([plan.code, plan.stdout], [0, '']);
   const apply = await runHere(['apply', '--dir', dir]);
   t.is(apply.code, 0);
-  t.regex(
-    apply.stderr,
-    /^no file in .* needs a change\nnot in effect yet: member m1 .*quorate apply --live --yes --dir .*\n$/,
-  );
+  t.regex(apply.stderr, /^no file in .* needs a change\n\nNext\n +- to start it: quorate apply --live --dir .*\n$/);
   const again = await quorate(['--dir', dir, '--yes']);
   t.deepEqual([again.code, again.stdout], [0, init.stdout]);
   t.regex(again.stderr, /using the existing plan .*quorate\.yaml\n/);
@@ -64,7 +61,7 @@ test('a dry run prints the plan and what it would make, and writes nothing', asy
 test('plan lists pending steps as text or JSON, and exits with 2', async (t) => {
   const dir = temporaryFolder(t);
   writeFileSync(join(dir, 'quorate.yaml'), systemdPlan);
-  const { code, stdout, stderr } = await quorate(['plan'], '', { QUORATE_DIR: dir });
+  const { code, stdout, stderr } = await quorate(['plan', '--offline'], '', { QUORATE_DIR: dir });
   t.is(code, 2);
   t.regex(stdout, /^create +pki +key and certificate of demo CA\n/);
   t.regex(stderr, /^\d+ changes, 0 up to date; quorate apply --dir \S+ makes the changes\n$/);

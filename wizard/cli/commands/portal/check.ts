@@ -22,7 +22,7 @@ import { quoteIfNeeded } from '../../../util/format.js';
 import { manualPath } from '../../../version.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { readPlan } from '../plan-file.js';
+import { readPlan, withEditedPlan } from '../plan-file.js';
 
 const waitMs = 10 * 60_000;
 
@@ -31,7 +31,7 @@ const waitMs = 10 * 60_000;
  * nothing.
  */
 export async function checkSsoCommand(context: Context, given: Options<'portal check'>): Promise<void> {
-  const plan = await readPlan(context);
+  const plan = await readPlan(await withEditedPlan(context));
   const settings = plan.portal?.signIn;
   if (plan.portal === undefined || settings === undefined)
     throw usageError(

@@ -29,12 +29,14 @@ import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
 import { printRecovery, sayRevision, warnOfStaleTokens } from '../recovery-review.js';
+import { withNewIdentity } from './new-identity.js';
 import { readReplacements } from './replacements.js';
 
 /** Runs `quorate recover`. Exits with 2 if a dry run finds a problem. */
-export async function recoverCommand(context: Context, given: Options<'recover'>): Promise<CommandResult> {
-  const { terminal, dir } = context;
-  await refuseOnHost(context);
+export async function recoverCommand(session: Context, given: Options<'recover'>): Promise<CommandResult> {
+  const { terminal, dir } = session;
+  await refuseOnHost(session);
+  const context = given.backup === undefined ? session : await withNewIdentity(session);
   const plan = await readPlan(context);
   if (
     (given.backup ?? given.replace ?? given.drop) !== undefined &&

@@ -5,7 +5,6 @@ import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
 import { snapshotTime } from '../../../client/snapshot-save.js';
 import { dataFolder } from '../../../dir/layout.js';
-import { withUsableEdits } from '../../../dir/plan-store.js';
 import { recordApplied } from '../../../dir/record-write.js';
 import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
@@ -31,7 +30,8 @@ import type { Fact } from '../../layout.js';
 import { printResult, printSummary } from '../../result.js';
 import type { Terminal } from '../../terminal.js';
 import { requireConfirmation } from '../confirm.js';
-import { findPlan, readPlan, readWorkspace } from '../plan-file.js';
+import { findPlan, readWorkspace } from '../plan-file.js';
+import { withNewIdentity } from '../recover/new-identity.js';
 import { isOnlyRestore, printRecovery, printRestore, sayRevision, warnOfStaleTokens } from '../recovery-review.js';
 import { restorePrefix } from './restore-prefix.js';
 
@@ -80,22 +80,6 @@ async function restoreOneMember(
 function printPrepared(terminal: Terminal, file: string, result: RestoreResult, notes: readonly string[] = []): void {
   const facts = result.targets.map(({ name, dataDir }): Fact => [name, terminal.path(dataDir)]);
   printSummary(terminal, { headline: `restored ${basename(file)} into these folders`, facts, notes });
-}
-
-/**
- * A restore is the only way to change the engine or the run mode of a cluster with data. With such an edit it builds a
- * new cluster, and so applies the pending `cluster` and `members`. Any other edit stays pending.
- */
-async function withNewIdentity(context: Context): Promise<Context> {
-  const applied = await readPlan(context);
-  const moving = await withUsableEdits(context, [['cluster'], ['members']]);
-  const { cluster } = await readPlan(moving);
-  const changed = (['engine', 'run', 'instance'] as const).filter((field) => cluster[field] !== applied.cluster[field]);
-  if (changed.length === 0) return context;
-  context.terminal.say(
-    `the restore applies the plan's cluster and members, because of its new ${changed.join(' and ')}`,
-  );
-  return moving;
 }
 
 async function restorePlannedMembers(

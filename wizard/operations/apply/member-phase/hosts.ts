@@ -2,6 +2,7 @@
 
 import { basename } from 'node:path';
 import type { ApplyStep } from '../../../artifacts/apply.js';
+import { recordApplied } from '../../../dir/record-write.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import type { Member } from '../../../plan/plan.js';
@@ -164,7 +165,15 @@ export const hostMembers: MemberPhase = {
 
   async apply(workspace, { members = workspace.plan.members, onDeployed, ...options }) {
     if (options.replaceCa === true) await importOtherCaRevocations(workspace);
-    const deployment = await deployWithTakeover(workspace, { ...options, members });
+    const deployment = await deployWithTakeover(workspace, {
+      ...options,
+      members,
+      async review(rollout, added) {
+        await options.review?.(rollout, added);
+        // A login that works is in effect, even if the cluster is broken. `quorate recover` then needs it.
+        if (rollout.facts.some(({ host }) => host !== undefined)) await recordApplied(workspace, [['cluster', 'ssh']]);
+      },
+    });
     const restarted = membersWith(deployment.phases.flat(), 'restart');
     if (onDeployed !== undefined) onDeployed(deployment);
     else if (restarted.length > 0) workspace.report.done(`restarted ${restarted.join(', ')}`);

@@ -15,7 +15,7 @@ import { type Change, manualChange } from '../../edits/change.js';
  * Returns the etcd version that members should run. Undefined if hosts keep whichever etcd they have, or if the image's
  * tag is not an etcd version.
  */
-function wantedEtcdVersion(plan: Plan): string | undefined {
+export function wantedEtcdVersion(plan: Plan): string | undefined {
   const { engine, run } = plan.cluster;
   if (engine !== 'etcd' || (run !== 'static-pod' && run !== 'statefulset')) return plannedEtcdVersion(plan);
   const tagged = imageVersion(podImage(plan, 'quorate'));
