@@ -1,5 +1,6 @@
 // Bundles the compiled modules, so that a program loads a few files instead of some four
 // hundred modules: a member, of which three start at once, needs two thirds of the CPU until it serves.
+import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { build, transform } from 'esbuild';
@@ -111,15 +112,15 @@ const notices = Object.entries(thirdPartyFiles([metafile, pageMetafile])).map(([
   contents,
 }));
 
+const code = [...parts, ...pageScripts, ...templateFiles];
+
+// Identifies this build on hosts, whichever Node.js it is packaged with there.
+const digest = createHash('sha256').update(JSON.stringify(dependencies)).update(main);
+for (const { path, contents } of code) digest.update(`${relative(outdir, path)} ${contents.length}\n`).update(contents);
+const codeId = { path: join(outdir, 'code-id'), contents: `${digest.digest('hex')}\n` };
+
 // Members may run from the last build while this one is written: each file appears whole, the bin last.
-const files = [
-  ...parts,
-  ...pageScripts,
-  ...templateFiles,
-  ...notices,
-  externals,
-  { path: bin, contents: main, mode: 0o755 },
-];
+const files = [...code, ...notices, externals, codeId, { path: bin, contents: main, mode: 0o755 }];
 for (const { path, contents, mode = 0o644 } of files) {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(`${path}.new`, contents, { mode });

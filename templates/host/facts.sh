@@ -13,8 +13,11 @@ file_facts() { find "$@" -type f -exec sha256sum {} + 2>/dev/null | sed 's/^/fil
 # The content of a file without secrets, from which deploy tells what kind of change it has.
 text_fact() { [ ! -r "$1" ] || echo "text $1 $(one_line_base64 "$1")"; }
 
-# Prints the key $1 with the version of Node.js in the release in folder $2, as its SBOM says.
-node_fact() { sed -n "s,.*pkg:generic/node@\([0-9.]*\).*,$1 \1,p" "$2/sbom.cdx.json" 2>/dev/null || true; }
+# Reads a release's SBOM and code-id, and prints its version of Node.js and the digest of its code. The keys begin with $1.
+parse_release() { sed -n -e "s,.*pkg:generic/node@\([0-9.]*\).*,$1node \1,p" -e "s/^[0-9a-f]\{64\}\$/$1code &/p"; }
+
+# The same for the release in folder $2.
+release_facts() { cat "$2/sbom.cdx.json" "$2/dist/bundle/code-id" 2>/dev/null | parse_release "$1"; }
 
 # The script that a purge runs stays after "apt-get remove".
 package_facts() { [ ! -e /var/lib/dpkg/info/etcd-server.postrm ] || echo "package etcd-server"; }

@@ -43,6 +43,9 @@ tag() { if has_containerd; then ctr_images tag --force "$1" "$2"; else podman ta
 
 tag_in() { sed 's/@.*//' "$1" 2>/dev/null || true; }
 
+# The file that describes the release in the imported image $1.
+facts_file() { echo "$ready/.image-${1##*@}"; }
+
 image_of() { sed -n 's/^ *image: //p' "$1" | tr -d '"'; }
 
 # The members that a cluster began with matter only at a member's first start.
@@ -81,7 +84,9 @@ runtime_facts() {
   text_fact "$uploaded_manifest"
   image=$(image_of "$manifest")
   echo "${image%@*}" | sed -nE 's,.*:v?([0-9]+[.][0-9]+[.][0-9]+)[^/]*$,version \1,p'
-  for pid in $(member_pids); do node_fact node "/proc/$pid/root/opt/quorate/${image##*:}"; done
+  # An image that an earlier release has imported can be inspected only while it runs.
+  cat "$(facts_file "$(cat "$ready/image" 2>/dev/null || true)")" 2>/dev/null ||
+    for pid in $(member_pids); do release_facts "" "/proc/$pid/root/opt/quorate/${image##*:}"; done
   case $image in
     "$repository":*) if [ -e "$ready/image" ] && images | grep -qxF "$(tag_in "$ready/image")"; then echo "program $(cat "$ready/image")"; fi ;;
     *) echo "program $image" ;;
@@ -143,6 +148,10 @@ switch_release() {
   if has_containerd; then ctr_images import "$uploaded_image"; else podman load --input "$uploaded_image"; fi >/dev/null
   # It is in no registry, so a kubelet that is short of disk space must not delete it.
   if has_containerd; then ctr_images label "${1%@*}" io.cri-containerd.pinned=pinned >/dev/null; fi
+  home=${1%@*}
+  home=opt/quorate/${home##*:}
+  tar -xOf "$uploaded_image" layer.tar | tar -xzOf - "$home/sbom.cdx.json" "$home/dist/bundle/code-id" 2>/dev/null |
+    parse_release "" >"$(facts_file "$1")"
   echo "$1" >"$ready/image"
   rm "$uploaded_image"
 }

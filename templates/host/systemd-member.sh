@@ -76,11 +76,11 @@ runtime_facts() {
   if [ -f "$program" ] && [ -x "$program" ]; then
     echo "program $(readlink -f "$program")"
     echo "version $(version_of "$program")"
-    node_fact node "$(readlink -f "$program" | cut -d / -f 1-4)"
+    release_facts "" "$(readlink -f "$program" | cut -d / -f 1-4)"
   fi
   for home in "/opt/$unit"/*; do [ ! -d "$home/bin" ] || echo "stored $home"; done
   [ ! -d "$tools/current" ] || echo "tools-release $(readlink "$tools/current")"
-  node_fact tools-node "$tools/current"
+  release_facts tools- "$tools/current"
   # Files may be missing, and the member may exit meanwhile.
   by_hand_facts 2>/dev/null || true
 }

@@ -17,4 +17,14 @@ start_alone() {
   start
 }
 
+# Prints the release in folder $1 as a .tar.gz. If $1 is an etcd that Quorate did not install, it comes with its tools.
+send_release() {
+  if [ -d "$1" ]; then tar -cC "$1" -f - .
+  else
+    cd "${1%/*}" || return
+    # shellcheck disable=SC2046 # The names have no spaces.
+    tar -chf - "${1##*/}" $(ls etcdctl etcdutl 2>/dev/null)
+  fi | gzip -1
+}
+
 run_action "$@"

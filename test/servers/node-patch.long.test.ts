@@ -58,6 +58,8 @@ upkeep: { onHosts: true }
     );
 
     useMirror('');
+    await admin.runOk('deploy', '--yes');
+    t.deepEqual(await findOutdated(), found);
     const [, ...words] = found[0]?.next.split(' ') ?? [];
     const preview = await admin.runOk(...words, '--dry-run');
     t.is(preview.includes(`Node.js ${defaultNodeVersion})`), engine === 'included', preview);
@@ -71,7 +73,7 @@ upkeep: { onHosts: true }
     // Another administrator, who can't download it.
     useMirror('/empty');
     const before = await stateOf(host);
-    t.regex(await admin.runOk('deploy', '--yes'), /keeping the installed release/);
+    t.notRegex(await admin.runOk('deploy', '--yes'), /Node\.js/);
     t.is(await stateOf(host), before);
     t.deepEqual(await findOutdated(), []);
     await copyInstaller(admin, host, 'install.sh');

@@ -1,34 +1,12 @@
-import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ExecutionContext } from 'ava';
-import { releaseInstallPath, writeReleaseFile } from '../../wizard/packaging/archive.js';
-import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
 import { binaryOf, withVersions } from '../support/etcd-releases.js';
-import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { adminOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
+import { newerVersion, twoVersions } from './two-versions.js';
 import { underLoad } from './under-load.js';
-
-const newerVersion = '99.0.0';
-
-/**
- * Two installations of Quorate on the admin's machine, as its archive makes them. They differ in their version only.
- */
-async function twoVersions(t: ExecutionContext): Promise<readonly [older: string, newer: string, archive: string]> {
-  const folder = temporaryFolder(t);
-  const archive = join(folder, 'program.tar.gz');
-  await writeReleaseFile(archive, ownPlatform());
-  await execute('tar', ['-xzf', archive, '-C', folder]);
-  const [older, newer] = [join(folder, releaseInstallPath(version())), join(folder, 'newer')];
-  await cp(older, newer, { recursive: true, verbatimSymlinks: true });
-  // The build copies the version into the bin.
-  for (const file of ['package.json', 'dist/bundle/main.js'].map((path) => join(newer, path)))
-    await writeFile(file, (await readFile(file, 'utf8')).replaceAll(`"${version()}"`, `"${newerVersion}"`));
-  return [older, newer, archive];
-}
 
 interface Restart {
   /** The member's name. */
@@ -100,7 +78,7 @@ withTwoVersions.test('etcd is upgraded by one minor version under load, and not 
   const [older, newer] = [binaryOf('3.4'), (await findInPath('etcd-3.5')) ?? ''];
   await runOk('deploy', '--yes', '--etcd', older);
   await underLoad(t, servers, dir, async () => {
-    await runOk('deploy', '--yes', '--etcd', newer);
+    t.regex(await runOk('deploy', '--yes', '--etcd', newer), /upgraded etcd from 3\.4\.\d+ to 3\.5\.\d+ on m1, m2, m3/);
   });
   for (const server of servers.servers)
     t.regex(await server.run('/proc/$(pidof etcd)/exe --version'), /^etcd Version: 3\.5\./);

@@ -127,7 +127,7 @@ export type ConnectionOptions = OptionValues<keyof typeof connectionOptions>;
 /** Options that select the release to install on hosts. */
 export const releaseOptions = {
   '--etcd <file>': 'with engine: etcd, install this etcd: a version to download, an official archive, or the binary',
-  '--program <file>':
-    'with engine: included, install this release, created by quorate program, instead of building one',
-  '--node <file>': 'with engine: included, the Node.js for the release: an official archive, or a version to download',
+  '--program <file>': 'install this release of Quorate, created by quorate program, instead of building one',
+  '--node <file>':
+    'change the Node.js of the included store, and of the portal and upkeep on hosts: an official archive, or a version to download',
 };

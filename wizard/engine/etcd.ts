@@ -55,7 +55,10 @@ export const etcdEngine: Engine = {
   // Hosts may have etcd from their distribution.
   async release(request) {
     if ((request.program ?? request.node) !== undefined)
-      throw usageError('--program and --node are for engine: included', '--etcd FILE installs etcd');
+      throw usageError(
+        '--program and --node have no effect: the hosts run etcd, and neither the portal nor upkeep',
+        '--etcd FILE installs etcd',
+      );
     const fallback = request.hasUnrecordedVersion ? unrecordedEtcdVersion : defaultEtcdVersion;
     const source = request.etcd ?? (request.peerVersions && (request.peerVersions[0] ?? fallback));
     if (source === undefined) return undefined;

@@ -3,9 +3,10 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { semiSpaceFlag } from '../util/v8-flags.js';
-import { mainScriptPath } from '../version.js';
+import { mainScriptPath, version } from '../version.js';
 import { combinedRequirements, type LibraryRequirements } from './elf.js';
 import { listFileEntries, prefixEntryPaths, readManifest } from './packages.js';
+import type { Code } from './reuse.js';
 import { formatSbom, nodeComponent, noticesName, npmComponent, sbomName } from './sbom.js';
 import type { TarEntry } from './tar.js';
 
@@ -19,7 +20,17 @@ export interface Platform {
   readonly nodeVersion: string;
   /** `bin/node`, its license and `node_modules/`. Binaries have their `content`. */
   readonly files: readonly TarEntry[];
+  /** The C libraries for an image, if they are not this machine's. */
+  readonly libraries?: readonly TarEntry[];
 }
+
+/** The file with a digest of the bundle, which the build writes. */
+export const codeIdPath = 'dist/bundle/code-id';
+
+export const ownCode = (): Code => ({
+  version: version(),
+  codeId: readFileSync(join(packageRoot, codeIdPath), 'utf8').trim(),
+});
 
 const mainPath = 'dist/bundle/main.js';
 

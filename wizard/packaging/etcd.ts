@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { WizardError } from '../errors/errors.js';
 import { downloadEtcd, etcdSums, isVersion, readVerified } from './downloads.js';
 import { readElfArchitecture, readElfRequirements } from './elf.js';
-import { memoizeArchive, type Release, type ReleaseRequest } from './release.js';
+import { type DeployedRelease, memoizeArchive, type Release, type ReleaseRequest } from './release.js';
 import { packCompressedTar, parentFolderEntries, readArchive, type TarEntry } from './tar.js';
 
 const versionTimeoutMs = 10_000;
@@ -51,7 +51,33 @@ export async function etcdRelease(source: string, request: ReleaseRequest): Prom
   const { service, say } = request;
   const { binaries, etcd, architecture, sha256, version } = await readEtcd(source, request);
   say(`etcd ${version}, SHA-256 ${sha256}`);
-  const id = `/opt/${service}/${version}-${sha256.slice(0, 8)}`;
+  return toRelease({ id: releaseId(service, version, sha256), version, architecture }, binaries, etcd);
+}
+
+/**
+ * Copies the etcd of a member's host. The copy is never run on this machine.
+ * @returns Undefined if that etcd is not a binary, but for example a script that starts one.
+ */
+export async function copyOfEtcd(deployed: DeployedRelease, service: string): Promise<Release | undefined> {
+  const { version, architecture } = deployed;
+  const binaries = (await deployed.read()).filter(({ path, content }) => isEtcdTool(path) && content !== undefined);
+  const etcd = binaries.find(({ path }) => basename(path) === 'etcd')?.content;
+  if (!(etcd instanceof Uint8Array) || readElfArchitecture(etcd) === undefined) return undefined;
+  const isRelease = deployed.id.startsWith(`/opt/${service}/${version}-`);
+  const id = isRelease ? deployed.id : releaseId(service, version, hash('sha256', etcd));
+  return toRelease({ id, version, architecture }, binaries, etcd);
+}
+
+const releaseId = (service: string, version: string, sha256: string): string =>
+  `/opt/${service}/${version}-${sha256.slice(0, 8)}`;
+
+const isEtcdTool = (path: string): boolean => /^etcd(?:ctl|utl)?$/.test(basename(path));
+
+function toRelease(
+  { id, version, architecture }: Required<Pick<Release, 'id' | 'version' | 'architecture'>>,
+  binaries: readonly TarEntry[],
+  etcd: Uint8Array,
+): Release {
   const files = binaries.map((entry) => ({
     ...entry,
     path: `${id}/bin/${basename(entry.path)}`.slice(1),
@@ -64,7 +90,7 @@ export async function etcdRelease(source: string, request: ReleaseRequest): Prom
 }
 
 const unpack = (path: string, content: Uint8Array): Promise<TarEntry[]> =>
-  readArchive(content, (name) => /^etcd(?:ctl|utl)?$/.test(basename(name))).catch((cause: Error) => {
+  readArchive(content, isEtcdTool).catch((cause: Error) => {
     throw notEtcd(path, 'it is not a complete archive', cause);
   });
 

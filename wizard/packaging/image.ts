@@ -36,11 +36,15 @@ export async function chooseImagePlatform(options: PlatformOptions): Promise<Pla
 }
 
 /** @throws {@link WizardError} `engine-missing` */
-export function sharedLibraryEntries({ files }: Platform): TarEntry[] {
+export function sharedLibraryEntries({ files, libraries }: Platform): readonly TarEntry[] {
   const needed = nativeRequirements(files).libraries;
-  const entries = ownLibraries(needed);
+  const entries = libraries ?? ownLibraries(needed);
   const missing = needed.find((name) => !entries.some(({ path }) => path.endsWith(`/${name}`)));
   if (missing === undefined) return entries;
+  if (libraries !== undefined)
+    throw new WizardError('engine-missing', `the image needs the library ${missing}, which the hosts' image lacks`, {
+      hint: `${command('deploy --node VERSION')} builds it with the libraries of this machine`,
+    });
   throw new WizardError('engine-missing', `the image needs the library ${missing}, which this machine lacks`, {
     hint: 'install it here, or name another Node.js with --node',
   });

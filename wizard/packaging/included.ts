@@ -1,4 +1,5 @@
-// Releases of the included store: built from this installation, or read from a file that `quorate program` wrote.
+// Releases of the included store: taken from a host, built from this installation, or read from a file that
+// `quorate program` wrote.
 
 import { createHash, hash } from 'node:crypto';
 import * as z from 'zod';
@@ -6,7 +7,15 @@ import { mlDsaRequirement, supportsMlDsa } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { parseJson } from '../util/input.js';
 import { imageName, version } from '../version.js';
-import { nativeRequirements, type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
+import {
+  codeIdPath,
+  nativeRequirements,
+  ownCode,
+  type Platform,
+  placeAtInstallPath,
+  releaseFiles,
+} from './contents.js';
+import { damagedError, packDeployedImage, platformOfDeployed, platformOfDeployedImage } from './deployed.js';
 import { readVerified } from './downloads.js';
 import { readElfArchitecture } from './elf.js';
 import {
@@ -17,8 +26,16 @@ import {
   sharedLibraryEntries,
 } from './image.js';
 import { choosePlatform, warnOfOutdatedNode } from './platform.js';
-import { memoizeArchive, type Release, type ReleaseRequest } from './release.js';
-import { packCompressedTar, parentFolderEntries, readArchive, readEntryContent, type TarEntry } from './tar.js';
+import { type DeployedRelease, formatRelease, memoizeArchive, type Release, type ReleaseRequest } from './release.js';
+import { chooseReuse, isSameCode, type Reuse } from './reuse.js';
+import {
+  bytesAt,
+  packCompressedTar,
+  parentFolderEntries,
+  readArchive,
+  readEntryContent,
+  type TarEntry,
+} from './tar.js';
 
 async function buildHash(files: readonly TarEntry[]): Promise<string> {
   const whole = createHash('sha256');
@@ -57,6 +74,37 @@ function requireMlDsaSupport({ needsMlDsa }: ReleaseRequest, node: string): void
 }
 
 /**
+ * Returns the hosts' release and how much of it stays, or undefined if nothing does.
+ * @param start - The start of the ids of Quorate's own releases.
+ */
+function findReusable(request: ReleaseRequest, start: string): { deployed: DeployedRelease; reuse: Reuse } | undefined {
+  const { deployed, architecture, say } = request;
+  if (deployed === undefined || deployed.architecture !== architecture || !deployed.id.startsWith(start))
+    return undefined;
+  const reuse = chooseReuse(deployed, request, ownCode());
+  if (reuse === 'release' && deployed.version !== version()) {
+    const why = deployed.chosenWith === undefined ? 'is newer than this Quorate' : 'was chosen with --program';
+    say(`keeping the release ${formatRelease(deployed)}, which ${why}`);
+  }
+  return reuse === 'nothing' ? undefined : { deployed, reuse };
+}
+
+/** Names a host's release. It is fetched only if it has to be uploaded. */
+const releaseOnHost = (
+  { id, version, architecture, nodeVersion = 'unknown' }: DeployedRelease,
+  pack: () => Promise<Uint8Array>,
+): Release => ({ id, version, architecture, nodeVersion, archive: memoizeArchive(pack) });
+
+async function keepOrCopy(deployed: DeployedRelease): Promise<Release> {
+  const kept = releaseOnHost(deployed, async () => packRelease(deployed.id, await deployed.read()));
+  if (deployed.isOwn) return kept;
+  const files = await deployed.read();
+  // Another version may compute its ids differently.
+  if (isSameCode(deployed, ownCode()) && !deployed.id.endsWith(await buildHash(files))) throw damagedError(deployed);
+  return { ...kept, requirements: nativeRequirements(files) };
+}
+
+/**
  * For members that systemd runs.
  * @throws {@link WizardError} `engine-missing`
  */
@@ -66,9 +114,12 @@ export async function includedRelease(request: ReleaseRequest): Promise<Release>
     const build = await readBuild(program);
     requireMlDsaSupport(request, build.nodeVersion);
     warnOfOutdatedNode(build.nodeVersion, request);
-    return toRelease(build, service);
+    const code = { version: build.version, codeId: bytesAt(build.files, codeIdPath).toString().trim() };
+    return { ...(await toRelease(build, service)), isChosen: !isSameCode(code, ownCode()) };
   }
-  const platform = await choosePlatform(request);
+  const found = findReusable(request, `/opt/${service}/`);
+  if (found?.reuse === 'release') return keepOrCopy(found.deployed);
+  const platform = await (found === undefined ? choosePlatform(request) : platformOfDeployed(found.deployed, request));
   const { architecture, nodeVersion } = platform;
   requireMlDsaSupport(request, nodeVersion);
   if (lastBuilt?.platform !== platform || lastBuilt.service !== service) {
@@ -80,11 +131,13 @@ export async function includedRelease(request: ReleaseRequest): Promise<Release>
 
 async function toRelease({ files, ...build }: Build, service: string): Promise<Release> {
   const id = `/opt/${service}/${build.version}-${await buildHash(files)}`;
-  const entries = placeAtInstallPath(id, files);
-  const archive = memoizeArchive(() =>
-    packCompressedTar([...parentFolderEntries(entries.map(({ path }) => path)), ...entries]),
-  );
+  const archive = memoizeArchive(() => packRelease(id, files));
   return { ...build, id, requirements: nativeRequirements(files), archive };
+}
+
+function packRelease(id: string, files: readonly TarEntry[]): Promise<Uint8Array> {
+  const entries = placeAtInstallPath(id, files);
+  return packCompressedTar([...parentFolderEntries(entries.map(({ path }) => path)), ...entries]);
 }
 
 function notARelease(path: string, ending: string, cause?: unknown): WizardError {
@@ -97,9 +150,6 @@ async function readEntries(path: string, ending: string): Promise<readonly TarEn
     throw notARelease(path, ending, cause);
   });
 }
-
-const bytesAt = (entries: readonly TarEntry[], path: string): Buffer =>
-  Buffer.from(entries.find((each) => each.path === path)?.content ?? '');
 
 async function readBuild(path: string): Promise<Build> {
   const entries = await readEntries(path, '.tar.gz');
@@ -122,7 +172,17 @@ async function readBuild(path: string): Promise<Build> {
 export async function includedImage(request: ReleaseRequest): Promise<Release> {
   const name = imageName(version(), request.service);
   if (request.program !== undefined) return readImage(request.program, name);
-  const platform = await chooseImagePlatform(request);
+  // The manifests name the image of this version, so another version can only pass on its Node.js.
+  const { deployed } = request;
+  const usable =
+    deployed?.version === version()
+      ? deployed
+      : deployed && { ...deployed, chosenWith: undefined, staysIfNewer: false };
+  const found = findReusable({ ...request, deployed: usable }, imageName('', request.service));
+  if (found?.reuse === 'release') return releaseOnHost(found.deployed, () => packDeployedImage(found.deployed, name));
+  const platform = await (found === undefined
+    ? chooseImagePlatform(request)
+    : platformOfDeployedImage(found.deployed, request));
   const id = `${name}@${await buildHash([...releaseFiles(platform), ...sharedLibraryEntries(platform)])}`;
   return {
     id,
@@ -148,6 +208,7 @@ async function readImage(path: string, name: string): Promise<Release> {
   return {
     id: `${name}@${hash('sha256', config).slice(0, 8)}`,
     version: version(),
+    isChosen: true,
     architecture: Object.keys(imageArchitectures).find((each) => imageArchitectures[each] === found) ?? found,
     archive: memoizeArchive(() => packImage(name, config, bytesAt(entries, 'layer.tar'))),
   };

@@ -5,25 +5,33 @@ export const defaultNodeVersion = '24.24.0';
 
 export const defaultNodeMajor = Number.parseInt(defaultNodeVersion, 10);
 
-const isOlderNode = (version: string, than: string): boolean =>
+export const isOlderVersion = (version: string, than: string): boolean =>
   version.localeCompare(than, 'en', { numeric: true }) < 0;
+
+/** The oldest that Quorate runs on: `engines` in package.json. */
+export const minNodeVersion = '20.19';
+
+export const isSupportedNode = (version: string): boolean => !isOlderVersion(version, minNodeVersion);
 
 /** A higher major version says nothing: 26.0.0 lacks the fixes of later 24.x releases. */
 export const isKnownPatchedNode = (version: string): boolean =>
-  Number.parseInt(version, 10) === defaultNodeMajor && !isOlderNode(version, defaultNodeVersion);
+  Number.parseInt(version, 10) === defaultNodeMajor && !isOlderVersion(version, defaultNodeVersion);
 
 /** For a version that is not known to be patched. */
 export const describeUnpatchedNode = (version: string): string =>
-  isOlderNode(version, defaultNodeVersion)
+  isOlderVersion(version, defaultNodeVersion)
     ? `the outdated Node.js ${version}`
     : `Node.js ${version}, whose security releases Quorate does not track`;
 
-/** @param installed - what the host has: a patch with `--node` has to outlast the next deployment */
-export const wantedNodeVersion = (installed: string | undefined): string =>
-  installed === undefined || !isKnownPatchedNode(installed) ? defaultNodeVersion : installed;
+/**
+ * The Node.js for a host that can't get a copy of the other hosts'.
+ * @param last - The version that the cluster had. It is not installed again if it is outdated.
+ */
+export const wantedNodeVersion = (last: string | undefined): string =>
+  last === undefined || isOlderVersion(last, defaultNodeVersion) ? defaultNodeVersion : last;
 
 export const satisfiesNode = (version: string, wanted: string): boolean =>
-  isKnownPatchedNode(version) && !isOlderNode(version, wanted);
+  version === wanted || (isKnownPatchedNode(version) && !isOlderVersion(version, wanted));
 
 /** @param reason - why the running Node.js does not run elsewhere */
 export const describeImageObstacle = (reason: string): string =>

@@ -20,6 +20,8 @@ import {
   defaultNodeVersion,
   describeUnpatchedNode,
   isKnownPatchedNode,
+  isSupportedNode,
+  minNodeVersion,
   satisfiesNode,
   wantedNodeVersion,
 } from './node-versions.js';
@@ -57,8 +59,8 @@ export interface PlatformOptions extends DownloadOptions {
   readonly architecture?: string | undefined;
   /** The path of an official archive or of the running Node.js, or a version to download. */
   readonly node?: string | undefined;
-  /** What the host has now. */
-  readonly installed?: { readonly nodeVersion: string } | undefined;
+  /** The version that the cluster's hosts had. */
+  readonly lastNodeVersion?: string | undefined;
   /** May be called several times with the same text. */
   readonly warn: (text: string) => void;
 }
@@ -74,7 +76,7 @@ const optionalResponseMs = 5_000;
 export async function choosePlatform(options: PlatformOptions): Promise<Platform> {
   const { node, architecture = ownArchitecture() } = options;
   if (node !== undefined) return namedPlatform(node, options);
-  const wanted = wantedNodeVersion(options.installed?.nodeVersion);
+  const wanted = wantedNodeVersion(options.lastNodeVersion);
   const reason = checkOwnNode(architecture);
   if (reason === undefined)
     return satisfiesNode(process.versions.node, wanted) ? ownPlatform() : officialOrOwnPlatform(wanted, options);
@@ -164,14 +166,29 @@ async function platformOfArchive(path: string, options: PlatformOptions): Promis
     refuse(`it is for ${architecture}, not for ${options.architecture}`);
   const reason = checkSelfContained(entry.content);
   if (reason !== undefined) refuse(reason);
-  const [, nodeVersion = 'unknown', major, minor] = /^node-v((\d+)\.(\d+)\.\d+)-/.exec(entry.path) ?? [];
-  if (Number(major) < 20 || (major === '20' && Number(minor) < 19)) refuse(`${nodeVersion} is older than 20.19`);
+  const [, nodeVersion = 'unknown'] = /^node-v(\d+\.\d+\.\d+)-/.exec(entry.path) ?? [];
+  if (nodeVersion !== 'unknown' && !isSupportedNode(nodeVersion))
+    refuse(`${nodeVersion} is older than ${minNodeVersion}`);
+  const text = license?.content ?? nodeLicenseLink(nodeVersion);
+  return platformWithNode({ architecture, nodeVersion, binary: entry.content, license: text }, options);
+}
+
+interface NodeBuild extends Pick<Platform, 'architecture' | 'nodeVersion'> {
+  readonly binary: Uint8Array;
+  readonly license: string | Uint8Array;
+}
+
+/** Adds this installation's packages to a Node.js. Their native code is downloaded only for another platform. */
+export async function platformWithNode(
+  { architecture, nodeVersion, binary, license }: NodeBuild,
+  options: DownloadOptions,
+): Promise<Platform> {
   // Without the optional packages, which are compiled on this machine and which members do not use.
   const { optionalDependencies = {} } = readManifest(packageRoot);
   const names = externalPackageNames(packageRoot).filter((name) => !Object.hasOwn(optionalDependencies, name));
   const files: TarEntry[] = [
-    { path: 'bin/node', mode: 0o755, content: entry.content },
-    { path: nodeLicensePath, mode: 0o644, content: license?.content ?? nodeLicenseLink(nodeVersion) },
+    { path: 'bin/node', mode: 0o755, content: binary },
+    { path: nodeLicensePath, mode: 0o644, content: license },
   ];
   for (const each of resolveDependencies(packageRoot, names))
     files.push(...(await packageFiles(each, cpuOf(architecture), options)));

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import type { LibraryRequirements } from './elf.js';
+import type { TarEntry } from './tar.js';
 
 /** Which build of an engine a host has, or gets. */
 export interface ReleaseName {
@@ -14,16 +15,32 @@ export interface ReleaseName {
 /** A release of Quorate that a host has. */
 export interface InstalledRelease extends ReleaseName {
   readonly nodeVersion: string;
+  /** The digest of its code. Absent in releases that have none. */
+  readonly codeId?: string | undefined;
+}
+
+/** A release on a member's host, which a host keeps, gets a copy of, or takes its Node.js from. */
+export interface DeployedRelease extends ReleaseName, Pick<InstalledRelease, 'codeId'> {
+  readonly architecture: string;
+  /** The member whose host has it. */
+  readonly member: string;
+  /** Whether the host that needs a release has this one. */
+  readonly isOwn: boolean;
+  /** If `--program` has named it: the version of the Quorate that installed it. */
+  readonly chosenWith?: string | undefined;
+  /** Whether it is preferred to the release of an older Quorate. */
+  readonly staysIfNewer: boolean;
+  /** Fetches the files in its folder, or those of its exported image. */
+  read(): Promise<readonly TarEntry[]>;
 }
 
 export interface Release extends ReleaseName {
   /** As `uname -m` prints it. Absent for an image that the kubelet pulls. */
   readonly architecture?: string;
   readonly requirements?: LibraryRequirements;
-  /**
-   * A .tar.gz to unpack in /, or an image. Absent for an image that the kubelet pulls, and for a release that the host
-   * keeps.
-   */
+  /** Whether `--program` has named it, and it may differ from the running Quorate. */
+  readonly isChosen?: boolean;
+  /** A .tar.gz to unpack in /, or an image. Absent for an image that the kubelet pulls. */
   readonly archive?: () => Promise<Archive>;
 }
 
@@ -52,7 +69,10 @@ export interface ReleaseRequest extends ReleaseOptions {
   readonly architecture: string | undefined;
   /** Set for a host without the engine and without data: the versions of the other members. */
   readonly peerVersions?: readonly string[] | undefined;
-  readonly installed?: InstalledRelease | undefined;
+  /** The release of Quorate that the host has, or else that of another member. */
+  readonly deployed?: DeployedRelease | undefined;
+  /** The version of Node.js that DIR has recorded for the hosts. */
+  readonly lastNodeVersion?: string | undefined;
   /** Whether members were deployed without a record of their version. */
   readonly hasUnrecordedVersion?: boolean;
   /** Whether its Node.js has to support ML-DSA. */

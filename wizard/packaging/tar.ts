@@ -118,6 +118,12 @@ export async function unpackStream(
   }
 }
 
+export const isGzip = (bytes: Uint8Array): boolean => bytes[0] === 0x1f && bytes[1] === 0x8b;
+
+/** The content of a file that `readArchive` has read. Empty if it is missing. */
+export const bytesAt = (entries: readonly TarEntry[], path: string): Buffer =>
+  Buffer.from(entries.find((each) => each.path === path)?.content ?? '');
+
 const maxUnpackedBytes = 1024 ** 3;
 
 /**
@@ -126,10 +132,9 @@ const maxUnpackedBytes = 1024 ** 3;
  */
 export async function readArchive(bytes: Uint8Array, isWanted = (_path: string): boolean => true): Promise<TarEntry[]> {
   const archive = extract();
-  const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b;
   const source = Readable.from([bytes]);
   // A failure also ends the iteration below.
-  (isCompressed ? pipeline(source, createGunzip(), archive) : pipeline(source, archive)).catch(() => undefined);
+  (isGzip(bytes) ? pipeline(source, createGunzip(), archive) : pipeline(source, archive)).catch(() => undefined);
   const entries: TarEntry[] = [];
   let total = 0;
   for await (const stream of archive) {

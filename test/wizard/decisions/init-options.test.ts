@@ -327,7 +327,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     rejects(`${filesOnly} --installers --etcd 3.6.1 --set etcdPath=/opt/e`, /omit one of them/),
     rejects(
       `${filesOnly} --installers --engine etcd --node 24.1.0 --set upkeep.onHosts=false`,
-      /are for engine: included/,
+      /--program and --node have no effect/,
     ),
   ],
   '--program': [

@@ -15,7 +15,7 @@ import { writeNodeMirror } from './node-mirror.js';
 /** Newer than any Node.js 24 that runs this test. */
 const patched: InstalledRelease = { id: '/opt/quorate/patched', version: version(), nodeVersion: '24.999.0' };
 
-/** A request for a host that has `patched`, with a mirror that has its Node.js unless `respond` is given. */
+/** A request for a cluster whose lost hosts had `patched`, with a mirror that has its Node.js unless `respond` is given. */
 async function setUp(t: ExecutionContext, respond?: RequestListener) {
   const folder = temporaryFolder(t);
   const cache = temporaryFolder(t);
@@ -33,7 +33,7 @@ async function setUp(t: ExecutionContext, respond?: RequestListener) {
   const request: ReleaseRequest = {
     architecture: undefined,
     service: 'quorate',
-    installed: patched,
+    lastNodeVersion: patched.nodeVersion,
     signal: new AbortController().signal,
     say: () => {},
     progress: () => {},

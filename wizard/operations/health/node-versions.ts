@@ -8,19 +8,23 @@ import { installerHint } from '../../runtime/installer-hints.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { type Health, ifReadable } from './health.js';
 
-/** Explains how to replace the members' Node.js. Returns undefined if the members do not run from a release. */
-function replacementHint({ plan, dir, manager }: Health): Hint | undefined {
+/**
+ * Explains how to replace the members' release. Returns undefined if the members do not run from one.
+ * @param options - The options for a deployment over SSH.
+ */
+function replacementHint({ plan, dir, manager }: Health, ...options: readonly string[]): Hint | undefined {
   const { run, image } = plan.cluster;
   if (run === 'local' || run === 'external') return undefined;
   const { texts } = runtimeFor(plan);
   if (run === 'statefulset' || (run === 'static-pod' && image !== undefined))
     return `build an image with quorate program quorate.image.tar, push it under a new tag, and set cluster.image to that; then ${command('apply')}, and ${texts.deliver(dir)}`;
-  return manager === 'ssh' && !isFilesOnly(plan) ? [{ command: ['deploy'] }] : installerHint(dir);
+  return manager === 'ssh' && !isFilesOnly(plan) ? [{ command: ['deploy', ...options] }] : installerHint(dir);
 }
 
 export function nodeVersionProblems(health: Health): DoctorFinding[] {
-  const hint = replacementHint(health);
-  if (hint === undefined) return [];
+  const upgradeHint = replacementHint(health);
+  const hint = replacementHint(health, '--node', defaultNodeVersion);
+  if (hint === undefined || upgradeHint === undefined) return [];
   const outdated = (where: string, verb: string, version: string | undefined): DoctorFinding[] => {
     if (version === undefined || isKnownPatchedNode(version)) return [];
     const what = `${verb} on ${describeUnpatchedNode(version)}; this Quorate installs ${defaultNodeVersion}`;
@@ -33,7 +37,7 @@ export function nodeVersionProblems(health: Health): DoctorFinding[] {
       return outdated(name, 'its hourly upkeep last ran', hostUpkeep?.nodeVersions?.[name]);
     if (quorateVersion === undefined || nodeVersion !== undefined) return outdated(name, 'it runs', nodeVersion);
     const what = `its Quorate ${quorateVersion} does not report its version of Node.js`;
-    return [doctorInfoFinding('node-unknown', name, what, hint)];
+    return [doctorInfoFinding('node-unknown', name, what, upgradeHint)];
   });
   return [...ofMembers, ...outdated('the portal', 'it runs', health.services.portal?.nodeVersion)];
 }

@@ -28,7 +28,9 @@ import { type DeployTarget, inspectHosts } from './inspection.js';
 import { advanceLineage } from './lineage.js';
 import { downloadData, inspectHostData, readExitReason } from './member-data.js';
 import { checkNetwork, inspectRestoredData, missingDataError, probeHost, throwFindings } from './preflight.js';
+import { recordChosenReleases, recordNodeVersion } from './programs.js';
 import { writeHostRecord } from './record.js';
+import { describeReleaseChanges, type ReleaseChange } from './release-changes.js';
 import { performSteps } from './steps.js';
 import { checkTakeOver } from './take-over.js';
 
@@ -209,6 +211,10 @@ export class HostDriver implements RolloutDriver {
    */
   async begin(): Promise<void> {
     const { plan, dir } = this.#context;
+    await recordChosenReleases(
+      dir,
+      this.#targets.flatMap(({ programs }) => programs),
+    );
     const lineage = await advanceLineage(plan, dir);
     const behind = this.#targets.filter(
       ({ member, state, facts }) =>
@@ -300,9 +306,29 @@ export class HostDriver implements RolloutDriver {
       return [{ member, pending, release: (isConfirmed ? switched.to : state.release)?.version }];
     });
     await recordDeployed(this.#context, outcomes);
+    for (const line of describeReleaseChanges(this.#targets.flatMap((target) => this.#releaseChanges(target, done))))
+      this.#context.report.done(line);
     if (remaining.length > 0) return;
+    await recordNodeVersion(
+      dir,
+      this.#targets.flatMap(({ programs }) => programs),
+    );
     if (this.#request.isDeployment === true && (await adoptedMembers(dir))?.size) await recordAdoptedMembers(dir, []);
     await this.#reportRestarts(done);
+  }
+
+  /** Lists the releases that these steps have replaced on a host. A member's counts once the member was healthy. */
+  #releaseChanges({ member: { name: member }, facts, toolsRelease }: DeployTarget, done: readonly RolloutStep[]) {
+    const { plan, layout } = this.#context;
+    const own = done.filter((step) => step.member === member);
+    return own.flatMap((step): ReleaseChange[] => {
+      if (step.kind === 'upload' && step.paths.includes(layout.toolsLink) && facts.installedTools && toolsRelease)
+        return [{ member, product: 'Quorate (portal and upkeep)', from: facts.installedTools, to: toolsRelease }];
+      if (step.kind !== 'switch-release' || !step.canRollBack || step.from === undefined) return [];
+      const product = plan.cluster.engine === 'etcd' ? 'etcd' : 'Quorate';
+      const change = { member, product, from: facts.installedRelease ?? step.from, to: step.to };
+      return own.some(({ kind }) => kind === 'verify') ? [change] : [];
+    });
   }
 
   /**

@@ -100,9 +100,11 @@ function parseObstacle(kind: HostObstacle['kind'], line: string): HostObstacle {
  * Parses a release id. Returns undefined unless both its version and the Node.js version are known.
  * @param id - `/opt/NAME/VERSION-HASH`, or `IMAGE:VERSION@HASH`.
  */
-function parseInstalledRelease(id = '', nodeVersion = ''): InstalledRelease | undefined {
+function parseInstalledRelease(id = '', nodeVersion = '', codeId?: string): InstalledRelease | undefined {
   const [, version] = /[/:]([^/:]+)[-@][0-9a-f]{8}$/.exec(id) ?? [];
-  return version !== undefined && /^\d+\.\d+\.\d+$/.test(nodeVersion) ? { id, version, nodeVersion } : undefined;
+  return version !== undefined && /^\d+\.\d+\.\d+$/.test(nodeVersion)
+    ? { id, version, nodeVersion, codeId }
+    : undefined;
 }
 
 export function parseHostFacts(text: string): HostFacts {
@@ -148,8 +150,8 @@ export function parseHostFacts(text: string): HostFacts {
     ),
     release,
     unitVersion: all('unit-version')[0],
-    installedRelease: parseInstalledRelease(release?.id, one('node')),
-    installedTools: parseInstalledRelease(one('tools-release'), one('tools-node')),
+    installedRelease: parseInstalledRelease(release?.id, one('node'), one('code')),
+    installedTools: parseInstalledRelease(one('tools-release'), one('tools-node'), one('tools-code')),
     toolsRelease: one('tools-release'),
     storedReleases: all('stored'),
     foreign:

@@ -95,7 +95,7 @@ export class Host {
 
   /** Runs an action that prints a file, and streams that to `output`. */
   async download(
-    action: 'send_data' | 'send_backup',
+    action: 'send_data' | 'send_backup' | 'send_release',
     output: NonNullable<RunOptions['output']>,
     args: readonly string[] = [],
   ): Promise<void> {

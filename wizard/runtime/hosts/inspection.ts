@@ -6,29 +6,19 @@ import { adoptedMembers } from '../../dir/adoption.js';
 import { replacingDataMarker, restoredFolder } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors/errors.js';
-import type { Release, ReleaseOptions } from '../../packaging/release.js';
+import type { Release } from '../../packaging/release.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import {
-  clientUrl,
-  hasHostUpkeep,
-  type Member,
-  peerUrl,
-  plannedEtcdVersion,
-  uncertifiedAddresses,
-} from '../../plan/plan.js';
+import { clientUrl, type Member, peerUrl, uncertifiedAddresses } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { FileChange, HostState, RolloutRequest, SettingChange } from '../driver.js';
-import { releaseCallbacks } from '../planned-release.js';
 import { compareSettings } from '../setting-changes.js';
 import { asHostError, connectAll } from '../ssh/connect.js';
 import { fileChanges } from './changes.js';
-import { findViolations } from './conditions.js';
 import { type Conflict, detectConflicts, type InspectedHost, throwConflicts } from './conflicts.js';
-import { deployedReleases, hasUnrecordedRelease } from './deployed.js';
 import { type HostFacts, runsForeignEtcd } from './facts.js';
 import { Host, type HostContext } from './host.js';
-import { type ReleaseUse, reasonsToKeep } from './node-requirements.js';
 import type { HostWithFacts } from './preflight.js';
+import { ReleaseResolver } from './releases.js';
 import { type FileContents, hostFiles, plannedHostFiles } from './tree.js';
 
 /** A reachable host with its desired state. */
@@ -39,6 +29,8 @@ export interface DeployTarget extends HostWithFacts {
   readonly release: Release | undefined;
   /** The release of Quorate to install for the portal and upkeep, if the host needs a different one. */
   readonly toolsRelease: Release | undefined;
+  /** The releases that the host has after the rollout, as far as the request covers them. */
+  readonly programs: readonly Release[];
   readonly state: HostState;
   readonly present: Member;
   readonly hasRestoredData: boolean;
@@ -48,71 +40,6 @@ export interface Inspection {
   readonly targets: readonly DeployTarget[];
   /** Why the other hosts can't be used. */
   readonly failures: ReadonlyMap<Host, WizardError>;
-}
-
-/** Returns the offered release, or the installed one if the host should keep it for its Node.js version. */
-function chooseRelease(
-  use: ReleaseUse,
-  offered: Release | undefined,
-  { context, facts, options }: { context: HostContext; facts: HostFacts; options: ReleaseOptions | undefined },
-): Release | undefined {
-  const [reason] = findViolations(reasonsToKeep(use, offered, options ?? {}), facts.report);
-  if (reason === undefined) return offered;
-  context.report.warnOnce(reason.what);
-  return use === 'tools' ? facts.installedTools : facts.installedRelease;
-}
-
-/**
- * Returns a function that selects the release for a host. Each release is built once, when a host first needs it.
- * @param peers - The inspected hosts. An empty host gets their version, or a version that DIR has recorded for the
- *   others.
- */
-export function createReleaseResolver(context: HostContext, peers: readonly HostFacts[], options: ReleaseOptions = {}) {
-  const { dir, layout } = context;
-  const built = new Map<string, Promise<Release | undefined>>();
-  const build = async (
-    { architecture, installedRelease }: HostFacts,
-    isEmpty: boolean,
-  ): Promise<Release | undefined> => {
-    const versions = [
-      ...peers.flatMap(({ release }) => release?.version || []),
-      ...(await deployedReleases(dir)).values(),
-    ];
-    return layout.release({
-      ...options,
-      architecture,
-      peerVersions: isEmpty ? versions : undefined,
-      hasUnrecordedVersion: await hasUnrecordedRelease(dir),
-      installed: installedRelease,
-      ...releaseCallbacks(context),
-    });
-  };
-  const releaseFor = (facts: HostFacts, isEmpty: boolean): Promise<Release | undefined> => {
-    const key = `${facts.architecture} ${isEmpty} ${facts.installedRelease?.id}`;
-    const release = built.get(key) ?? build(facts, isEmpty);
-    built.set(key, release);
-    return release;
-  };
-  return async (facts: HostFacts): Promise<Release | undefined> => {
-    const { release, foreign, data } = facts;
-    const hasPlannedEtcd = release !== undefined && release.version === plannedEtcdVersion(context.plan);
-    if (hasPlannedEtcd && options.etcd === undefined && foreign === undefined) return undefined;
-    const isEmpty = release === undefined && foreign === undefined && data.length === 0;
-    const offered = (await releaseFor(facts, false)) ?? (await releaseFor(facts, isEmpty));
-    return chooseRelease('release', offered, { context, facts, options });
-  };
-}
-
-/** Returns the release of Quorate that a new host needs for the portal or upkeep, if that is not the member's. */
-export async function toolsForNewHost(
-  context: HostContext,
-  { name }: Member,
-  { architecture }: HostFacts,
-  options: ReleaseOptions,
-): Promise<Release | undefined> {
-  const { plan, layout } = context;
-  if (!hasHostUpkeep(plan) && name !== plan.portal?.member) return undefined;
-  return layout.toolsRelease?.({ ...options, ...releaseCallbacks(context), architecture });
 }
 
 function presentAddress(member: Member, { runs, runsAt, foreign }: HostFacts): Member {
@@ -140,11 +67,11 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
   if (request.isDeployment !== true)
     for (const { host, conflict } of judged) if (conflict !== undefined) failures.set(host, unfitError(host, conflict));
 
-  const peers = judged.map(({ facts }) => facts);
+  const own = judged.filter(({ conflict }) => conflict === undefined);
   const goal: Goal = {
     context,
     request,
-    releaseFor: createReleaseResolver(context, peers, request.release),
+    releases: new ReleaseResolver(context, request.release ?? {}, own, request.members),
     adopted: (await adoptedMembers(dir)) ?? new Set(),
     usesRestored: request.restore === true || (await pathExists(join(dir, replacingDataMarker))),
   };
@@ -175,7 +102,7 @@ const unfitError = ({ member }: Host, { what, hint }: Conflict): WizardError =>
 interface Goal {
   readonly context: HostContext;
   readonly request: RolloutRequest;
-  readonly releaseFor: (facts: HostFacts) => Promise<Release | undefined>;
+  readonly releases: ReleaseResolver;
   /** The names of the adopted members that `quorate deploy` has not taken over yet, according to DIR. */
   readonly adopted: ReadonlySet<string>;
   /** Whether the members' data is replaced with restored data. */
@@ -183,17 +110,18 @@ interface Goal {
 }
 
 async function compareHost({ host, facts }: HostWithFacts, goal: Goal): Promise<DeployTarget> {
-  const { context, request, usesRestored } = goal;
+  const { context, request, releases, usesRestored } = goal;
   const { member } = host;
   const files = await (request.usesPlannedFiles === true ? plannedHostFiles : hostFiles)(context, member);
   const present = presentAddress(member, facts);
   const installsRelease = needsRelease(request, facts);
-  const toolsRelease = installsRelease && needsTools(context, files) ? await otherToolsRelease(goal, facts) : undefined;
+  const tools = installsRelease && needsTools(context, files) ? await releases.forTools({ host, facts }) : undefined;
+  const toolsRelease = tools?.id === facts.toolsRelease ? undefined : tools;
   const target = { host, member, facts, files, toolsRelease, present };
   const state = stateOf(target, goal);
-  const release = installsRelease ? await goal.releaseFor(facts) : undefined;
+  const release = installsRelease ? await releases.forMember({ host, facts }) : undefined;
   const hasRestoredData = usesRestored && (await pathExists(join(context.dir, restoredFolder, member.name)));
-  return { ...target, state, release, hasRestoredData };
+  return { ...target, state, release, programs: [release ?? [], tools ?? []].flat(), hasRestoredData };
 }
 
 const isInstalled = ({ installation }: HostFacts): boolean => installation?.state === 'installed';
@@ -205,18 +133,6 @@ function needsRelease({ scopes }: RolloutRequest, facts: HostFacts): boolean {
 
 const needsTools = ({ layout }: HostContext, files: FileContents): boolean =>
   files.has(layout.portalUnit) || files.has(layout.upkeepTimer);
-
-/** The release of Quorate for the portal and upkeep; undefined if the host already has it. */
-async function otherToolsRelease({ context, request }: Goal, facts: HostFacts): Promise<Release | undefined> {
-  const offered = await context.layout.toolsRelease?.({
-    ...request.release,
-    ...releaseCallbacks(context),
-    architecture: facts.architecture,
-    installed: facts.installedTools,
-  });
-  const wanted = chooseRelease('tools', offered, { context, facts, options: request.release });
-  return wanted?.id === facts.toolsRelease ? undefined : wanted;
-}
 
 type ComparedHost = Pick<DeployTarget, 'member' | 'facts' | 'files' | 'toolsRelease' | 'present'>;
 

@@ -1,13 +1,11 @@
-import type { Release, ReleaseOptions } from '../../packaging/release.js';
-import { hasHostUpkeep } from '../../plan/plan.js';
+import type { ReleaseOptions } from '../../packaging/release.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { escapeInvisible } from '../../util/format.js';
-import { releaseCallbacks } from '../planned-release.js';
 import { connectAllOrThrow } from '../ssh/connect.js';
 import { Host, type HostContext } from './host.js';
 import { checkHost, hostWarnings } from './host-checks.js';
-import { createReleaseResolver } from './inspection.js';
 import { checkNetwork, probeHost, throwFindings } from './preflight.js';
+import { ReleaseResolver } from './releases.js';
 
 /**
  * Runs the preflight checks for a cluster that has no DIR yet. Downloads its releases, and changes no host.
@@ -31,22 +29,12 @@ export async function preflightNewCluster(context: HostContext, options: Release
       return [{ member: label(host), what, hint }];
     }),
   );
-  const releaseFor = createReleaseResolver(
-    context,
-    inspected.map(({ facts }) => facts),
-    options,
-  );
-  const toolsByArchitecture = new Map<string, Release | undefined>();
-  for (const architecture of new Set(inspected.map(({ facts }) => facts.architecture))) {
-    const tools = await layout.toolsRelease?.({ ...options, ...releaseCallbacks(context), architecture });
-    toolsByArchitecture.set(architecture, tools);
-  }
+  const releases = new ReleaseResolver(context, options, inspected);
   const checks = await mapConcurrent(inspected, async ({ host, facts }) => {
     const probe = await probeHost(host);
-    const release = await releaseFor(facts);
+    const release = await releases.forMember({ host, facts });
     const { member } = host;
-    const needsTools = hasHostUpkeep(plan) || member.name === plan.portal?.member;
-    const tools = needsTools ? toolsByArchitecture.get(facts.architecture) : undefined;
+    const tools = await releases.forPlannedTools({ host, facts });
     return { plan, layout, host, member, facts, probe, release, tools, isAdopted: false, versions: [] };
   });
   throwFindings([

@@ -11,8 +11,8 @@ import { detectConflicts, rejectConflicts } from './conflicts.js';
 import type { HostFacts } from './facts.js';
 import { Host, type HostContext } from './host.js';
 import { checkHost, startFactsOf } from './host-checks.js';
-import { createReleaseResolver, toolsForNewHost } from './inspection.js';
 import { checkNetwork, probeHost, throwFindings } from './preflight.js';
+import { ReleaseResolver } from './releases.js';
 
 /**
  * Checks the host of a member that is to be added or replaced, before the cluster changes. If a former member of this
@@ -44,14 +44,9 @@ export async function prepareNewHost(context: HostContext, member: Member, optio
       .map(async (other) => ({ host: other, facts: await other.inspect() })),
   );
   const keepsRelease = facts.installation?.state === 'installed' && facts.release !== undefined;
-  const release = keepsRelease
-    ? undefined
-    : await createReleaseResolver(
-        { ...context, report: withSay(report, () => {}) },
-        peers.map((peer) => peer.facts),
-        options,
-      )(facts);
-  const tools = await toolsForNewHost({ ...context, report: withSay(report, () => {}) }, member, facts, options);
+  const releases = new ReleaseResolver({ ...context, report: withSay(report, () => {}) }, options, peers);
+  const release = keepsRelease ? undefined : await releases.forMember({ host, facts });
+  const tools = await releases.forPlannedTools({ host, facts });
   const check = {
     plan,
     layout,

@@ -18,9 +18,8 @@ const hasKnownNode = (release: Release | undefined): release is Release & { read
 const above = (key: string, version: string): Condition[] => [...atLeast(key, version), not(equals(key, version))];
 
 /**
- * Returns the conditions under which a host keeps its installed release, as requirements that it then violates. A
- * patched Node.js has to survive deployments that did not ask to replace it: an installer is written without knowing
- * its host, and another administrator may be unable to download that version.
+ * Returns the conditions under which an installer keeps the installed release, as requirements that the host then
+ * violates. An installer is written without knowing its host, whose patched Node.js has to survive it.
  */
 export function reasonsToKeep(
   use: ReleaseUse,

@@ -9,8 +9,8 @@ import { defaultEtcdVersion } from '../../../../wizard/engine/etcd-versions.js';
 import { planFromAnswers } from '../../../../wizard/interview/questions/answers.js';
 import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.js';
 import type { HostFacts } from '../../../../wizard/runtime/hosts/facts.js';
-import type { HostContext } from '../../../../wizard/runtime/hosts/host.js';
-import { createReleaseResolver } from '../../../../wizard/runtime/hosts/inspection.js';
+import type { Host, HostContext } from '../../../../wizard/runtime/hosts/host.js';
+import { ReleaseResolver } from '../../../../wizard/runtime/hosts/releases.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 import { temporaryFolder } from '../../../support/folders.js';
 
@@ -33,7 +33,8 @@ const downloads = test.macro(async (t, hosts: object, version: string, fields: o
     signal: AbortSignal.timeout(60_000),
     report: silentReporter,
   };
-  await t.throwsAsync(createReleaseResolver(context as HostContext, [])(emptyHost as HostFacts), {
+  const target = { host: { member: plan.members[0] } as Host, facts: emptyHost as HostFacts };
+  await t.throwsAsync(new ReleaseResolver(context as HostContext, {}, []).forMember(target), {
     message: (text) => text.includes(`/v${version}/`),
   });
 });

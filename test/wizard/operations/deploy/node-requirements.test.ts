@@ -59,8 +59,9 @@ test('only a later release of the same major version takes the place of the pinn
     versions.filter((own) => satisfiesNode(own, defaultNodeVersion)),
     accepted,
   );
-  t.deepEqual(
-    versions.filter((installed) => wantedNodeVersion(installed) === installed),
-    accepted,
-  );
+});
+
+test('a cluster that has lost its hosts gets its Node.js again, unless that is outdated', (t) => {
+  const lasts = [undefined, '22.99.0', '24.0.0', '24.100.0', '26.13.0'];
+  t.deepEqual(lasts.map(wantedNodeVersion), [...Array(3).fill(defaultNodeVersion), '24.100.0', '26.13.0']);
 });

@@ -123,13 +123,13 @@ for (const [title, [state, codes, tasks]] of Object.entries(states))
   });
 
 const runtimes = [
-  ['systemd', true, '24.3.0', /^node-outdated quorate deploy$/],
+  ['systemd', true, '24.3.0', /^node-outdated quorate deploy --node 24\.\d+\.\d+$/],
   ['systemd', true, '25.9.0', /^node-outdated/],
   ['systemd', true, defaultNodeVersion, /^$/],
   ['systemd', true, '24.100.0', /^$/],
   ['systemd', true, undefined, /^node-unknown quorate deploy$/],
   ['systemd', false, '24.3.0', /^node-outdated quorate deploy --script .*one host at a time$/],
-  ['static-pod', true, '24.3.0', /^node-outdated quorate deploy$/],
+  ['static-pod', true, '24.3.0', /^node-outdated quorate deploy --node 24\.\d+\.\d+$/],
   ['statefulset', false, '24.3.0', /^node-outdated .*quorate program .*cluster\.image.*kubectl.* apply/],
   ['local', false, '24.3.0', /^$/],
 ] as const;

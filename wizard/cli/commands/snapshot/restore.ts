@@ -5,7 +5,7 @@ import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
 import { snapshotTime } from '../../../client/snapshot-save.js';
 import { dataFolder } from '../../../dir/layout.js';
-import { type ExitCode, exitCodes } from '../../../errors/errors.js';
+import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import {
@@ -151,6 +151,11 @@ async function replaceData(
         ['Previous data', describePreviousData(context, workspace)],
       ],
     }),
+  }).catch((error: unknown) => {
+    // If no host has a release to copy, the hint names options that this command lacks.
+    if (!(error instanceof WizardError) || !/--(node|etcd|program) /.test(error.hint ?? '')) throw error;
+    const hint = `${error.hint}\nto restore with such an option: ${command('recover --backup', String(given.file))}`;
+    throw error.code === 'engine-missing' ? new WizardError(error.code, error.message, { hint, cause: error }) : error;
   });
 }
 

@@ -1,0 +1,28 @@
+import { cp, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { releaseInstallPath, writeReleaseFile } from '../../wizard/packaging/archive.js';
+import { ownPlatform } from '../../wizard/packaging/own-platform.js';
+import { version } from '../../wizard/version.js';
+import { temporaryFolder } from '../support/folders.js';
+import { execute } from '../support/programs.js';
+
+export const newerVersion = '99.0.0';
+
+/**
+ * Two installations of Quorate on the admin's machine, as its archive makes them. They differ in their version only.
+ */
+export async function twoVersions(
+  t: ExecutionContext,
+): Promise<readonly [older: string, newer: string, archive: string]> {
+  const folder = temporaryFolder(t);
+  const archive = join(folder, 'program.tar.gz');
+  await writeReleaseFile(archive, ownPlatform());
+  await execute('tar', ['-xzf', archive, '-C', folder]);
+  const [older, newer] = [join(folder, releaseInstallPath(version())), join(folder, 'newer')];
+  await cp(older, newer, { recursive: true, verbatimSymlinks: true });
+  // The build copies the version into the bin.
+  for (const file of ['package.json', 'dist/bundle/main.js'].map((path) => join(newer, path)))
+    await writeFile(file, (await readFile(file, 'utf8')).replaceAll(`"${version()}"`, `"${newerVersion}"`));
+  return [older, newer, archive];
+}
