@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { listSubfolders } from '#pki';
 import { kitsFolder } from '../dir/layout.js';
 import { StateSection } from '../dir/state.js';
+import { rootUserAndRole } from '../plan/plan.js';
 import { accessTypes } from '../plan/values.js';
 import { mergePermissionsByRange } from './steps.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
@@ -77,7 +78,11 @@ export const readDeclaredAccessWith = async (dir: string, declared: DeclaredAcce
 
 /** Returns the roles that have left the plan, and that have not been deleted from the store since. */
 export async function readFormerRoles(dir: string, { roles }: DeclaredAccess): Promise<readonly string[]> {
-  const others = new Set([...roles.map(({ name }) => name), ...((await deletedRoles.read(dir)) ?? [])]);
+  const others = new Set([
+    rootUserAndRole,
+    ...roles.map(({ name }) => name),
+    ...((await deletedRoles.read(dir)) ?? []),
+  ]);
   return ((await history.read(dir))?.roles ?? []).flatMap(({ name }) => (others.has(name) ? [] : name));
 }
 

@@ -88,12 +88,10 @@ for (const engine of bothEngines) {
       await etcdctl('root', 'role', 'add', 'stray');
       const drift = await cluster.run(['plan', '--json']);
       t.is(drift.code, 2);
-      const { steps, access } = JSON.parse(drift.stdout) as {
-        steps: unknown[];
-        access: { authIsOn: boolean; changes: { name: string; action: string; diff: string[] }[] };
+      t.like(JSON.parse(drift.stdout), { steps: [], changes: [{ kind: 'role', subject: 'role writer' }] });
+      const { changes } = JSON.parse((await cluster.run(['access', 'plan', '--json'])).stdout) as {
+        changes: { name: string; action: string; diff: string[] }[];
       };
-      t.deepEqual([steps, access.authIsOn], [[], true]);
-      const { changes } = access;
       const of = (name: string) => changes.find((change) => change.name === name);
       t.deepEqual([of('writer')?.action, of('writer')?.diff], ['change', ['- read key secret']]);
       t.is(of('stray')?.action, 'keep');

@@ -32,7 +32,7 @@ requires('etcd', 'etcdctl', 'openssl').test(
     const run = (...words: string[]) => succeed(t, attempt(...words));
     await attempt('adopt', '--endpoints', endpoints[0] ?? '', ...asRoot);
     await run('cert', 'ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'));
-    await run('apply');
+    t.is((await attempt('apply', '--yes')).code, 2);
     await run('kubeadm');
 
     const refused = await attempt('bootstrap', '--clients', elsewhere);

@@ -23,12 +23,12 @@ const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => 
 
   cluster.writePlan((text) => text.replace('roles: [writer] }', 'roles: [writer], password: true }'));
   give('first');
-  await run('apply');
+  await run('apply', '--yes');
   t.true(await signsIn('first'), 'one that was added');
   t.deepEqual(await client.auth.userGet('app'), ['writer']);
 
   for (const [next, before, words] of [
-    ['second', 'first', ['apply']],
+    ['second', 'first', ['apply', '--yes']],
     ['third', 'second', ['bootstrap']],
     ['fourth', 'third', ['access', 'apply']],
   ] as const) {
@@ -40,7 +40,7 @@ const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => 
 
   cluster.writePlan((text) => text.replace(', password: true', ''));
   t.regex(await run('access', 'plan'), /change +user app: the plan allows no password/);
-  await run('apply');
+  await run('apply', '--yes');
   t.false(await signsIn('fourth'), 'one that was taken away');
   t.false(existsSync(file));
   rmSync(cluster.at('retired'), { recursive: true });

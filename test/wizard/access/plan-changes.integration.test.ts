@@ -3,6 +3,7 @@ import { testEngine } from '../../support/engines.js';
 import { etcdctlAs, isAllowed, kitFlags } from '../../support/etcdctl.js';
 import { discardData, succeed } from '../../support/filled-clusters.js';
 import { appliedCluster } from '../../support/local-cluster.js';
+import { recordPlan } from '../../support/record.js';
 import { requires } from '../../support/required-tools.js';
 import { writeState } from '../../support/state.js';
 
@@ -11,7 +12,7 @@ const engine = testEngine();
 const withTools = requires('etcd', 'etcdctl');
 const denied = /permission denied/;
 
-withTools.test(`up, init and bootstrap revoke what the plan has narrowed, and nothing else: ${engine}`, async (t) => {
+withTools.test(`init and bootstrap revoke what the plan has narrowed, and nothing else: ${engine}`, async (t) => {
   const cluster = await appliedCluster(t, { engine });
   const run = (...words: string[]) => succeed(t, cluster.run(words));
   const edit = (from: string, to: string) => cluster.writePlan((plan) => plan.replace(from, to));
@@ -22,15 +23,13 @@ withTools.test(`up, init and bootstrap revoke what the plan has narrowed, and no
   await root('role', 'grant-permission', 'writer', 'readwrite', '/direct');
 
   edit('access: readwrite', 'access: read');
-  t.regex(
-    await run('status'),
-    /warning: role writer: .*- write prefix \/app\/.*\n(warning: .*\n)*hint: quorate apply --live/,
-  );
+  t.regex(await run('status'), /warning: .*pending edits of access\.roles\[writer\].*\nhint: quorate apply/);
   await run('upkeep');
   t.is(await app('put', '/app/a', '1'), 'OK\n');
-  const narrowed = await run('up', '-d');
-  t.regex(narrowed, /revoked write prefix \/app\/ from role writer$/m);
-  t.regex(narrowed, /pending: .*\n +role writer: - readwrite key \/direct\n/);
+  await run('up', '-d');
+  t.is(await app('put', '/app/a', '1'), 'OK\n');
+  t.regex(await run('bootstrap', '--verbose'), /revoked write prefix \/app\/ from role writer$/m);
+  t.regex(await run('up', '-d'), /pending: .*\n +role writer: - readwrite key \/direct\n/);
   t.regex(await app('put', '/app/a', '2'), denied);
   t.is(await app('get', '/app/a'), '/app/a\n1\n');
   t.is(await app('put', '/direct', '1'), 'OK\n');
@@ -81,6 +80,7 @@ test('without a history, a narrowed role is reported as pending; a damaged histo
   await succeed(t, cluster.run(['up', '-d']));
   writeState(cluster.dir, 'accessHistory', undefined);
   cluster.writePlan((plan) => plan.replace('access: readwrite', 'access: read'));
+  await recordPlan(cluster.dir);
   t.regex(await succeed(t, cluster.run(['up', '-d'])), /access changes are pending: quorate access apply/);
   writeState(cluster.dir, 'accessHistory', '{');
   const { code, stderr } = await cluster.run(['bootstrap']);

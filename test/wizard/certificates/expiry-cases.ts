@@ -18,6 +18,7 @@ import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { daysAgo } from '../../support/dates.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { type Ended, runHere } from '../../support/quorate.js';
+import { recordPlan } from '../../support/record.js';
 import { testWorkspace } from '../../support/workspace.js';
 
 export interface Site {
@@ -54,7 +55,10 @@ const inThePast = (dir: string) => testWorkspace(dir, planOf(dir), { now: () => 
 export const shortCa = 'pki: { caDays: 440 }\n';
 
 /** Creates what DIR lacks, with 5 days left. */
-export const applyLongAgo = (dir: string) => applyArtifacts(inThePast(dir));
+export async function applyLongAgo(dir: string): Promise<void> {
+  await applyArtifacts(inThePast(dir));
+  await recordPlan(dir);
+}
 
 async function ageFile(dir: string, name: string): Promise<void> {
   const held = (await readManagedCertificates(planOf(dir), dir, new Date())).filter((each) => each.name === name);

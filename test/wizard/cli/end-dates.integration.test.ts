@@ -63,12 +63,10 @@ test('every command that sets an end date on a running cluster warns, until upke
     bob: 'apply --yes',
     cy: 'apply --live --yes',
     dan: 'access apply',
-    eve: 'up --detach',
+    eve: 'up --detach --yes',
   })) {
     editPlan(name);
     await warnsOf(name, onDir(line));
-    // `apply --yes` leaves the role pending.
-    if (name === 'bob') await warnsOf(name, onDir('access apply'));
   }
   await warnsOf('fay', onDir('apply --yes --set', assignmentOf('fay')));
   await warnsOf('gus', onDir(`user add gus --role writer --until ${until} --json`));

@@ -8,6 +8,7 @@ import { unpackKit, writePackedKit } from '../../../wizard/operations/users/kit-
 import { applicationNames, applications } from '../../../wizard/plan/applications.js';
 import { freePort } from '../../support/ports.js';
 import { runHere } from '../../support/quorate.js';
+import { recordPlan } from '../../support/record.js';
 import { createPlan, membersAt, prepareDir, readPlan, run, writePlan } from './fixtures.js';
 
 const users = [
@@ -25,6 +26,7 @@ const copyDir = prepareDir(createPlan(sections));
 async function stoppedCluster(t: ExecutionContext) {
   const dir = copyDir(t);
   writePlan(dir, createPlan({ ...sections, members: membersAt([await freePort()]) }));
+  await recordPlan(dir);
   const read = (path: string): string => readFileSync(join(dir, 'users', path), 'utf8');
   const serialOf = (path: string): string => new X509Certificate(read(path)).serialNumber.toLowerCase();
   return { dir, read, serialOf };

@@ -7,6 +7,7 @@ import { kitFiles, memberFiles } from '../../../wizard/dir/layout.js';
 import { openCluster } from '../../../wizard/library/open.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
+import { recordPlan } from '../../support/record.js';
 import { changesBetween, fingerprintsIn } from '../../support/refusals.js';
 import { createPlan, membersAt, prepareDir, readPlan, run, signal, startStore, writePlan } from './fixtures.js';
 
@@ -25,6 +26,7 @@ async function startTeam(t: ExecutionContext) {
   const dir = copyDir(t);
   const { root, port } = await startStore(t, dir);
   writePlan(dir, createPlan({ members: membersAt([port]), pki, access }));
+  await recordPlan(dir);
   await root.auth.userAdd('root', undefined);
   await root.auth.roleAdd('root');
   await root.auth.userGrantRole('root', 'root');
@@ -93,10 +95,10 @@ for (const [lines, expected, unexpected = /error/] of cases)
     t.notRegex(output, unexpected);
   });
 
-test.serial('a pending edit of a role is mentioned, and neither applied nor an obstacle', async (t) => {
+test.serial('a pending edit of a role is neither applied nor an obstacle', async (t) => {
   const { root, editPlan, said } = await startTeam(t);
   editPlan('prefix: /pay/', 'prefix: /');
-  t.regex(await said('user add ann --role team'), /still differ in the role team/);
+  t.regex(await said('user add ann --role team'), /read prefix \/pay\//);
   t.regex(await said('user revoke bob --read /pay/'), /bob loses read prefix \/pay\//);
   t.deepEqual(
     (await root.auth.roleGet('team')).map(({ key }) => `${Buffer.from(key)}`),
@@ -201,6 +203,7 @@ for (const line of [
     for (const { said } of [whole, interrupted]) await said('user grant bob --read /own/');
     await whole.said(line);
     writePlan(interrupted.dir, { ...readPlan(interrupted.dir), access: readPlan(whole.dir).access });
+    await recordPlan(interrupted.dir);
     await interrupted.said(line);
     t.deepEqual(readPlan(interrupted.dir).access, readPlan(whole.dir).access);
     t.deepEqual(await readAccess(interrupted.root, signal), await readAccess(whole.root, signal));

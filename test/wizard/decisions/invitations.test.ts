@@ -17,6 +17,7 @@ import { addPortal } from '../../../wizard/portal/placement.js';
 import { reopenWorkspace } from '../../../wizard/workspace.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
+import { recordPlan } from '../../support/record.js';
 import {
   createContext,
   createPlan,
@@ -151,6 +152,7 @@ async function startWithPlan(t: ExecutionContext, sections: object) {
   const dir = copyDir(t);
   const { root, port } = await startStore(t, dir);
   writePlan(dir, createPlan({ members: membersAt([port]), ...sections }));
+  await recordPlan(dir);
   return { dir, root };
 }
 

@@ -5,6 +5,7 @@ import { openHistoryFile } from '../../../wizard/access/history/file.js';
 import { openCluster } from '../../../wizard/library/open.js';
 import { freePort } from '../../support/ports.js';
 import { runHere } from '../../support/quorate.js';
+import { recordPlan } from '../../support/record.js';
 import { createPlan, membersAt, prepareDir, readPlan, run, startStore, writePlan } from './fixtures.js';
 
 const access = {
@@ -21,6 +22,7 @@ async function startWithTeam(t: ExecutionContext, sections: object = {}) {
   const dir = copyDir(t);
   const { root, port } = await startStore(t, dir);
   writePlan(dir, createPlan({ members: membersAt([port]), access, ...sections }));
+  await recordPlan(dir);
   await root.auth.userAdd('root', undefined);
   await root.auth.roleAdd('root');
   await root.auth.userGrantRole('root', 'root');

@@ -64,7 +64,7 @@ test('each change stores a copy, from which another folder continues', async (t)
   t.regex((await run(`pull --identity ${keyFile} --from ${folder}/first.copy`, other)).stderr, /newer than copy 1/);
 });
 
-test('a new key in admins waits for apply, and a deleted one does not', async (t) => {
+test('an edit of admins waits for apply', async (t) => {
   const { folder, identity, run, copy } = await shared(t);
   const planFile = join(folder, 'quorate.yaml');
   const colleague = await generateIdentity();
@@ -94,15 +94,9 @@ test('a new key in admins waits for apply, and a deleted one does not', async (t
 
   edit(`, { name: ops, key: ${first} }`, '');
   await run('cert issue client second');
+  t.deepEqual([await opens(identity), await opens(colleague)], [true, true]);
+  await run('apply --yes');
   t.deepEqual([await opens(identity), await opens(colleague)], [false, true]);
-
-  const before = readFileSync(copy);
-  edit(second, await identityToRecipient(await generateIdentity()));
-  t.regex(
-    (await run('cert issue client third')).stderr,
-    /not stored, because the keys in admins wait for quorate apply/,
-  );
-  t.deepEqual(readFileSync(copy), before);
 });
 
 test('a forged, altered or truncated copy and a wrong key are refused', async (t) => {

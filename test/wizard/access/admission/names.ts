@@ -42,7 +42,7 @@ const removals = {
     const plan = readPlan(world.dir);
     const others = Array.from({ length: maxProbes }, (_, at) => `leaver${at}`);
     await run(world.t, world.dir, 'user add', ...others, 'sam', '--role', 'dev');
-    writePlan(world.dir, plan);
+    writePlan(world.dir, { ...readPlan(world.dir), access: plan.access });
     await attempt(world, 'apply --live --yes');
   },
 } satisfies Record<string, (world: World) => Promise<void>>;

@@ -49,9 +49,9 @@ withTools.test(
     t.is(early.code, 1);
     t.regex(early.stderr, /quorate cert ca-import/);
     t.is((await run('cert', 'ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'))).code, 0);
-    t.is((await run('apply')).code, 0);
+    t.is((await run('apply', '--yes')).code, 2, 'the members need their new files');
     t.is(await state(), before);
-    t.is((await run('plan')).code, 0);
+    t.is((await run('plan', '--offline')).code, 0);
 
     const added = await run('user', 'add', 'new', '--role', 'app');
     t.is(added.code, 0, added.stderr);

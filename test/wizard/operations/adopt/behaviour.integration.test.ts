@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import type { Plan } from '../../../../wizard/plan/plan.js';
 import { quorate, runHere } from '../../../support/quorate.js';
+import { recordPlan } from '../../../support/record.js';
 import { createPlan, readPlan, writeDir, writePlan } from '../../decisions/fixtures.js';
 import { adopted, handMade, test } from './adopted.js';
 
@@ -76,6 +77,7 @@ test("a repeated adopt refuses a folder that has another cluster's CA", async (t
   await mkdir(dir);
   await writeDir(dir, createPlan());
   writePlan(dir, plan);
+  await recordPlan(dir);
   t.regex(await run(1, ...cluster.adoption().args), /--cacert is a different CA than/);
 });
 
@@ -98,7 +100,7 @@ test('of separate CAs, the one that members accept from clients is imported', as
   const serverKey = join(cluster.pki, '../../vault/servers/ca.key');
   t.regex(await run(1, 'cert', 'ca-import', cluster.serverCa, serverKey), /its certificates are rejected at n0/);
   t.notRegex(await run(0, 'cert', 'ca-import', cluster.clientCa.certificate, cluster.clientCa.key), /warning/);
-  await run(0, 'apply');
+  await run(2, 'apply', '--yes');
   await run(0, 'user', 'add', 'ann', '--role', 'app');
   t.true(await (await handOut('ann', '/app/a'))());
 });

@@ -50,11 +50,12 @@ test("a removed user's name is refused while their certificate would sign in", a
   t.regex(await run(1, 'user', 'add', 'bob', '--role', 'app'), /the name bob can't be used again/);
   const without = await readFile(join(dir, 'quorate.yaml'), 'utf8');
   t.notRegex(without, /bob/);
-  await writeFile(join(dir, 'quorate.yaml'), plan);
+  await writeFile(join(dir, 'quorate.yaml'), plan.replace('revision: 1', 'revision: 2'));
   for (const words of ['access apply', 'bootstrap', 'apply --live --yes'])
     t.regex(await run(1, ...words.split(' ')), /the name bob can't be used again/);
   t.false(await leaverWrites());
 
+  await writeFile(join(dir, 'quorate.yaml'), without);
   await copyFile(join(dir, 'pki/ca.crl.der'), cluster.crlFile);
   await cluster.restart({ readsCrl: true });
   await run(0, 'user', 'add', 'bob', '--role', 'app');

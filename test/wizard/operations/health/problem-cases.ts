@@ -7,6 +7,7 @@ import { etcdctlAs } from '../../../support/etcdctl.js';
 import { succeed } from '../../../support/filled-clusters.js';
 import { plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
+import { recordPlan } from '../../../support/record.js';
 import { readState, writeState } from '../../../support/state.js';
 import { applyLongAgo, fileCase, siteAt } from '../../certificates/expiry-cases.js';
 import { checkReports, type ExpectedProblem } from './reports.js';
@@ -19,7 +20,7 @@ interface ProblemCase extends ExpectedProblem {
   readonly isReverted?: true;
 }
 
-const pendingEdit = { next: 'apply --live', task: 'apply the plan', exitCodes: { status: 0, doctor: 2 } };
+const unapplied = { next: 'apply --live', task: 'apply the plan', exitCodes: { status: 0, doctor: 0 } };
 
 const cases: readonly ProblemCase[] = [
   {
@@ -36,59 +37,24 @@ const cases: readonly ProblemCase[] = [
     },
   },
   {
-    ...pendingEdit,
-    code: 'file-differs',
-    text: /member\.env: /,
+    ...unapplied,
+    code: 'edit-pending',
+    text: /has pending edits of cluster\.settings\.quota-backend-bytes/,
     edit: (plan) => plan.replace('name: demo,', 'name: demo, settings: { quota-backend-bytes: 100000000 },'),
-    isReverted: true,
   },
   {
-    ...pendingEdit,
-    code: 'file-differs',
-    text: /(server|peer)\.crt: /,
-    doctorCode: 'names-missing',
-    exitCodes: { status: 0, doctor: 1 },
-    edit: (plan) => plan.replace('name: m1,', 'name: m1, addresses: [store.test],'),
-    isReverted: true,
-  },
-  {
-    ...pendingEdit,
-    code: 'access-differs',
-    text: /role writer: .*- write prefix \/app\//,
-    edit: (plan) => plan.replace('access: readwrite', 'access: read'),
-  },
-  {
-    ...pendingEdit,
-    code: 'users-unplanned',
-    text: /missing from the plan, but still have access: app/,
+    ...unapplied,
+    code: 'edit-pending',
+    text: /has pending edits of access\.users/,
     edit: (plan) => plan.replace(/ {2}users: .*\n/, ''),
     isReverted: true,
   },
   {
-    ...pendingEdit,
-    code: 'members-differ',
-    text: /m2: in the plan, but not in the cluster/,
-    healthy: false,
-    exitCodes: { status: 1, doctor: 2 },
-    edit: (plan, [client, peer]) =>
-      plan.replace('access:', `  - { name: m2, host: 127.0.0.1, clientPort: ${client}, peerPort: ${peer} }\naccess:`),
-    isReverted: true,
-  },
-  {
-    ...pendingEdit,
-    code: 'edit-pending',
-    text: /settings of members: change pending \(restarts m1; requests fail meanwhile\)/,
-    exitCodes: { status: 0, doctor: 0 },
-    edit: (plan) => plan.replace('name: demo,', 'name: demo, settings: { quota-backend-bytes: 100000000 },'),
-    cause: ({ run }) => run(['apply', '--yes']),
-  },
-  {
-    ...pendingEdit,
-    code: 'edit-pending',
-    text: /address of m1: .*locked out/,
+    ...unapplied,
+    code: 'access-differs',
+    text: /role writer: .*- read key \/direct/,
     exitCodes: { status: 0, doctor: 2 },
-    edit: (plan, [port]) => plan.replace(/clientPort: \d+/, `clientPort: ${port}`),
-    isReverted: true,
+    cause: (cluster) => etcdctlAs(cluster, 'root')('role', 'grant-permission', 'writer', 'read', '/direct'),
   },
   {
     code: 'portal-down',
@@ -97,6 +63,7 @@ const cases: readonly ProblemCase[] = [
     task: 'start the portal',
     exitCodes: { status: 0, doctor: 2 },
     edit: (plan, [port]) => `${plan}portal: { host: 127.0.0.1, port: ${port} }\n`,
+    cause: ({ dir }) => recordPlan(dir),
     isReverted: true,
   },
   {
@@ -157,8 +124,10 @@ export async function checkProblemCases(t: ExecutionContext, engine: 'included' 
     cluster.writePlan(() => problem.edit?.(plan, ports) ?? plan);
     await problem.cause?.(cluster);
     await checkReports(t, cluster, problem);
-    if (problem.isReverted) cluster.writePlan(() => plan);
-    else await succeed(t, cluster.run([...problem.next.split(' '), '--yes']));
+    if (problem.isReverted) {
+      cluster.writePlan(() => plan);
+      await recordPlan(cluster.dir);
+    } else await succeed(t, cluster.run([...problem.next.split(' '), '--yes']));
     const { stdout } = await cluster.run(['status', '--json']);
     t.deepEqual(JSON.parse(stdout).findings, [], `after ${problem.code}`);
   }

@@ -31,7 +31,7 @@ for (const engine of ['included', 'etcd'] as const) {
         t.is(code, 0, `${words.join(' ')}: ${stderr}`);
       };
       cluster.writePlan((plan) => plan + own);
-      await run('up', '-d');
+      await run('up', '-d', '--yes');
       const here = ['--san', '127.0.0.1', 'localhost'];
       await run('cert', 'issue', 'client', 'patroni', ...here);
       await run('cert', 'issue', 'server', 'lb', ...here);

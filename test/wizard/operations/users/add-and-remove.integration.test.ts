@@ -136,6 +136,7 @@ test("existing client certificates with a user's name are reported by user add, 
     t.is(code, 0, stderr);
     return stdout + stderr;
   };
+  await run('apply');
   for (const profile of ['robot', 'client', 'server'])
     await run('cert', 'issue', profile, 'hugo', ...(profile === 'server' ? ['--san', 'hugo'] : []));
   await run('cert', 'issue', 'web', 'hugo', '--san', 'hugo');
@@ -248,10 +249,11 @@ test('several users are added at once, each with a packed kit', async (t) => {
   t.false(readFileSync(cluster.at('quorate.yaml'), 'utf8').includes('kim'), 'none is added when one is refused');
 });
 
-test('a user who can not be taken out of the plan is not revoked either', async (t) => {
+test("a user is revoked even if the plan file can't be edited, which makes that file outdated", async (t) => {
   const cluster = await appliedCluster(t);
   cluster.writePlan((text) => text.replace(/users: .*/, '<<: { $& }'));
-  t.regex((await cluster.run(['user', 'remove', 'app', '--yes'])).stderr, /can't change access\.users in the plan/);
+  t.regex((await cluster.run(['user', 'remove', 'app', '--yes'])).stderr, /revoked 1 certificate/);
   const { stdout } = await cluster.run(['cert', 'list', '--state', 'revoked', '--json']);
-  t.deepEqual(JSON.parse(stdout).certificates, []);
+  t.is(JSON.parse(stdout).certificates.length, 1);
+  t.regex((await cluster.run(['apply', '--yes'])).stderr, /the plan is outdated.*deleted access\.users\[app\]/s);
 });

@@ -50,7 +50,7 @@ serial("only an edit of its field changes an application's prefix", async (t) =>
     /warning: Patroni has to read and write its prefix \/db\//,
   );
   t.is(namespaceOf(dir, 'pg'), '/db/');
-  t.regex(await run('doctor', 2), /user pg.*its prefix \/db\/.*user grant pg --readwrite \/db\//s);
+  t.regex(await run('doctor'), /user pg.*its prefix \/db\/.*user grant pg --readwrite \/db\//s);
   t.regex(await run('plan', 2), /changes from \/db\/ to \/other\//);
   t.regex(await run('apply --yes'), /changes from \/db\/ to \/other\/.*replace the copies/s);
   t.is(namespaceOf(dir, 'pg'), '/other/');
@@ -78,11 +78,13 @@ serial("an adopted user's prefix comes from its keys, or from the administrator"
   const addEmpty = 'user add empty --for patroni --password';
   t.regex(await run(addEmpty, 1), /add "prefix: VALUE" to the user empty/);
   editPlan(dir, (text) => withUserFields(text, 'empty', { prefix: '/db/' }));
+  await run('apply --yes', 2);
   await run(addEmpty);
 
   const addCitus = 'user add citus --for patroni --readwrite /db/citus/';
   const [entry = ''] = /\{.*\}/.exec(await run(addCitus, 1)) ?? [];
   editPlan(dir, (text) => withUser(text, { roles: [], ...parse(entry.replace('VALUE', '/db/')) }));
+  await run('apply --yes', 2);
   await run(addCitus);
   for (const name of ['shop', 'successor', 'empty', 'citus']) t.is(namespaceOf(dir, name), '/db/', name);
 });

@@ -1,6 +1,7 @@
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { runHere } from '../../../support/quorate.js';
+import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 import { runOk } from '../../portal/kits.js';
 
@@ -16,6 +17,7 @@ requires('etcdctl').test(
       return stdout + stderr;
     };
     cluster.writePlan((text) => text.replace('2099-01-01', '2020-01-01'));
+    await recordPlan(cluster.dir);
     const report = await status();
     t.regex(report, /user alice: access as writer has ended, but is still in effect/);
     t.is(await alice('put', '/app/a', '1'), 'OK\n');

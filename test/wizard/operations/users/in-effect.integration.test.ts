@@ -2,6 +2,7 @@ import { userInfo } from 'node:os';
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import { discardData } from '../../../support/filled-clusters.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 import { fails, jsonOf, runOk } from '../../portal/kits.js';
 
@@ -14,6 +15,7 @@ test('user list shows the roles that are held, and marks those that differ from 
   await runOk(t, cluster, 'user', 'add', 'bob', '--role', 'writer');
   await runOk(t, cluster, 'user', 'grant', 'app', 'root', '--until', '2099-01-31');
   cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));
+  await recordPlan(cluster.dir);
   await root('user', 'grant-role', 'bob', 'root');
   await root('user', 'revoke-role', 'bob', 'writer');
   await root('user', 'add', 'other', '--no-password');
@@ -46,13 +48,13 @@ test('user list shows the roles that are held, and marks those that differ from 
   t.like(await jsonOf(t, cluster, 'user', 'show', 'app'), { grants: [{ role: 'writer', state: 'unverified' }] });
 });
 
-test('user show names a role whose edit in the plan is not applied', async (t) => {
+test('user show names a role that has other permissions in the store', async (t) => {
   const cluster = await appliedCluster(t);
   await runOk(t, cluster, 'up', '--detach');
   const show = async (): Promise<string> => (await cluster.run(['user', 'show', 'app'])).stdout;
   t.regex(await show(), /store: up to date\n$/);
-  cluster.writePlan((plan) => plan.replace('readwrite', 'read'));
-  t.regex(await show(), /readwrite prefix .*store: the plan has other permissions for writer, quorate access plan/s);
+  await etcdctlAs(cluster, 'root')('role', 'grant-permission', 'writer', 'read', '/direct');
+  t.regex(await show(), /\/direct.*store: the plan has other permissions for writer, quorate access plan/s);
   await runOk(t, cluster, 'access', 'apply', '--yes');
   t.regex(await show(), /store: up to date\n$/);
 });

@@ -8,6 +8,7 @@ import { etcdctlAs } from '../../../support/etcdctl.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { main, runHere } from '../../../support/quorate.js';
+import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 import { fails, jsonOf, runOk } from '../../portal/kits.js';
@@ -47,7 +48,7 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
     t.regex((await cluster.run(line.split(' '))).stdout, /2099-03-31 18:24/, `scripts get the time from ${line}`);
   await run('user grant con writer --until 1d');
   const later = (line: string) => runHere([...line.split(' '), '--dir', cluster.dir], 2);
-  await later('apply');
+  await later('apply --yes');
   t.regex((await later('user show con')).stdout, /the role writer ended \d{4}-/);
   t.regex((await later('user grant con con-writer2')).stderr, /warning: the access of con ended .* has no end date/);
   t.regex((await later('user remove con --yes')).stderr, /leases on keys .*\n.*\/app\/leased/);
@@ -66,6 +67,7 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
     (text) =>
       `${withUser(text, { name: 'ivy', roles: ['writer'], key: 'portal' })}portal: { host: localhost, port: ${port} }\n`,
   );
+  await recordPlan(cluster.dir);
   t.regex(await fails(t, cluster, 'user', 'add', 'ivy', '--role', 'writer'), /ivy was invited/);
   t.regex(
     await run('user grant app --read /x/ --until 1d'),
@@ -96,7 +98,7 @@ requires('etcd', 'etcdctl').test('the history tells who could access a key when,
     [grantDirectly, 'app write unknown'],
     [applyEdit('/other/', '/pä', 'apply --live --yes'), `app read ${me}`],
     [() => run('user add bob --write /päy/'), `app read ${me}`, `bob write ${me}`],
-    [applyEdit('name: app,', 'name: cy,', 'apply'), `bob write ${me}`],
+    [applyEdit('name: app,', 'name: cy,', 'apply --yes'), `bob write ${me}`],
   ];
   const expectations = new Map<string, string[]>([[new Date().toISOString(), []]]);
   for (const [step, ...expected] of steps) {
@@ -121,6 +123,6 @@ requires('etcd', 'etcdctl').test('the history tells who could access a key when,
   // As in the history of an earlier release.
   const file = cluster.at('history.jsonl');
   writeFileSync(file, readFileSync(file, 'utf8').replace(/^.*role-changed.*\n/gm, ''));
-  await run('apply');
+  await run('apply --yes');
   t.deepEqual(await history('--user', 'bob'), ['bob unknown undefined', 'bob write unknown']);
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { handMadeEtcd } from '../../../support/hand-made-etcd.js';
 import { freePort } from '../../../support/ports.js';
 import { runHere } from '../../../support/quorate.js';
+import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 
@@ -22,7 +23,7 @@ requires('etcd', 'etcdctl', 'openssl').test(
     // Exit code 2: it warns that auth is disabled.
     t.is((await runHere(['adopt', '--endpoints', endpoints[0] ?? '', ...asRoot, '--dir', dir])).code, 2);
     await runOk('cert', 'ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'));
-    await runOk('apply');
+    t.is((await runHere(['apply', '--yes', '--dir', dir])).code, 2);
 
     t.regex(await runOk('user', 'add', 'ann', '--role', 'reader'), /auth is disabled, so ann has all permissions/);
     const kit = join(folder, 'ann');
@@ -35,6 +36,7 @@ requires('etcd', 'etcdctl', 'openssl').test(
     t.is((await shell(`etcdctl --endpoints ${endpoints.join()} ${tls} put /registry/secrets/x y`)).stdout, 'OK\n');
 
     await appendFile(join(dir, 'quorate.yaml'), `portal: { host: localhost, port: ${await freePort()} }\n`);
+    await recordPlan(dir);
     t.regex(await runOk('invite', 'bob', '--role', 'reader'), /auth is disabled, so bob has all permissions/);
     const revocation = await runHere(['user', 'revoke', 'bob', 'reader', '--dir', dir]);
     t.is(revocation.code, 1);
