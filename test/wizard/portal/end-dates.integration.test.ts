@@ -36,7 +36,7 @@ requires('etcdctl', 'curl', 'openssl').test(
     t.regex((await cluster.run(['user', 'list'])).stdout, /^con +writer \(until 2099-01-31\) .* left; invited again$/m);
 
     cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));
-    await runOk(t, cluster, 'apply');
+    await runOk(t, cluster, 'apply', '--yes');
     for (const options of [[], ['--role', 'writer'], ['--role', 'writer', '--until', '30d']])
       t.regex(await fails(t, cluster, 'invite', 'con', ...options), /con is a user whose roles have all ended/);
     t.false(await writes(kit));

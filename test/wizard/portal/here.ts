@@ -30,7 +30,7 @@ export async function portalHere(
   const configure = (next: object): Promise<string> => {
     const line = `portal: ${JSON.stringify({ host: 'localhost', port, ...next })}\n`;
     cluster.writePlan((text) => text.replace(/^portal: .*\n/m, '') + line);
-    return runOk(t, cluster, 'apply');
+    return runOk(t, cluster, 'apply', '--yes');
   };
   await configure(settings);
   await runOk(t, cluster, 'up', '--detach');

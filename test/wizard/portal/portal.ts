@@ -75,7 +75,7 @@ export async function runningPortal(
   cluster.writePlan((text) => `${text}portal: ${JSON.stringify(settings)}\n`);
   await signIn?.start(`https://localhost:${port}/sign-in/callback`);
   if (program === undefined) {
-    const up = await cluster.run(['up', '--detach']);
+    const up = await cluster.run(['up', '--detach', '--yes']);
     t.is(up.code, 0, up.stderr);
   } else
     for (const words of [['apply'], ['up', '--detach']])

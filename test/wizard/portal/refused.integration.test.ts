@@ -19,8 +19,7 @@ const newKey = (): string => pem(generateKeyPairSync('ec', { namedCurve: 'P-256'
 async function portalHere(t: ExecutionContext, engine: 'included' | 'etcd' = 'included') {
   const cluster = await appliedCluster(t, { engine });
   cluster.writePlan((text) => `${text}portal: { host: localhost }\n`);
-  t.is((await cluster.run(['up', '--detach'])).code, 0);
-  t.is((await cluster.run(['apply'])).code, 0);
+  t.is((await cluster.run(['up', '--detach', '--yes'])).code, 0);
   const client = rootClient(t, cluster);
   await client.auth.userAdd('ann', undefined);
   await client.auth.userGrantRole('ann', 'writer');

@@ -59,7 +59,7 @@ serial(`${engine}: a user whose line is deleted is revoked, by apply and by prun
     await inviteAndJoin(t, portal, 'tom', 'root'),
   ];
   deleteLine(cluster, 'rob');
-  t.regex(await runOk(t, cluster, 'apply'), /: rob; revoked 1 certificate\n/);
+  t.regex(await runOk(t, cluster, 'apply', '--yes'), /: rob; revoked 1 certificate\n/);
   t.false(await canRenew(rob));
   deleteLine(cluster, 'sue');
   t.regex(await runOk(t, cluster, 'access', 'apply', '--prune'), /sue; revoked 1 certificate\n/);

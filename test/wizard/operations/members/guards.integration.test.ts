@@ -12,6 +12,7 @@ import { defaultPortal } from '../../../../wizard/plan/values.js';
 import { rememberMembers } from '../../../../wizard/runtime/local/known-members.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { recordPlan } from '../../../support/record.js';
 import { shared } from '../../../support/shared-fixture.js';
 import { testWorkspace } from '../../../support/workspace.js';
 import { readPlan } from '../../decisions/fixtures.js';
@@ -26,10 +27,11 @@ const clusterOf = shared(async (t) => {
   return { cluster, run, snapshot, plan: readFileSync(cluster.at('quorate.yaml'), 'utf8') };
 });
 
-/** Gives the shared cluster a pending edit, in place of any earlier one. */
+/** Gives the shared cluster another plan and record, as an older copy of DIR would have them. */
 async function edited(t: ExecutionContext, edit: Edit) {
   const fixture = await clusterOf(t);
   fixture.cluster.writePlan(() => edit(fixture.plan));
+  await recordPlan(fixture.cluster.dir);
   return fixture;
 }
 
@@ -48,22 +50,10 @@ const refusals: readonly (readonly [situation: string, edit: Edit, says: RegExp,
     ['cert revoke ann', 'user remove ann', 'compact', 'member remove m3', 'member replace m3'],
   ],
   [
-    'if the cluster was renamed',
-    (plan) => plan.replace('name: demo', 'name: other'),
-    /cluster\.name: can't be changed/,
-    ['recover --yes', 'snapshot restore SNAPSHOT --yes'],
-  ],
-  [
     'with an old plan, which lacks a member and a user',
     (plan) => withoutAnn(withoutM3(plan)),
     /has the member m3, which the plan lacks/,
     ['apply --yes', 'apply --live --yes'],
-  ],
-  [
-    "while another member's address is edited",
-    (plan) => plan.replace(/clientPort: \d+/, 'clientPort: 1'),
-    /m1 serves at .* its new address in the plan is not applied yet/,
-    ['member replace m3 --yes', 'recover --replace m3 --yes'],
   ],
   ['if the plan lacks a user', withoutAnn, /still have access: ann/, ['cert rotate-ca --yes']],
   [
@@ -136,6 +126,7 @@ test.serial('recover forms no new cluster while a member that the plan lacks may
   t.teardown(() => silent.close());
   await once(silent, 'listening');
   cluster.writePlan((plan) => withoutM3(plan).replace(/.*name: m2.*\n/, ''));
+  await recordPlan(cluster.dir);
   const before = cluster.pid('m1');
   t.regex((await run('recover --yes')).stderr, secondCluster);
   t.is(cluster.pid('m1'), before);

@@ -3,14 +3,18 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
+import { applyArtifacts } from '../../../../wizard/artifacts/apply.js';
 import { memberFolder } from '../../../../wizard/dir/layout.js';
 import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 import { eventually } from '../../../support/wait.js';
+import { testWorkspace } from '../../../support/workspace.js';
+import { readPlan } from '../../decisions/fixtures.js';
 
 const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   endsBroken(t, 'm4 has lost its data');
@@ -40,6 +44,7 @@ const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =
 
   const more = 'addresses: [m3.example.org]';
   cluster.writePlan((text) => text.replace(/(name: m3, host: 127\.0\.0\.1)/, `$1, ${more}`));
+  t.is((await cluster.run(['apply', '--yes'])).code, 0);
   await cluster.kill('m3');
   const replaced = await cluster.run(['member', 'replace', 'm3', '--yes']);
   t.is(replaced.code, 0, replaced.stderr);
@@ -80,7 +85,9 @@ async function takesOutWhatNeverStarted(t: ExecutionContext, cluster: TestCluste
   await eventually('a learner is taken', () => adding().catch(() => undefined));
   const line = `  - { name: m9, host: 127.0.0.1, clientPort: ${clientPort}, peerPort: ${peerPort}, joins: true }\n`;
   cluster.writePlan((text) => text.replace('members:\n', `members:\n${line}`));
-  t.is((await cluster.run(['apply'])).code, 0);
+  // As after an interrupted `member add`.
+  await recordPlan(cluster.dir);
+  await applyArtifacts(testWorkspace(cluster.dir, readPlan(cluster.dir)));
   const removed = await cluster.run(['member', 'remove', 'm9', '--yes', '--json']);
   t.is(removed.code, 0, removed.stderr);
   t.true((JSON.parse(removed.stdout) as { wasLive: boolean }).wasLive);

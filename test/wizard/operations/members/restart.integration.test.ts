@@ -1,5 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
+import { applyArtifacts } from '../../../../wizard/artifacts/apply.js';
 import { rollOut, startsMember } from '../../../../wizard/rollout/rollout.js';
 import { changeScopes } from '../../../../wizard/runtime/driver.js';
 import { bothEngines } from '../../../support/engines.js';
@@ -138,7 +139,8 @@ test('a single member is restarted with a warning, unless it would load new sett
   t.regex(stderr, /^warning: .* serves no clients during a restart/);
 
   cluster.writePlan((text) => text.replace('engine: included', '$&, settings: { max-request-bytes: 100000 }'));
-  await cluster.run(['apply', '--yes']);
+  // As after an interrupted apply.
+  await applyArtifacts(testWorkspace(cluster.dir, readPlan(cluster.dir)));
   t.regex(readFileSync(cluster.at('members/m1/etc/quorate/member.env'), 'utf8'), /MAX_REQUEST_BYTES/);
   const running = cluster.pid('m1');
   t.regex((await cluster.run(['restart'])).stderr, /^error: .*\nhint: .*quorate apply --live/);

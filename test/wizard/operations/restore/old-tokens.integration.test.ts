@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fetchPage } from '../../../../wizard/client/pages.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { prepared } from '../../../support/prepared-cluster.js';
+import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 
 requires('etcd').serial('after each restore, etcd rejects earlier tokens, and has a higher term', async (t) => {
@@ -30,5 +31,6 @@ requires('etcd').serial('after each restore, etcd rejects earlier tokens, and ha
 
   await runOk('down');
   cluster.writePlan((text) => text.replace('engine: etcd', 'engine: etcd, run: external'));
+  await recordPlan(cluster.dir);
   t.regex(await runOk(`snapshot restore ${cluster.at('../backup.db')} --yes`), /restart the clients .*\(pg\)/);
 });

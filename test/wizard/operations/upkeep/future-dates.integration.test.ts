@@ -11,7 +11,7 @@ test('a backup dated in the future is reported, and does not count as due, kept 
   const cluster = await appliedCluster(t);
   const run = (...words: string[]) => succeed(t, cluster.run(words));
   cluster.writePlan((plan) => `${plan}upkeep: { backups: { keep: 2 } }\n`);
-  await run('up', '-d');
+  await run('up', '-d', '--yes');
   const [oldest = '', old = '', future = ''] = [-4, -3, 90].map((days) => snapshotName('demo', inDays(days)));
   mkdirSync(cluster.at('backups'));
   for (const name of [oldest, old, future]) writeFileSync(cluster.at(`backups/${name}`), '', { mode: 0o600 });

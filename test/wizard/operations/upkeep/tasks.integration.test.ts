@@ -13,6 +13,7 @@ import { etcdutl } from '../../../support/etcdctl.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, isAlive, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { execute } from '../../../support/programs.js';
+import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 import { readState, writeState } from '../../../support/state.js';
 import { eventually } from '../../../support/wait.js';
@@ -36,6 +37,7 @@ async function issued(
 async function running(t: ExecutionContext, plan = '', now = new Date()): Promise<TestCluster> {
   const cluster = await appliedCluster(t, { now });
   cluster.writePlan((text) => `${text}${plan}`);
+  await recordPlan(cluster.dir);
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
   return cluster;
@@ -114,6 +116,7 @@ test('one failed renewal does not prevent the others', async (t) => {
   const cluster = await running(t, '', daysAgo(340));
   // The certificate signing request of app is lost.
   cluster.writePlan((text) => text.replace('{ name: app,', '{ name: app, key: elsewhere,'));
+  await recordPlan(cluster.dir);
   mkdirSync(cluster.at('issued/client'), { recursive: true });
   writeFileSync(cluster.at('issued/notes.txt'), '');
   for (const end of ['crt', 'key'])
@@ -169,10 +172,12 @@ test('a command gets each backup, and one that failed is made again', async (t) 
   cluster.writePlan(
     (text) => `${text}upkeep:\n  backups:\n    command: cat > '${target}' && echo full >&2 && exit 3\n`,
   );
+  await recordPlan(cluster.dir);
   const failed = await cluster.run(['upkeep']);
   t.is(failed.code, 1);
   t.regex(failed.stderr, /error: backups: upkeep\.backups\.command exited with code 3: full$/m);
   cluster.writePlan((text) => text.replace(' && echo full >&2 && exit 3', ''));
+  await recordPlan(cluster.dir);
   const done = await cluster.run(['upkeep']);
   t.is(done.code, 0, done.stderr);
   const latest = backups(cluster).at(-1) ?? '';
@@ -184,6 +189,7 @@ test('Ctrl-C ends the command of the plan with all that it started', async (t) =
   const cluster = await running(t);
   const pidFile = cluster.at('pid');
   cluster.writePlan((text) => `${text}upkeep: { backups: { command: "sleep 300 & echo $! >'${pidFile}'; wait" } }\n`);
+  await recordPlan(cluster.dir);
   const upkeep = cluster.start(['upkeep']);
   const pid = await eventually('the command runs', () =>
     existsSync(pidFile) ? Number(readFileSync(pidFile, 'utf8')) || undefined : undefined,

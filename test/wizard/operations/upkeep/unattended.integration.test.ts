@@ -9,6 +9,7 @@ import { takeLock } from '../../../../wizard/dir/lock.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { execute } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
+import { recordPlan } from '../../../support/record.js';
 
 test('without a terminal, upkeep waits for a command that holds DIR, and then reads the plan', async (t) => {
   const { cluster, runOk } = await prepared(t, {});
@@ -18,6 +19,7 @@ test('without a terminal, upkeep waits for a command that holds DIR, and then re
   assert(upkeep.child.stderr);
   t.regex(String(await once(upkeep.child.stderr, 'data')), /waiting: .*quorate deploy/);
   cluster.writePlan((text) => `${text}upkeep: { backups: { command: 'cat >/dev/null' } }\n`);
+  await recordPlan(cluster.dir);
   await lock.release();
   const { stdout } = await upkeep;
   t.regex(stdout, /^copied /m);
