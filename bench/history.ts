@@ -95,8 +95,7 @@ async function measureCluster({ dir, engine }: Cluster, users: number): Promise<
   const lines = names.map((name) => `    - { name: ${name}, roles: [app-writer], key: portal }\n`).join('');
   writeFileSync(plan, readFileSync(plan, 'utf8').replace(/^ {4}- \{ name: backup/m, `${lines}$&`));
   appendFileSync(plan, `portal: { host: localhost, port: ${engine === 'etcd' ? 24_491 : 24_490}, graceDays: 30 }\n`);
-  await command(dir, 'apply');
-  await command(dir, 'access', 'apply');
+  await command(dir, 'apply', '--yes');
   await recordYear(dir, names);
   const portal = spawn(process.execPath, [quorate, 'portal', '--dir', dir], { stdio: ['ignore', 'ignore', 'pipe'] });
   try {
