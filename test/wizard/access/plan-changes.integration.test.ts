@@ -23,7 +23,7 @@ withTools.test(`init and bootstrap revoke what the plan has narrowed, and nothin
   await root('role', 'grant-permission', 'writer', 'readwrite', '/direct');
 
   edit('access: readwrite', 'access: read');
-  t.regex(await run('status'), /warning: .*pending edits of access\.roles\[writer\].*\nhint: quorate apply/);
+  t.regex(await run('status'), /warning: .*pending edits of access\.roles\[writer\].*\nhint: quorate apply/s);
   await run('upkeep');
   t.is(await app('put', '/app/a', '1'), 'OK\n');
   await run('up', '-d');
@@ -86,6 +86,8 @@ test('without a history, a narrowed role is reported as pending; a damaged histo
   const { code, stderr } = await cluster.run(['bootstrap']);
   t.is(code, 1);
   t.regex(stderr, /state\.json is damaged in "accessHistory"\nhint: .*delete "accessHistory"/);
+  writeState(cluster.dir, 'accessHistory', undefined);
+  await succeed(t, cluster.run(['bootstrap']));
 });
 
 test('the self-check does not sign in with a revoked certificate', async (t) => {

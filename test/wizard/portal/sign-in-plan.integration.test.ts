@@ -68,7 +68,7 @@ test('apply copies the client secret for the portal, and shows it nowhere', asyn
   cluster.writePlan((text) => `${text}portal: { host: localhost, signIn: ${signIn} }\n`);
   const missing = await cluster.run(['apply']);
   t.is(missing.code, 1);
-  t.regex(missing.stderr, /there is no client secret: .*secret\.txt/);
+  t.regex(missing.stderr, /secretFile: there is no file .*secret\.txt/);
   writeFileSync(cluster.at('secret.txt'), 'hush-1\n');
   const applied = await cluster.run(['apply', '--json']);
   t.is(applied.code, 0, applied.stderr);
