@@ -16,7 +16,8 @@ requires('openssl', 'etcdctl').serial(
     await released('cert', 'ca-import', ...issue(`${pss} -sigopt rsa_pss_saltlen:max`));
     await released('apply', '--yes');
 
-    await run('up', '-d');
+    // That release keeps no record of the applied plan.
+    await run('up', '-d', '--yes');
     await run('user', 'add', 'ann', '--role', 'writer');
     t.false(await isAllowed(asUser(cluster, 'ann'), 'get', '/app/a'));
     const { code, stdout } = await cluster.run(['doctor']);

@@ -5,6 +5,7 @@ import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { daysAgo } from '../../support/dates.js';
 import { plannedCluster, type TestCluster } from '../../support/local-cluster.js';
+import { recordPlan } from '../../support/record.js';
 import { testWorkspace } from '../../support/workspace.js';
 
 const read = ({ at }: TestCluster, path: string): X509Certificate => new X509Certificate(readFileSync(at(path)));
@@ -29,6 +30,7 @@ async function createdAt(t: ExecutionContext, then: Date, edit: (plan: string) =
   cluster.writePlan(edit);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   await applyArtifacts(testWorkspace(cluster.dir, plan, { now: () => then }));
+  await recordPlan(cluster.dir);
   return cluster;
 }
 

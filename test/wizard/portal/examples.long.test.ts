@@ -25,7 +25,7 @@ requires('etcdctl').test('the commands that up, join and kits suggest succeed, a
     users: names.map((name) => ({ name, roles: [name] })),
   };
   cluster.writePlan((text) => text.replace(/^access:\n(?: .*\n)*/m, `access: ${JSON.stringify(access)}\n`));
-  await runOk(t, cluster, 'apply');
+  await runOk(t, cluster, 'apply', '--yes');
   const client = rootClient(t, cluster);
   await client.put(key, '4.2.1');
   const revision = async (): Promise<number> => (await client.range({ key: Buffer.from(key) })).header.revision;

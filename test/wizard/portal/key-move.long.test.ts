@@ -134,6 +134,9 @@ tools.serial('kits and portals of 0.4.0 work with this release, and such a porta
   const program = await releasedMain('0.4.0');
   const portal = await runningPortal(t, { program });
   const { cluster, home } = portal;
+  // That release keeps no record of the applied plan. The apply may restart the member.
+  await runOk(t, cluster, 'apply', '--yes');
+  await portal.restart(program);
   const ann = await inviteAndJoin(t, portal, 'ann');
   cluster.writePlan((text) => `${text}pki: { keyType: ecdsa-p384 }\n`);
   t.regex(await fails(t, cluster, 'cert', 'rotate-ca'), /the portal runs an earlier release/);

@@ -15,7 +15,7 @@ export function withOldScript(kit: Kit): Kit {
 /** Edits the plan, and runs the command that `apply` then names. */
 export async function beginMove(t: ExecutionContext, cluster: TestCluster, keyType = 'ecdsa-p384'): Promise<void> {
   cluster.writePlan((text) => `${text}pki: { keyType: ${keyType} }\n`);
-  const { stderr } = await cluster.run(['apply', '--yes']);
+  const { stderr } = await exits(t, cluster, 2, 'apply', '--yes');
   const [, words = ''] = /the keys below it: quorate (.*)/.exec(stderr) ?? [];
   t.regex(words, /^cert rotate-ca/, stderr);
   await exits(t, cluster, 2, ...words.split(' '));

@@ -65,7 +65,7 @@ for (const [first, second] of [
   test(`apply repairs a key pair of which only ${first} was replaced`, async (t) => {
     const here = await portalHere(t);
     (await newKeyPair(t, here))(first);
-    await runOk(t, here.cluster, 'apply');
+    await runOk(t, here.cluster, 'apply', '--yes');
     t.is(await statusWith(here, await shownPin(here)), '200');
   });
 }

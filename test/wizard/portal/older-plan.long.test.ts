@@ -1,28 +1,78 @@
 import { cpSync, readFileSync } from 'node:fs';
+import type { ExecutionContext } from 'ava';
 import { withoutUser } from '../../../wizard/plan/edit-text.js';
+import { revisionOf, withRevision } from '../../../wizard/plan/revision.js';
+import { exits } from '../../support/kit-copies.js';
 import { main } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
-import { choose, openPane } from '../../support/tmux.js';
-import { canRenew, fails, inviteAndJoin, isRejected, joinWith, runOk, writes } from './kits.js';
+import { openPane, reply } from '../../support/tmux.js';
+import { canRenew, inviteAndJoin, isRejected, joinWith, runOk, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
-requires('etcdctl', 'curl', 'openssl', 'tmux').test(
-  'users whom an older plan lacks keep their access until apply is confirmed',
-  async (t) => {
-    const portal = await runningPortal(t);
-    const { cluster, home } = portal;
-    const readPlan = (): string => readFileSync(cluster.at('quorate.yaml'), 'utf8');
-    const older = readPlan();
-    await runOk(t, cluster, 'user', 'add', 'shop', '--role', 'writer');
-    const shop = { name: 'shop', folder: `${home}/shop` };
-    cpSync(cluster.at('users/shop'), shop.folder, { recursive: true });
-    await runOk(t, cluster, 'user', 'kit', shop.folder);
-    const ann = await inviteAndJoin(t, portal, 'ann');
-    const unused = await portal.invite('cy');
-    const newer = readPlan();
+const withoutPortal = (plan: string): string => plan.replace(/^portal: .*\n/m, '');
 
-    for (const plan of [older.replace(/^portal: .*\n/m, ''), older]) {
+/** A cluster that has got a user with a kit, one who has joined, and one who is invited, since the plan `older`. */
+async function withLaterUsers(t: ExecutionContext) {
+  const portal = await runningPortal(t);
+  const { cluster, home } = portal;
+  const older = readFileSync(cluster.at('quorate.yaml'), 'utf8');
+  await runOk(t, cluster, 'user', 'add', 'shop', '--role', 'writer');
+  const shop = { name: 'shop', folder: `${home}/shop` };
+  cpSync(cluster.at('users/shop'), shop.folder, { recursive: true });
+  await runOk(t, cluster, 'user', 'kit', shop.folder);
+  const ann = await inviteAndJoin(t, portal, 'ann');
+  const unused = await portal.invite('cy');
+
+  /** Continues from the record, and checks that all three have kept their access. */
+  async function returnToRecord() {
+    cpSync(cluster.at('applied.yaml'), cluster.at('quorate.yaml'));
+    await runOk(t, cluster, 'apply');
+    t.deepEqual(readFileSync(cluster.at('users/shop/shop.crt')), readFileSync(`${shop.folder}/shop.crt`));
+    t.true(await canRenew(ann));
+    const kits = [shop, ann, { name: 'cy', folder: await joinWith(t, portal, unused.link, unused.code) }];
+    for (const kit of kits) t.true(await writes(kit), kit.name);
+    return kits;
+  }
+  return { cluster, older, returnToRecord };
+}
+
+requires('etcdctl', 'curl', 'openssl').serial(
+  'an older plan is refused, and the users whom it lacks keep their access',
+  async (t) => {
+    const { cluster, older, returnToRecord } = await withLaterUsers(t);
+    for (const plan of [withoutPortal(older), older]) {
       cluster.writePlan(() => plan);
+      for (const line of [
+        'plan',
+        'apply --yes',
+        'up --detach --yes',
+        'bootstrap --yes',
+        'access apply --prune',
+        'role add reports --read /reports/',
+        'user add dan --role writer',
+      ])
+        t.regex(
+          (await exits(t, cluster, 1, ...line.split(' '))).stderr,
+          /the plan is outdated.*added access\.users\[shop\].*added access\.users\[ann\].*added access\.users\[cy\]/s,
+          line,
+        );
+      t.regex((await cluster.run(['status'])).stderr, /the plan is outdated/);
+      t.regex(await runOk(t, cluster, 'up', '--detach'), /the members run as they were last applied/);
+      await runOk(t, cluster, 'upkeep');
+      await cluster.run(['doctor', '--fix']);
+    }
+    t.regex(await runOk(t, cluster, 'user', 'remove', 'app', '--yes'), /quorate\.yaml lacks this change/);
+    await returnToRecord();
+  },
+);
+
+requires('etcdctl', 'curl', 'openssl', 'tmux').serial(
+  'users whom an older plan with the current revision lacks keep their access until apply is confirmed',
+  async (t) => {
+    const { cluster, older, returnToRecord } = await withLaterUsers(t);
+    const insistOn = (plan: string): void => cluster.writePlan((current) => withRevision(plan, revisionOf(current)));
+    for (const plan of [withoutPortal(older), older]) {
+      insistOn(plan);
       for (const line of [
         'role add reports --read /reports/',
         'user grant app reports',
@@ -30,37 +80,28 @@ requires('etcdctl', 'curl', 'openssl', 'tmux').test(
         'role remove reports',
         'user add dan --role writer',
         'user remove dan',
-        'status',
       ])
-        t.regex(
-          await runOk(t, cluster, ...line.split(' '), '--yes'),
-          /missing from the plan, but still have access: shop, ann, cy[;\n]/,
-          line,
-        );
-      await runOk(t, cluster, 'upkeep');
+        await runOk(t, cluster, ...line.split(' '), '--yes');
+      t.regex(await runOk(t, cluster, 'status'), /pending edits of .*access\.users\[shop\]/);
+      for (const line of ['up --detach', 'upkeep']) await runOk(t, cluster, ...line.split(' '));
       await cluster.run(['doctor', '--fix']);
-      t.regex(await fails(t, cluster, 'cert', 'rotate-ca'), /error: users are missing from the plan/);
+      for (const line of ['apply', 'bootstrap', 'access apply'])
+        t.regex((await exits(t, cluster, 2, ...line.split(' '))).stderr, /nothing was changed/, line);
     }
-    const planned = await cluster.run(['plan']);
-    t.is(planned.code, 2);
-    t.regex(planned.stdout, /^revoke +all certificates of ann, permanently/m);
-    t.deepEqual(JSON.parse((await cluster.run(['plan', '--json'])).stdout).revocations, ['shop', 'ann', 'cy']);
+    t.regex((await exits(t, cluster, 2, 'plan')).stderr, /all certificates of ann are revoked/);
+    const offline = await exits(t, cluster, 2, 'plan', '--offline', '--json');
+    t.deepEqual(JSON.parse(offline.stdout).revocations, ['shop', 'ann', 'cy']);
 
-    async function applyAtTerminal(reply: string, code: number): Promise<void> {
+    async function applyAtTerminal(letter: 'y' | 'n', code: number): Promise<void> {
       const pane = openPane(t, `${process.execPath} ${main} apply --dir ${cluster.dir}`);
-      t.regex(await choose(pane, 'Apply these changes', reply), /- user shop .*\n +- user ann .*\n +- user cy /);
-      await pane.shows(new RegExp(`ended with ${code}`));
+      t.regex(await reply(pane, 'Apply these changes', letter), /- user shop .*\n +- user ann .*\n +- user cy /);
+      await pane.shows(new RegExp(`ended with ${code}`), 60_000);
     }
-    await applyAtTerminal('No', 130);
-    cluster.writePlan(() => newer);
-    await runOk(t, cluster, 'apply');
-    t.deepEqual(readFileSync(cluster.at('users/shop/shop.crt')), readFileSync(`${shop.folder}/shop.crt`));
-    t.true(await canRenew(ann));
-    const kits = [shop, ann, { name: 'cy', folder: await joinWith(t, portal, unused.link, unused.code) }];
-    for (const kit of kits) t.true(await writes(kit), kit.name);
+    await applyAtTerminal('n', 130);
+    const kits = await returnToRecord();
 
-    cluster.writePlan(() => older);
-    await applyAtTerminal('Yes', 0);
+    insistOn(older);
+    await applyAtTerminal('y', 0);
     t.deepEqual(await Promise.all(kits.map(isRejected)), [true, true, true]);
   },
 );
@@ -75,7 +116,7 @@ requires('etcdctl').test(
       invitations.map(async ({ name, link, code }) => ({ name, folder: await joinWith(t, portal, link, code) })),
     );
     cluster.writePlan((text) => withoutUser(withoutUser(text, 'ann'), 'bob').replace(/^portal: .*\n/m, ''));
-    t.regex(await runOk(t, cluster, 'apply'), /not in the plan any more: ann, bob; revoked 2 certificates/);
+    t.regex(await runOk(t, cluster, 'apply', '--yes'), /not in the plan any more: ann, bob; revoked 2 certificates/);
     t.deepEqual(await Promise.all(kits.map(isRejected)), [true, true]);
   },
 );

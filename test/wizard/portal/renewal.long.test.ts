@@ -12,6 +12,7 @@ import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { writeState } from '../../support/state.js';
 import { eventually } from '../../support/wait.js';
+import { runReleased } from './earlier-release.js';
 import {
   canRenew,
   fileOf,
@@ -122,9 +123,10 @@ requires('curl', 'ss').serial('the portal listens where the plan says, and repor
   cluster.writePlan((text) => text.replace('"host":"localhost"', '"host":"localhost","listen":"localhost:99999"'));
   t.regex((await cluster.run(['apply'])).stderr, /portal\.listen/);
   cluster.writePlan((text) => text.replace('localhost:99999', `127.0.0.2:${port}`));
+  // For a running cluster, apply requires the portal to respond at portal.host.
+  await runOk(t, cluster, 'down');
   await runOk(t, cluster, 'apply');
   await eventually('it listens elsewhere', () => listening() === `127.0.0.2:${port}` || undefined);
-  await runOk(t, cluster, 'down');
   t.is(await status(`https://127.0.0.2:${port}/healthz`), '503');
 });
 
@@ -138,7 +140,7 @@ requires('etcdctl', 'curl').serial(
     const [ann, dan] = [await inviteAndJoin(t, portal, 'ann'), await inviteAndJoin(t, portal, 'dan')];
     t.is((await runHere(['user', 'renew', dan.folder])).code, 0);
     const restore = await snapshotOf(t, cluster);
-    t.is((await quorate(['user', 'remove', 'dan', '--yes', '--dir', cluster.dir], '', {}, released)).code, 0);
+    await runReleased(t, cluster, released, 'user', 'remove', 'dan', '--yes');
     // That release has no such record.
     writeState(cluster.dir, 'users', undefined);
 

@@ -247,7 +247,7 @@ requires(...tools).test(
     cluster.writePlan((text) => text.replace('"host"', `"certificate":"${certificate}","key":"${key}","host"`));
     const [, names, line] =
       /old renew\.sh.*: (.*)\nhint: they must run this in the kit's folder: (.*)/.exec(
-        await runOk(t, cluster, 'apply'),
+        await runOk(t, cluster, 'apply', '--yes'),
       ) ?? [];
     t.is(names, 'old');
     await eventually(

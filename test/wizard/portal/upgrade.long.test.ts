@@ -11,6 +11,7 @@ import { releasedMain } from '../../support/released.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
+import { runReleased } from './earlier-release.js';
 import { canRenew, joinWith, jsonOf, type Kit, runOk, signedIn, snapshotOf, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
@@ -75,8 +76,14 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries()) {
         t.deepEqual((await jsonOf(t, cluster, 'access', 'history')).grants, grants, when);
         for (const kit of kits) t.true((await canRenew(kit)) && (await writes(kit)), `${kit.name} ${when}`);
       };
+      const apply = async (): Promise<void> => {
+        // For a running cluster, it would revoke the group's role from the shared name.
+        for (const line of sharesNames ? ['down', 'apply', 'up --detach'] : ['apply --yes'])
+          await runOk(t, cluster, ...line.split(' '));
+        await untilRenewed(tia);
+      };
 
-      await runOk(t, cluster, 'apply');
+      await apply();
       await expectSame('with the previous portal');
       if (sharesNames)
         t.regex(
@@ -101,7 +108,7 @@ for (const [row, release] of (['0.2.0', '0.3.0'] as const).entries()) {
       await portal.stop();
       rmSync(accounts, { recursive: true });
       await migrate();
-      await runOk(t, cluster, 'apply');
+      await apply();
       await expectSame('with the new portal');
       t.deepEqual(JSON.parse(await old('access history --json')).grants, grants, 'the release still reads the history');
       await old('user list');
@@ -126,6 +133,8 @@ requires('etcdctl', 'curl', 'openssl', 'script').serial(
     const { home, cluster, url } = portal;
     const run = (bin: string, args: readonly string[], CODE = '') =>
       execute(process.execPath, [bin, ...args], { cwd: home, env: { ...process.env, CODE } });
+    // That release keeps no record of the applied plan.
+    await runOk(t, cluster, 'apply', '--yes');
     const kits: Kit[] = [];
     for (const portalBin of [released, main]) {
       await portal.restart(portalBin);
@@ -144,7 +153,7 @@ requires('etcdctl', 'curl', 'openssl', 'script').serial(
       t.true((await canRenew(kit)) && (await writes(kit)), kit.name);
     }
     await run(released, ['user', 'request', 'user0', '--role', 'root', '--reason', 'work']);
-    await run(released, ['user', 'reject', 'user0', '--reason', 'too much', '--dir', cluster.dir]);
+    await runReleased(t, cluster, released, 'user', 'reject', 'user0', '--reason', 'too much');
     t.regex((await shell(`sh ${home}/user0/renew.sh`)).stderr, /was rejected by .*: too much/);
   },
 );

@@ -39,10 +39,11 @@ requires('faketime', 'curl', 'openssl', 'etcdctl').test(
     const port = await freePort();
     setDay(0);
     await admin('apply');
-    await admin('up --detach');
     await admin('portal --prepare');
     cluster.writePlan((text) => text.replace('port: 8443', `port: ${port}`));
+    // While the members are stopped, apply starts no portal.
     await admin('apply');
+    await admin('up --detach');
     const { link, code } = JSON.parse((await admin('invite ann --role writer --json')).stdout);
     const log = startProgram(t, [process.execPath, main, 'portal', '--dir', cluster.dir], then);
     await eventually('the portal runs', () => log().includes(' is open') || undefined);
@@ -67,7 +68,7 @@ requires('faketime', 'curl', 'openssl', 'etcdctl').test(
         cluster.writePlan((text) =>
           text.replace(`port: ${port}`, `port: ${port}\n  certificate: ${certificate}\n  key: ${key}`),
         );
-        await admin('apply');
+        await admin('apply --yes');
       },
       250: () => replace('m3', 'm6'),
     };

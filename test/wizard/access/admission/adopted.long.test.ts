@@ -11,7 +11,9 @@ test("the portal holds a leaver's name until the adopted etcd reads the revocati
   const { cluster, dir, run, handOut } = await adopted(t, { auth: 'certificate' });
   const settings = { host: 'localhost', port: await freePort(), requests: { roles: ['app'] } };
   await appendFile(join(dir, 'quorate.yaml'), `\nportal: ${JSON.stringify(settings)}\n`);
-  await run(0, 'apply');
+  // Apply starts a portal too, and exits with 2 because the member is not taken over.
+  t.teardown(async () => void (await stopBackgroundPortal(dir)));
+  await run(2, 'apply', '--yes');
   await run(0, 'user', 'add', 'sam', '--role', 'app');
   const leaverWrites = await handOut('sam', '/app/a');
   await run(0, 'user', 'remove', 'sam', '--yes');
@@ -20,8 +22,6 @@ test("the portal holds a leaver's name until the adopted etcd reads the revocati
   const portal = await Portal.open({ ...folders, now: () => new Date(), log: () => {} });
   t.teardown(() => portal.close());
   const request = { name: 'sam', role: 'app', reason: 'work', from: '127.0.0.1', ...deviceOf(newKey()) };
-  // Apply starts a portal too, and exits with 2 because the member is not taken over.
-  t.teardown(async () => void (await stopBackgroundPortal(dir)));
   await run(2, 'apply', '--live', '--yes');
   t.regex(await outcomeOf(portal.requests.authorize(request)), /can't be used again.*quorate apply --live/);
 

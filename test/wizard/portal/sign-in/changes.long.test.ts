@@ -41,8 +41,10 @@ serial(`${engine}: revocations and changed roles of groups are in force when the
 
   const { auth } = rootClient(t, cluster);
   cluster.writePlan((text) => text.replace('"ops":["writer","root"]', '"ops":["writer"]'));
-  t.regex(await runOk(t, cluster, 'access', 'apply'), /changes to portal\.signIn are not in force yet: quorate apply/);
-  t.regex(await runOk(t, cluster, 'apply'), /the groups of ann, vic now give the roles writer\n/);
+  await runOk(t, cluster, 'access', 'apply');
+  t.deepEqual(await auth.userGet('ann'), ['root', 'writer']);
+  t.regex((await cluster.run(['status'])).stderr, /pending edits of portal\.signIn\.roles\.ops/);
+  t.regex(await runOk(t, cluster, 'apply', '--yes'), /the groups of ann, vic now give the roles writer\n/);
   t.deepEqual(await auth.userGet('ann'), ['writer']);
   t.regex(
     (await cluster.run(['access', 'history', '--events'])).stdout,
@@ -56,11 +58,11 @@ serial(`${engine}: revocations and changed roles of groups are in force when the
   await runOk(t, cluster, 'user', 'approve', 'bob');
   t.deepEqual(await auth.userGet('bob'), ['root', 'writer']);
   cluster.writePlan((text) => text.replace('"roles":{', '"blocked":["bob","nna"],$&'));
-  t.regex(await runOk(t, cluster, 'apply'), / blocked bob\n.*nobody has signed in as nna;/ms);
+  t.regex(await runOk(t, cluster, 'apply', '--yes'), / blocked bob\n.*nobody has signed in as nna;/ms);
   t.deepEqual(await auth.userGet('bob'), []);
   // Up to 0.8.0, the requested role stayed, and was recorded as a direct grant.
   await auth.userGrantRole('bob', 'root');
-  await runOk(t, cluster, 'apply');
+  await runOk(t, cluster, 'up', '--detach');
   await runOk(t, cluster, 'access', 'apply', '--yes');
   t.deepEqual(await auth.userGet('bob'), []);
 
@@ -70,7 +72,7 @@ serial(`${engine}: revocations and changed roles of groups are in force when the
   startProgram(t, [process.execPath, main, 'portal', '--folder', cluster.at('copy')]);
   await eventually('the copy responds', () => shownPin(portal));
   cluster.writePlan((text) => text.replace('"nna"', '"ann"'));
-  const { code, stderr } = await cluster.run(['apply']);
+  const { code, stderr } = await cluster.run(['apply', '--yes']);
   t.regex(stderr, /still uses the previous portal\.signIn/);
   t.is(code, 0, 'a script continues, and copies the folder');
 });
