@@ -13,6 +13,7 @@ import { opensslFiles } from '../../../support/hand-made-etcd.js';
 import { freePorts } from '../../../support/ports.js';
 import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
+import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 import { until } from '../../../support/wait.js';
 import { ageWithOpenssl, checkExpiryCase, siteAt } from '../../certificates/expiry-cases.js';
@@ -69,6 +70,12 @@ async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames
     t.is(code, 0, `${line}: ${stdout}${stderr}`);
     return stdout + stderr;
   };
+  /** Enabling auth is left to the administrator, so a step remains. */
+  async function applyWithoutAuth(): Promise<void> {
+    const { code, stdout, stderr } = await run('apply --yes --json');
+    t.is(code, 2, stdout + stderr);
+    t.like(JSON.parse(stdout).left, [{ kind: 'auth' }, undefined]);
+  }
   /** As `kubeadm join` does. */
   async function joinSecondMember(): Promise<void> {
     const [clientUrl = '', ownPeerUrl = ''] = await freeUrls();
@@ -91,6 +98,7 @@ async function startMember(t: ExecutionContext, isK3s: boolean, names = ownNames
     joinSecondMember,
     run,
     runOk,
+    applyWithoutAuth,
     etcdctl,
     adopt: `adopt ${as('healthcheck-client').join(' ')}`,
   };
@@ -129,10 +137,10 @@ withTools.serial('status, backups and access work without the CA key, and no CA 
 });
 
 withTools.serial("kubeadm's certificates are renewed in its folder, with their keys and names", async (t) => {
-  const { pki, dir, run, runOk, etcdctl, adopt } = await startMember(t, false);
+  const { pki, dir, run, runOk, applyWithoutAuth, etcdctl, adopt } = await startMember(t, false);
   t.regex((await run(adopt)).stderr, /kubeadm keeps running the members/);
   await runOk(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
-  await runOk('apply');
+  await applyWithoutAuth();
   t.false(existsSync(join(dir, 'members/node1/etc/quorate/server.key')));
   const read = () =>
     ['server', 'peer', 'healthcheck-client', '../apiserver-etcd-client'].map(
@@ -169,7 +177,7 @@ withTools.serial("kubeadm's certificates are renewed in its folder, with their k
 });
 
 withTools.serial("each of kubeadm's certificates is reported and renewed when it alone is due", async (t) => {
-  const { pki, dir, run, runOk, etcdctl, adopt } = await startMember(t, false);
+  const { pki, dir, run, runOk, applyWithoutAuth, etcdctl, adopt } = await startMember(t, false);
   await run(adopt);
   const age = async (file: string) => ageWithOpenssl(join(pki, `${file}.crt`), join(pki, 'ca'));
   await age('../apiserver-etcd-client');
@@ -178,7 +186,7 @@ withTools.serial("each of kubeadm's certificates is reported and renewed when it
     /node1\/apiserver-etcd-client .* expires .*\nhint: on node1: kubeadm certs renew/,
   );
   await runOk(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
-  await runOk('apply');
+  await applyWithoutAuth();
   t.regex(await runOk('cert list --expires-within 30'), /warning: the certificate of node1\/apiserver-etcd-client/);
   t.regex(await runOk('upkeep'), /renewed the certificates on the host of node1/);
   for (const file of ['server', 'peer', 'healthcheck-client', '../apiserver-etcd-client'])
@@ -224,14 +232,14 @@ withTools.serial('a restore is refused while the cluster has members that joined
 });
 
 withTools.serial('DIR is compared with the CA and the cluster ID of the members', async (t) => {
-  const { pki, dir, run, runOk, adopt, startEtcd } = await startMember(t, false);
+  const { pki, dir, run, runOk, applyWithoutAuth, adopt, startEtcd } = await startMember(t, false);
   await runOk('cert issue client job');
   t.regex((await run(adopt)).stderr, /--cacert is a different CA than /);
   t.false(existsSync(join(dir, 'quorate.yaml')));
   await rename(dir, `${dir}.other`);
   await runOk(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
   t.regex((await run(adopt)).stderr, /^next: quorate apply/m);
-  await runOk('apply');
+  await applyWithoutAuth();
   await runOk(`snapshot save ${dir}/saved.db`);
 
   const path = join(dir, 'quorate.yaml');
@@ -240,9 +248,11 @@ withTools.serial('DIR is compared with the CA and the cluster ID of the members'
   startEtcd('node2', clientUrl, peerUrl, `--initial-cluster node2=${peerUrl}`);
   const node2 = `{ name: node2, host: 127.0.0.1, clientPort: ${new URL(clientUrl).port}, peerPort: ${new URL(peerUrl).port} }`;
   await writeFile(path, plan.replace('members:\n', `members:\n  - ${node2}\n`));
+  await recordPlan(dir);
   await until('node2 serves', async () => /^node2 +leader/m.test((await run('status')).stdout));
   t.regex((await run('adopt')).stderr, /the members belong to different clusters/);
   await writeFile(path, plan);
+  await recordPlan(dir);
 
   // As after `kubeadm reset` and `kubeadm init`.
   const [manifest, data] = [join(dir, '../manifests/etcd.yaml'), join(dir, '../node1')];

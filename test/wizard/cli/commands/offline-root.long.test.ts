@@ -29,7 +29,7 @@ openssl.test('with an offline root, apply writes a CSR, and continues once the c
   t.is(planned.code, 2);
   t.regex(
     planned.stdout,
-    /^create +pki +key and certificate signing request of demo CA \(the root CA has not signed ca\.csr yet\)\n/,
+    /^create +pki +key and certificate signing request of demo CA \(the root CA has not signed ca\.csr yet\)$/m,
   );
   for (const args of [['apply'], ['cert', 'issue', 'client', 'ci']]) {
     const again = await run(...args);

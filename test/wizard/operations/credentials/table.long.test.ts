@@ -1,7 +1,6 @@
 import { engineOfRow } from '../../../support/engines.js';
 import { requires } from '../../../support/required-tools.js';
 import { portalHere } from '../../portal/here.js';
-import { runOk } from '../../portal/kits.js';
 import { runningProvider } from '../../portal/provider.js';
 import { tokenIssuer } from '../../portal/token-issuer.js';
 import { TestClients } from './clients.js';
@@ -34,7 +33,6 @@ for (const [row, title] of (Object.keys(rows) as (keyof typeof rows)[]).entries(
         );
         const job = { user: jobUser, issuer, caFile, audience: 'demo', claims: { repository: 'example/shop' } };
         await here.configure({ ...settings, jobs: [job] });
-        await runOk(t, here.cluster, 'access', 'apply');
       }
       for (const kind of Object.keys(rows[title].stillWorks))
         await checkCell(setting, engine, title, kind as HolderKind);

@@ -29,11 +29,11 @@ const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => asyn
 };
 
 const withEtcd = requires('etcd', 'etcdctl');
-withEtcd.test('up joins two members that were added to the plan of a running etcd', grows('etcd', ['apply', 'up -d']));
+withEtcd.test('up joins two members that were added to the plan of a running etcd', grows('etcd', ['up -d --yes']));
 withEtcd.test('up joins two members that were added while etcd was stopped', grows('etcd', ['down', 'apply', 'up -d']));
 withEtcd.test(
   'members join the included store after a command for users has left them pending',
-  grows('included', ['user add ann --role writer', 'apply', 'up -d']),
+  grows('included', ['user add ann --role writer', 'apply --yes']),
 );
 
 withEtcd.test('an old plan or a renamed member changes nothing, and the hint says how to undo it', async (t) => {
@@ -44,7 +44,7 @@ withEtcd.test('an old plan or a renamed member changes nothing, and the hint say
   const withoutMember = plan.replace(/.*name: m2.*\n/, '');
 
   cluster.writePlan(() => plan.replace('name: m2', 'name: two'));
-  t.regex((await cluster.run(['member', 'remove', 'm2', '--yes'])).stderr, /\nhint: set it back to m2/);
+  t.regex((await cluster.run(['apply', '--yes'])).stderr, /\nhint: set it back to m2/);
 
   cluster.writePlan(() => withoutMember.replace(/users: .*/, 'users: []'));
   t.is((await cluster.run(['apply', '--yes'])).code, 1);
@@ -52,6 +52,6 @@ withEtcd.test('an old plan or a renamed member changes nothing, and the hint say
 
   cluster.writePlan(() => withoutMember);
   const { code, stderr } = await cluster.run(['apply', '--yes']);
-  t.is(code, 0);
+  t.is(code, 1);
   t.regex(stderr, /the cluster has the member m2, which the plan lacks\nhint: put its entry back/);
 });

@@ -83,6 +83,8 @@ requires('etcdctl').test(
     const run = (...words: string[]) => succeed(t, cluster.run(words));
     const released = (...words: string[]) => succeed(t, quorate([...words, '--dir', cluster.dir], '', {}, main));
     const app = etcdctlAs(cluster, 'app');
+    // A DIR of 0.1.0 has no record of the applied plan.
+    await rm(cluster.at('applied.yaml'));
     await released('up', '-d');
     await app('put', '/app/a', '1');
     await released('snapshot', 'save', cluster.at('../saved.db'));
@@ -93,15 +95,14 @@ requires('etcdctl').test(
     await released('down');
 
     t.regex(await serveForeign(cluster), /contains the data of another cluster/);
-    t.regex(await run('up', '-d'), /is healthy: started m1, m2/);
+    t.regex(await run('up', '-d', '--yes'), /is healthy: started m1, m2/);
     t.is(await app('get', '/app/a'), '/app/a\n1\n');
 
     // From now on it also starts at another address, where no member has the URL that its id was derived from.
     await run('member', 'remove', 'm2', '--yes');
     const peerPort = await freePort();
     cluster.writePlan((plan) => plan.replace(/peerPort: \d+/, `peerPort: ${peerPort}`));
-    await run('apply');
-    await run('up', '-d');
+    await run('apply', '--yes');
     await run('down');
     t.regex(await serveForeign(cluster), /contains the data of another cluster/);
     await run('up', '-d');

@@ -110,6 +110,8 @@ tools.serial(`a rotation that the earlier release began is finished, with its re
   const [app, ann] = [copyKit(cluster, 'app'), copyKit(cluster, 'ann')];
   await exits(t, cluster, 0, 'cert', 'revoke', 'ann', '--yes');
   await untilRejected(cluster, ann);
+  // Unlike a revocation, a rotation needs the record of the applied plan.
+  await exits(t, cluster, 0, 'apply', '--yes');
   t.regex((await exits(t, cluster, 2, ...rotateCa)).stderr, /the members already use the new CA/);
   t.is(issuerOf(cluster, 'm1'), 'CN=demo CA 2');
   await exits(t, cluster, 0, ...finish);
@@ -124,6 +126,9 @@ tools.serial(
     const release = await withRelease(cluster);
     await exits(t, release, 0, 'apply');
     await exits(t, release, 0, 'up', '-d');
+    const pid = cluster.pid('m1');
+    await exits(t, cluster, 0, 'apply', '--yes');
+    t.is(cluster.pid('m1'), pid, 'the member still runs the earlier release');
     const [oldRoot, oldApp] = [copyKit(cluster, 'root'), copyKit(cluster, 'app')];
     await exits(t, cluster, 2, ...rotateCa);
     const [newRoot, newApp] = [copyKit(cluster, 'root'), copyKit(cluster, 'app')];

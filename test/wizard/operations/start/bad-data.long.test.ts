@@ -168,17 +168,20 @@ test("a member on another member's data, or another cluster's, names both and le
   );
   swap();
   cluster.writePlan((plan) => plan.replace('name: demo', 'name: other'));
-  t.regex((await up(cluster)).stderr, /cluster\.name: can't be changed/);
-  // 0.3.0 wrote the new name to DIR, after which it must still be possible to set it back.
+  const upWithEdits = () => cluster.run(['up', '--detach', '--yes']);
+  t.regex((await upWithEdits()).stderr, /cluster\.name: can't be changed/);
+  // 0.3.0 kept no record, and wrote the new name to DIR, after which it must still be possible to set it back.
+  rmSync(cluster.at('applied.yaml'));
   execFileSync(process.execPath, [await releasedMain('0.3.0'), 'apply', '--dir', cluster.dir], { stdio: 'pipe' });
-  const foreign = await up(cluster);
+  const foreign = await upWithEdits();
   t.is(foreign.code, 1);
   t.regex(
     foreign.stderr,
     /data\/m\d contains the data of another cluster: member m\d .*; this member is m\d .*\nhint: /,
   );
   cluster.writePlan((plan) => plan.replace('name: other', 'name: demo'));
-  t.is((await up(cluster)).code, 0);
+  const back = await upWithEdits();
+  t.is(back.code, 0, back.stderr);
   t.deepEqual(await missing(cluster), []);
 });
 
