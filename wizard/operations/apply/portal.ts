@@ -1,8 +1,9 @@
 // The portal phase of an apply.
 
 import { join } from 'node:path';
+import { signInDigest } from '../../access/records/exchange.js';
 import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
-import { isPortalRunning } from '../../access/records/synchronize.js';
+import { askPortal, isPortalRunning } from '../../access/records/synchronize.js';
 import { readPortalFile } from '../../artifacts/portal.js';
 import { portalFolder } from '../../dir/layout.js';
 import type { PortalSettings } from '../../plan/plan.js';
@@ -38,6 +39,18 @@ const portalRemoval: Change = {
   warning: "kits from the portal can't renew any more, and will be locked out when they expire",
 };
 
+/** A portal that runs from a copy of its folder admits users by the previous rules, until it gets the new files. */
+async function listOutdatedCopy(workspace: Workspace, portal: PortalSettings): Promise<readonly Change[]> {
+  const { plan, dir } = workspace;
+  // Until DIR's files have the edit, a portal that runs from them can't be told from a copy.
+  if (portal.signIn === undefined || (await listPortalAdmissions(workspace)).length > 0) return [];
+  const running = await askPortal(plan, dir);
+  if (running?.signIn === undefined || running.signIn === signInDigest(portal)) return [];
+  const hint =
+    portal.member === undefined ? `copy ${join(dir, portalFolder())} to its machine again` : installerHint(dir);
+  return [manualChange('portal', 'portal', 'still uses the previous portal.signIn', hint)];
+}
+
 /**
  * Lists the changes that start, move or stop the portal.
  * @param hasCopiedFiles - Whether the user installs the files on the members' hosts.
@@ -51,7 +64,10 @@ export async function listPortalChanges(workspace: Workspace, hasCopiedFiles: bo
   if (portal === undefined) return (await findExistingPortalFolder(plan, dir)) === undefined ? stop : [portalRemoval];
   const url = portalUrl(portal);
   const before = (await readPortalTarget(plan, dir))?.url ?? url;
-  if (before === url && (await isPortalRunning(plan, workspace))) return stop;
+  if (before === url && (await isPortalRunning(plan, workspace)))
+    return portal.member === undefined || hasCopiedFiles
+      ? [...stop, ...(await listOutdatedCopy(workspace, portal))]
+      : stop;
   const start = automaticChange('portal', 'add', 'portal', `is started at ${url}`);
   const warning = `existing kits renew at ${before}, and will be locked out unless that still reaches the portal`;
   if (portal.member !== undefined && hasCopiedFiles)

@@ -5,7 +5,6 @@ import { expectRejection } from '../../probes/revocations.js';
 import { formatNames, pluralize, quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { reportCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
-import type { GroupRolesUpload } from '../portal/group-roles.js';
 import { revokedCertificatesOf } from './certificates.js';
 import { recordAdoptedRemovals } from './end.js';
 import { type ReconcileOptions, reconcileUsers, type UserReconcileResult } from './reconcile.js';
@@ -13,19 +12,14 @@ import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
 
 // User maintenance steps that several commands run, with their output.
 
-interface ReconcileReportOptions extends ReconcileOptions {
-  /** Whether to upload the mapping from groups to roles if the portal's copy is outdated. */
-  readonly updatesPortal?: boolean;
-}
-
 /**
  * Runs `reconcileUsers` and prints the result: removals repeated after a restore, changed group roles, and users who
  * lack access.
  */
 export async function reconcileUsersAndReport(
   workspace: Workspace,
-  { updatesPortal = false, ...options }: ReconcileReportOptions = {},
-): Promise<UserReconcileResult & { readonly upload: GroupRolesUpload }> {
+  options: ReconcileOptions = {},
+): Promise<UserReconcileResult> {
   const { plan, report } = workspace;
   const result = await reconcileUsers(workspace, options);
   const { list } = result;
@@ -67,12 +61,6 @@ export async function reconcileUsersAndReport(
     (names) => `portal.signIn.roles applies fully to these users only from their next renewal: ${names}`,
   );
   if (list.delivered.length > 0) await uploadCertificates(workspace);
-  const upload =
-    updatesPortal && result.reached && plan.portal?.signIn !== undefined
-      ? await (await import('../portal/group-roles.js')).uploadGroupRoles(workspace, result.signInOutdated)
-      : 'skipped';
-  // Reconcile again, because the portal may have granted the previous roles until the upload.
-  if (upload === 'uploaded') return { ...(await reconcileUsersAndReport(workspace)), upload };
   if (result.signInUnapplied) report.warn(`the changes to portal.signIn are not in force yet: ${command('apply')}`);
   else if (result.signInOutdated) {
     const remedy =
@@ -83,7 +71,7 @@ export async function reconcileUsersAndReport(
       `the portal still uses the previous portal.signIn, and grants the previous roles again at each check until it is updated: ${remedy}`,
     );
   }
-  return { ...result, upload };
+  return result;
 }
 
 /**

@@ -26,7 +26,7 @@ import { dataState } from './member-data.js';
 import { describeStopReason, diagnoseUnresponsive, readStopReason } from './member-faults.js';
 import { logPath, readLogTail } from './member-log.js';
 import { stopMember } from './member-process.js';
-import { wasStartedWith } from './start-record.js';
+import { unloadedChangeScopes } from './start-record.js';
 
 const localTexts = ({ members }: Plan): RuntimeTexts => ({
   start: command('up'),
@@ -100,12 +100,11 @@ function driverOf(plan: Plan): MemberDriver {
     },
     pendingChanges: async () => [],
     async runsOtherSettings(dir) {
-      const stopped = await stoppedMembers(dir);
-      const running = plan.members.filter(({ name }) => !stopped.includes(name));
-      const areSame = await mapConcurrent(running, (member) =>
-        wasStartedWith(dir, member.name, localSettings(plan, member, dir)),
-      );
-      return areSame.includes(false);
+      const scopes = await mapConcurrent(plan.members, async (member) => {
+        const pid = await readMemberPid(dir, member.name);
+        return pid === undefined ? [] : unloadedChangeScopes(plan, member, dir, pid);
+      });
+      return scopes.flat().includes('settings');
     },
     confirmChange: async () => true,
     describeCrlCopies: async () => [],

@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { deviceIdOf } from '../../../../wizard/access/records/devices.js';
 import type { Credential } from '../../../../wizard/operations/credentials/list.js';
 import { withoutUser } from '../../../../wizard/plan/edit-text.js';
+import { recordPlan } from '../../../support/record.js';
 import { eventually } from '../../../support/wait.js';
 import { fileOf, type Kit, runOk } from '../../portal/kits.js';
 import { type Holder, holders, type Setting } from './holders.js';
@@ -64,7 +65,6 @@ export const rows = {
     openOnEtcd: 'connections',
   },
   apply: withoutLine('apply'),
-  'apply --live': withoutLine('apply --live'),
   'access apply --prune': withoutLine('access apply --prune'),
   'user revoke': {
     command: ({ name }) => `user revoke ${name} writer`,
@@ -76,6 +76,7 @@ export const rows = {
     async command({ name }, { t, cluster }) {
       await runOk(t, cluster, 'user', 'grant', name, 'writer', '--until', '2099-01-31');
       cluster.writePlan((text) => text.replace('2099-01-31', '2020-01-31'));
+      await recordPlan(cluster.dir);
       return 'upkeep';
     },
     stillWorks: { kit: [], invited: ['request'] },

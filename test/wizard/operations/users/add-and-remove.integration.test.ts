@@ -9,6 +9,7 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { eventually, until } from '../../../support/wait.js';
+import { readPlan } from '../../decisions/fixtures.js';
 
 const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine });
@@ -249,11 +250,11 @@ test('several users are added at once, each with a packed kit', async (t) => {
   t.false(readFileSync(cluster.at('quorate.yaml'), 'utf8').includes('kim'), 'none is added when one is refused');
 });
 
-test("a user is revoked even if the plan file can't be edited, which makes that file outdated", async (t) => {
+test('a user under a YAML merge key is revoked, and taken out of the plan', async (t) => {
   const cluster = await appliedCluster(t);
   cluster.writePlan((text) => text.replace(/users: .*/, '<<: { $& }'));
   t.regex((await cluster.run(['user', 'remove', 'app', '--yes'])).stderr, /revoked 1 certificate/);
   const { stdout } = await cluster.run(['cert', 'list', '--state', 'revoked', '--json']);
   t.is(JSON.parse(stdout).certificates.length, 1);
-  t.regex((await cluster.run(['apply', '--yes'])).stderr, /the plan is outdated.*deleted access\.users\[app\]/s);
+  t.deepEqual(readPlan(cluster.dir).access.users, []);
 });

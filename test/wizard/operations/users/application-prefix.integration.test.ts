@@ -51,7 +51,7 @@ serial("only an edit of its field changes an application's prefix", async (t) =>
   );
   t.is(namespaceOf(dir, 'pg'), '/db/');
   t.regex(await run('doctor'), /user pg.*its prefix \/db\/.*user grant pg --readwrite \/db\//s);
-  t.regex(await run('plan', 2), /changes from \/db\/ to \/other\//);
+  t.regex(await run('plan --offline', 2), /changes from \/db\/ to \/other\//);
   t.regex(await run('apply --yes'), /changes from \/db\/ to \/other\/.*replace the copies/s);
   t.is(namespaceOf(dir, 'pg'), '/other/');
   t.notRegex(await run('doctor'), /its prefix/);
@@ -85,7 +85,7 @@ serial("an adopted user's prefix comes from its keys, or from the administrator"
   const [entry = ''] = /\{.*\}/.exec(await run(addCitus, 1)) ?? [];
   editPlan(dir, (text) => withUser(text, { roles: [], ...parse(entry.replace('VALUE', '/db/')) }));
   await run('apply --yes', 2);
-  await run(addCitus);
+  await run(`${addCitus} --password`);
   for (const name of ['shop', 'successor', 'empty', 'citus']) t.is(namespaceOf(dir, name), '/db/', name);
 });
 

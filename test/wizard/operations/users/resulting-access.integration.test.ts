@@ -98,7 +98,7 @@ requires('etcd', 'etcdctl').test('the history tells who could access a key when,
     [grantDirectly, 'app write unknown'],
     [applyEdit('/other/', '/pä', 'apply --live --yes'), `app read ${me}`],
     [() => run('user add bob --write /päy/'), `app read ${me}`, `bob write ${me}`],
-    [applyEdit('name: app,', 'name: cy,', 'apply --yes'), `bob write ${me}`],
+    [applyEdit('name: app,', 'name: cy,', 'apply --yes'), `bob write ${me}`, `cy read ${me}`],
   ];
   const expectations = new Map<string, string[]>([[new Date().toISOString(), []]]);
   for (const [step, ...expected] of steps) {

@@ -74,7 +74,7 @@ serial(`${engine}: revocations and changed roles of groups are in force when the
   cluster.writePlan((text) => text.replace('"nna"', '"ann"'));
   const { code, stderr } = await cluster.run(['apply', '--yes']);
   t.regex(stderr, /still uses the previous portal\.signIn/);
-  t.is(code, 0, 'a script continues, and copies the folder');
+  t.is(code, 2, 'the folder has to be copied');
 });
 
 requires('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and after new keys', async (t) => {
