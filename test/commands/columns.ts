@@ -46,6 +46,11 @@ const refused = (result: Result): readonly string[] => [
   ...unchanged(result),
 ];
 
+const refusedForEdit = (result: Result): readonly string[] => [
+  ...refused(result),
+  ...expect(/pending edit/.test(result.stderr), result.stderr),
+];
+
 export const commandOf = ({ line }: Pick<Row, 'line'>): ParsedCommand | undefined =>
   commands
     .filter((entry): entry is ParsedCommand => entry.kind !== 'passed' && `${line} `.startsWith(`${entry.name} `))
@@ -106,41 +111,50 @@ const columns: Readonly<Record<string, Column>> = {
     return [
       ...succeeded(result, code),
       ...expect(prints.test(result.stdout), result.stderr),
-      ...unchanged(result, second === 'repeats' ? /^quorate.yaml|^the store/ : /./),
+      ...unchanged(result, second === 'repeats' ? /^(quorate|applied).yaml|^the store/ : /./),
     ];
   },
 
-  async 'a pending edit of a role'(fixture, { line, code, applies = [] }) {
+  async 'a pending edit of a role'(fixture, { line, code, applies = [], refuses = [] }) {
     await fixture.reset('running');
     fixture.editPlan((text) => text.replace('prefix: /app/ }', '$&, { access: read, prefix: /secret/ }'));
     const result = await runAndCompare(fixture, line);
-    const { plan, access } = result.after;
+    if (refuses.includes('roles')) return refusedForEdit(result);
+    const { plan, applied, access } = result.after;
     const isApplied = access?.includes('/secret/') === true;
     return [
-      ...succeeded(result, code),
+      ...succeeded(result, applies.includes('files') ? 2 : code),
       ...expect(plan.includes('/secret/'), 'the edit is lost'),
       ...expect(isApplied === applies.includes('roles'), isApplied ? 'it was applied' : 'it was not applied'),
+      ...expect(applied.includes('/secret/') === isApplied, 'applied.yaml disagrees with the store'),
     ];
   },
 
-  async 'a pending edit of a member'(fixture, { line, code, applies = [], needsAppliedMembers }) {
+  async 'a pending edit of a member'(fixture, { line, code, applies = [], refuses = [], changesMembers }) {
     await fixture.reset('running');
-    const edit = `clientPort: ${await freePort()}, settings: { snapshot-count: 4321 }`;
+    const edit = `clientPort: ${await freePort()}, settings: { snapshot-count: 654321 }`;
     fixture.editPlan((text) => text.replace(/clientPort: \d+/, edit));
     const result = await runAndCompare(fixture, line);
+    if (refuses.includes('members')) return refusedForEdit(result);
     const { stderr, after } = result;
-    if (needsAppliedMembers) return [...refused(result), ...expect(/not applied/.test(stderr), stderr)];
+    const isApplied = after.settings.includes('654321');
+    const isStopped = line.startsWith('down');
+    const untouched = /^(down|restart)/.test(line)
+      ? /^members/
+      : /^members\/.*\.env$|^the members|^users\/root\/root.env/;
     const effects =
       applies.includes('members') || applies.includes('files')
         ? expect(/will be locked out/.test(stderr), 'no warning of the new port')
-        : unchanged(
-            result,
-            /^(down|restart)/.test(line) ? /^members/ : /^members\/.*\.env$|^the members|^users\/root\/root.env/,
-          );
+        : [
+            ...(changesMembers ? [] : unchanged(result, untouched)),
+            ...expect(isStopped || after.access !== undefined, 'the member has left its port'),
+          ];
     return [
       ...succeeded(result, code),
       ...effects,
-      ...expect(after.plan.includes('4321'), 'the edit is lost'),
+      ...expect(after.plan.includes('654321'), 'the edit is lost'),
+      ...expect(isApplied === applies.includes('members'), isApplied ? 'it was applied' : 'it was not applied'),
+      ...expect(/: 654321\b/.test(after.applied) === isApplied, 'applied.yaml disagrees with the member'),
       ...expect(!/(?<!the portal )does not respond|connection refused/.test(stderr), stderr),
     ];
   },

@@ -21,6 +21,10 @@ const passphrase = 'the right passphrase';
 /** What a command can change. */
 export interface Observation {
   readonly plan: string;
+  /** The record of the applied plan. */
+  readonly applied: string;
+  /** The settings with which the first member starts. */
+  readonly settings: string;
   readonly files: ReadonlyMap<string, unknown>;
   /** As the first member has it, at its original address. Undefined if it does not respond there. */
   readonly access: string | undefined;
@@ -118,6 +122,8 @@ export async function localFixture(t: ExecutionContext): Promise<Fixture> {
     const store = await readStore(t, cluster);
     return {
       plan: readFileSync(cluster.at('quorate.yaml'), 'utf8'),
+      applied: readFileSync(cluster.at('applied.yaml'), 'utf8'),
+      settings: readFileSync(cluster.at('members/m1/etc/quorate/member.env'), 'utf8'),
       files: new Map(fingerprintsIn(cluster.dir)),
       access: store?.access,
       members: `${store?.size} ${cluster.pid('m1')}`,

@@ -40,6 +40,8 @@ async function hostFixture(t: ExecutionContext): Promise<Fixture> {
     encryptCa: () => encryptCaKeys(dir),
     observe: async () => ({
       plan: readFileSync(plan, 'utf8'),
+      applied: readFileSync(join(dir, 'applied.yaml'), 'utf8'),
+      settings: await host.run('cat /etc/quorate/member.env'),
       files: new Map(fingerprintsIn(dir)),
       access: await readStore(),
       members: await host.run('cat /etc/quorate/*.env; systemctl show -p InvocationID etcd'),

@@ -1,14 +1,14 @@
 // Ordinary mistakes, which must neither give nor take away more access than was meant.
 
 import { X509Certificate } from 'node:crypto';
-import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
 import { testEngine } from '../support/engines.js';
 import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
-import { appliedCluster } from '../support/local-cluster.js';
+import { appliedCluster, type TestCluster } from '../support/local-cluster.js';
 import { type Ended, runHere, runHint } from '../support/quorate.js';
 import { requires } from '../support/required-tools.js';
 import { shared } from '../support/shared-fixture.js';
@@ -79,11 +79,15 @@ serial('apply --set adds a user by name, and never in the place of another', asy
   t.true(await reads('zed'));
 });
 
+/** Restores a valid plan after a test that has spoilt it. */
+const continueFromRecord = (t: ExecutionContext, { at }: TestCluster): void =>
+  t.teardown(() => copyFileSync(at('applied.yaml'), at('quorate.yaml')));
+
 serial('a mistake under access stops neither a backup nor a revocation', async (t) => {
   const { cluster, attempt, run, reads, read } = await setUp(t);
-  await run('user add bob --role writer');
+  for (const name of ['bob', 'bea']) await run(`user add ${name} --role writer`);
   const valid = read('quorate.yaml');
-  t.teardown(() => cluster.writePlan(() => valid));
+  continueFromRecord(t, cluster);
   const mistakes = [
     ['[writer]', '[writr]'],
     ['name: app,', 'name: app, pasword: true,'],
@@ -97,23 +101,24 @@ serial('a mistake under access stops neither a backup nor a revocation', async (
     await run('upkeep');
   }
   t.true(readdirSync(cluster.at('backups')).some((name) => name.endsWith('.db')));
-  t.like(await attempt('user revoke bob writer'), { code: 1 }, 'its entry would give the role back');
+  await run('user revoke bea writer');
   await run('cert revoke bob');
-  t.deepEqual([await reads('app'), await reads('bob')], [true, false]);
-  cluster.writePlan(() => `${valid}upkeep: { backups: { encrypt: maybe } }\n`);
-  t.like(await attempt('upkeep'), { code: 1 }, 'it would save a backup that is not encrypted');
+  t.deepEqual([await reads('app'), await reads('bea'), await reads('bob')], [true, false, false]);
+  cluster.writePlan((text) => text.replace(/^ {2}user:/m, '  users:'));
+  t.regex((await attempt('apply')).stderr, /the plan is outdated.*removed writer from access.users\[bea\]/s);
+  t.false(await reads('bea'), 'the corrected plan does not return the role');
 });
 
-serial('a mistake in what new certificates get stops neither a backup nor a revocation', async (t) => {
-  const { cluster, attempt, run, reads, read } = await setUp(t);
-  const valid = read('quorate.yaml');
-  t.teardown(() => cluster.writePlan(() => valid));
+serial('a mistake in what new certificates get stops no backup, renewal or revocation', async (t) => {
+  const { cluster, run, reads, read } = await setUp(t);
+  continueFromRecord(t, cluster);
   for (const name of ['cy', 'dee']) await run(`user add ${name} --role writer`);
   const key = read('members/m1/etc/quorate/server.key');
   const plan = parse(read('quorate.yaml'));
   plan.members[0].keyType = 'rsa';
   cluster.writePlan(() => stringify({ ...plan, pki: { ...plan.pki, certDays: 0, profiles: [{ name: 'ca' }] } }));
-  for (const line of ['upkeep', 'cert renew cy']) t.like(await attempt(line), { code: 1 }, line);
+  for (const line of ['upkeep', 'cert renew cy']) await run(line);
+  t.true(await reads('cy'));
   await run(`snapshot save ${temporaryFolder(t)}/saved.db`);
   await run('cert revoke cy');
   await run('user remove cy');

@@ -9,8 +9,10 @@ export interface Row {
   readonly given?: readonly string[];
   /** The pending edits that it applies. `files` only writes the members' files. */
   readonly applies?: readonly ('roles' | 'members' | 'files')[];
-  /** It has to rewrite or restart the members, so it is refused while the address of one is edited. */
-  readonly needsAppliedMembers?: true;
+  /** The pending edits with which it is refused, because it would change the same list or can't apply them. */
+  readonly refuses?: readonly ('roles' | 'members')[];
+  /** Its job is to restart members or to rewrite their files. */
+  readonly changesMembers?: true;
   /** It keeps what it has done if the store does not respond. */
   readonly savesFirst?: true;
   /** It changes no member, user or revocation, so it does not check whether DIR is an outdated copy. */
@@ -28,7 +30,7 @@ export interface Row {
 const invited = ['invite kim --role writer --json'];
 const waiting = ['invite kim --role writer --approve --json', 'JOIN'];
 const rotating = ['cert rotate-ca'];
-const rotation = { needsAppliedMembers: true } as const;
+const rotation = { changesMembers: true } as const;
 const reissues = { second: 'repeats', needsTrueClock: true } as const;
 const saved = ['snapshot save FILES/backup.db'];
 
@@ -52,7 +54,7 @@ export const accessRows: readonly Row[] = [
   { line: 'user passwd bob --password-stdin', second: 'repeats' },
   { line: 'user renew bob', second: 'repeats' },
   { line: 'role add ops --read /ops/', bad: '--preset typo' },
-  { line: 'role grant writer --read /more/', bad: '/more/*' },
+  { line: 'role grant writer --read /more/', bad: '/more/*', refuses: ['roles'] },
   { line: 'role revoke writer --write /app/', bad: '--read /app/part/', savesFirst: true },
   { line: 'role remove unused', second: 'refused' },
   { line: 'invite kim --role writer', bad: 'typo', second: 'repeats' },
@@ -68,8 +70,8 @@ export const accessRows: readonly Row[] = [
 ];
 
 export const clusterRows: readonly Row[] = [
-  { line: 'init', applies: ['roles', 'members'], bad: '--set typo=1' },
-  { line: 'apply', applies: ['files'] },
+  { line: 'init', refuses: ['roles', 'members'], bad: '--set typo=1' },
+  { line: 'apply', applies: ['roles', 'members'] },
   { line: 'apply --live', applies: ['roles', 'members'] },
   { line: 'apply --set pki.certDays=400', bad: '--set pki.certDays=soon', applies: ['roles', 'members'] },
   {
@@ -79,27 +81,26 @@ export const clusterRows: readonly Row[] = [
   },
   { line: 'restart m1 m1', bad: 'typo', second: 'repeats' },
   { line: 'up --detach', applies: ['roles', 'members'] },
-  { line: 'up m1 --detach', applies: ['roles', 'members'], bad: 'typo' },
+  { line: 'up m1 --detach', bad: 'typo' },
   { line: 'down' },
   { line: 'down m1', bad: 'typo' },
   { line: 'down m1 --force', bad: 'typo' },
   { line: 'bootstrap', applies: ['roles'] },
   { line: 'access apply', applies: ['roles'], bad: '--file FILES/typo.yaml' },
   { line: 'access apply --prune', applies: ['roles'] },
-  { line: 'doctor --fix', code: 2, needsAppliedMembers: true, bad: '--etcd-version typo' },
+  { line: 'doctor --fix', code: 2, bad: '--etcd-version typo' },
   { line: 'upkeep', savesFirst: true, second: 'repeats' },
-  { line: 'recover', needsAppliedMembers: true, bad: '--drop typo' },
+  { line: 'recover', changesMembers: true, bad: '--drop typo' },
   { line: 'monitoring FILES/monitoring', second: 'repeats', runsInAnyCopy: true },
-  { line: 'member add m2 SECOND', needsAppliedMembers: true },
-  { line: 'member add m2=SECOND', bad: 'SECOND', needsAppliedMembers: true },
-  { line: 'member add m2', bad: 'not/an/address', needsAppliedMembers: true },
-  { line: 'member remove m2', given: ['member add m2 SECOND'], needsAppliedMembers: true },
+  { line: 'member add m2 SECOND', changesMembers: true },
+  { line: 'member add m2=SECOND', bad: 'SECOND', changesMembers: true },
+  { line: 'member add m2', bad: 'not/an/address', changesMembers: true },
+  { line: 'member remove m2', given: ['member add m2 SECOND'], changesMembers: true },
   { line: 'snapshot save FILES/backup.db', second: 'refused', runsInAnyCopy: true },
   {
     line: 'snapshot restore FILES/backup.db',
     given: saved,
-    needsAppliedMembers: true,
-    applies: ['roles'],
+    changesMembers: true,
     second: 'repeats',
   },
   { line: 'snapshot restore FILES/backup.db --prefix /app/', given: ['kv put /app/a 1', ...saved] },
@@ -143,6 +144,7 @@ export const withoutRow: Readonly<Record<string, readonly string[]>> = {
     'deploy --restore',
     'deploy --replace-ca',
     'deploy --allow-downgrade',
+    'apply --allow-downgrade',
   ],
   'it ends the cluster': ['deploy --remove', 'deploy --data'],
   'it only reports': ['cert renew --check', 'cert rotate-ca --status'],

@@ -14,8 +14,8 @@ import { topics } from './table.js';
 const normalized = (plan: unknown): unknown =>
   JSON.parse(JSON.stringify(plan), (_, value) => (Array.isArray(value) && value.length === 1 ? value[0] : value));
 
-const isAccepted = ({ only, outcome }: Row): boolean =>
-  outcome !== 'refused' && [undefined, 'local', 'etcd'].includes(only);
+const isAccepted = ({ edits, only, outcome }: Row): boolean =>
+  outcome !== 'refused' && edits[0]?.path !== 'revision' && [undefined, 'local', 'etcd'].includes(only);
 
 for (const topic of topics.filter(({ only }) => only !== 'servers'))
   test.serial(`--set can make and undo each edit of ${topic.title}`, async (t) => {

@@ -26,9 +26,9 @@ function assignmentsOfList(before: readonly Named[], after: readonly Named[], pa
   ];
 }
 
-/** Returns texts such as `access.users[bob].roles=["a"]`. */
+/** Returns texts such as `access.users[bob].roles=["a"]`. It leaves out `revision`, which `--set` raises itself. */
 export function assignmentsBetween(before: unknown, after: unknown, path = ''): string[] {
-  if (isDeepStrictEqual(before, after)) return [];
+  if (path === 'revision' || isDeepStrictEqual(before, after)) return [];
   if (isNamedList(before) && isNamedList(after)) return assignmentsOfList(before, after, path);
   if (!isMapping(before) || !isMapping(after)) return [assignment(path, after)];
   const [old, edited] = [new Map(Object.entries(before)), new Map(Object.entries(after))];

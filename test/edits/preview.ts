@@ -1,4 +1,4 @@
-// Checks that the preview is the change: what `plan --live` and the dry runs promise about an edited plan.
+// Checks that the preview is the change: what `plan` and the dry runs promise about an edited plan.
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -12,8 +12,6 @@ import { assignmentsBetween } from './assignments.js';
 import type { Cluster } from './cluster.js';
 import { clientUrl, newKit } from './observe.js';
 import { portalRecords, watchChanges, watchForChanges } from './unchanged.js';
-
-export const planLive = ['plan', '--live'];
 
 /** The lines of a list of changes. Those that `apply` can't make begin with "!". */
 const listIn = ({ stdout }: Output): string[] => stdout.match(/(?<=^ {2})[-+~!] .*/gm) ?? [];
@@ -100,7 +98,7 @@ async function checkWithSet(cluster: Cluster, earlierPlan: string, list: readonl
 const isRecord = (path: string): boolean => portalRecords.test(path) || path.endsWith('/state.json');
 
 export interface Preview {
-  /** The result of `plan --live`. */
+  /** The result of `plan`. */
   readonly output: Output;
   /** Runs everything that must leave the edit pending: `apply` without `--yes` or a terminal, and the dry runs. */
   checkUnconfirmed(earlierPlan: string): Promise<void>;
@@ -108,14 +106,16 @@ export interface Preview {
   checkApplied(): Promise<void>;
 }
 
-/** Runs `plan --live` on a plan that was just edited, which must change nothing. */
+/** Runs `plan` on a plan that was just edited, which must change nothing. */
 export async function previewEdits(cluster: Cluster): Promise<Preview> {
   const grants = await readGrants(cluster);
   const listChanged = await watchChanges(cluster, /quorate\.yaml$/);
-  const output = await cluster.attempt(...planLive);
-  assert.deepEqual(await listChanged(), [], 'plan --live has changed something');
+  const output = await cluster.attempt('plan');
+  assert.deepEqual(await listChanged(), [], 'plan has changed something');
   const list = listIn(output);
-  const hasWork = list.some((line) => !line.startsWith('!'));
+  const automatic = list.filter((line) => !line.startsWith('!'));
+  // The line that names the edited fields promises only a change of applied.yaml.
+  const hasWork = automatic.some((line) => !line.startsWith('~ quorate.yaml '));
   const isListed = ({ subject, role = '' }: Grant): boolean =>
     list.some((line) => line.startsWith(`${subject} `, 2) && line.includes(role && `role ${role}`));
   const listApplied = async () => (await listChanged()).filter((name) => !isRecord(name));
@@ -123,9 +123,10 @@ export async function previewEdits(cluster: Cluster): Promise<Preview> {
     output,
     async checkUnconfirmed(earlierPlan) {
       for (const words of dryRunsOf(cluster)) await checkDryRun(cluster, words);
-      await cluster.quorate(['apply', '--live'], output.code ?? 0);
+      await cluster.quorate(['apply'], output.code ?? 0);
       await checkWithSet(cluster, earlierPlan, list);
-      const changed = hasWork ? (await listChanged()).filter((name) => !portalRecords.test(name)) : await listApplied();
+      const changed =
+        automatic.length > 0 ? (await listChanged()).filter((name) => !portalRecords.test(name)) : await listApplied();
       assert.deepEqual(changed, [], 'an apply without confirmation has changed something');
       assert.deepEqual(await readGrants(cluster), grants, 'an apply without confirmation has changed access');
     },
@@ -133,10 +134,12 @@ export async function previewEdits(cluster: Cluster): Promise<Preview> {
       const after = await readGrants(cluster);
       const gained = onlyIn(after, grants);
       const unlisted = gained.filter((grant) => !isListed(grant));
-      assert.deepEqual(unlisted, [], `plan --live has not listed ${JSON.stringify(unlisted)}:\n${output.stdout}`);
+      assert.deepEqual(unlisted, [], `plan has not listed ${JSON.stringify(unlisted)}:\n${output.stdout}`);
       // In DIR, edits of these fields change only a record. Their rows check the effect.
       const changesRecord = list.some((line) => /^~ (?:admins|controlPlane) /.test(line));
-      const files = await (changesRecord ? listChanged() : listApplied());
+      const files = (await (changesRecord ? listChanged() : listApplied())).filter(
+        (name) => !name.endsWith('/applied.yaml'),
+      );
       const changed = [...files, ...[...gained, ...onlyIn(grants, after)].map(({ subject }) => subject)];
       assert.equal(changed.length > 0, hasWork, `apply has changed [${changed}] after this preview:\n${output.stdout}`);
       assert.equal(output.code, list.length > 0 ? 2 : 0, output.stdout + output.stderr);

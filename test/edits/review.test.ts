@@ -39,13 +39,13 @@ function isListed(path: string, changes: readonly Change[]): boolean {
 
 /** The edits that are refused whatever the state of the cluster is. */
 const isAlwaysRefused = ({ edits }: Row): boolean =>
-  edits.some(({ path }) => /^(members|cluster\.(name|engine|run|instance))$/.test(path));
+  edits.some(({ path }) => /^(revision|members|cluster\.(name|engine|run|instance))$/.test(path));
 
 function checkRow(t: ExecutionContext, row: Row, base: Plan, plan: Plan): void {
   const title = row.edits.map(({ change, path }) => `${change} ${path}`).join(', ');
   const changes = listChangesBetween(base, plan);
-  // Quorate maintains `joins`, which asks for no change.
-  t.is(changes.length === 0, title.endsWith('.joins'), title);
+  // Quorate maintains `joins` and `revision`, which ask for no change.
+  t.is(changes.length === 0, row.outcome !== 'refused' && /\b(joins|revision)$/.test(title), title);
   t.deepEqual(
     listEditedFields(base, plan).filter((path) => !isListed(path, changes)),
     [],

@@ -25,8 +25,6 @@ interface Observed extends RowBase {
 
 export interface InEffect extends Observed {
   readonly outcome: 'in effect';
-  /** Commands read the field from the plan, so `plan --live` has no difference to report. */
-  readonly isReadOnUse?: true;
 }
 
 export interface AfterRestart extends Observed {

@@ -1,7 +1,7 @@
 // Runs the rows of a topic, and checks what their outcomes promise.
 
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
 import { openCluster } from '../../wizard/library/open.js';
@@ -11,12 +11,14 @@ import type { Requirement } from '../support/required-tools.js';
 import { assignmentsBetween } from './assignments.js';
 import { Cluster } from './cluster.js';
 import { checkOneCluster, oldKit, processIds, request } from './observe.js';
-import { planLive, previewEdits, setOptions } from './preview.js';
+import { previewEdits, setOptions } from './preview.js';
 import type { AcceptedRow, Refused, Round, Row, Topic } from './row.js';
 import type { SiteKind } from './site.js';
 import { portalRecords, watchForChanges } from './unchanged.js';
 
+/** Also starts or installs a cluster that does not run. */
 export const applyLive = ['apply', '--live', '--yes'];
+const apply = ['apply', '--yes'];
 
 const titleOf = ({ edits }: Row): string => edits.map(({ change, path }) => `${change} ${path}`).join(', ');
 
@@ -30,8 +32,8 @@ export async function startCluster(cluster: Cluster): Promise<void> {
 /** `plan` finds no difference, and another `apply` changes nothing. */
 export async function checkConverged(cluster: Cluster): Promise<void> {
   const checkUnchanged = await watchForChanges(cluster, portalRecords);
-  await cluster.quorate(planLive);
-  assert.deepEqual(JSON.parse((await cluster.quorate([...applyLive, '--json'])).stdout).changes, []);
+  await cluster.quorate(['plan']);
+  assert.deepEqual(JSON.parse((await cluster.quorate([...apply, '--json'])).stdout).changes, []);
   await checkUnchanged();
 }
 
@@ -40,10 +42,10 @@ async function checkRefusal(cluster: Cluster, { edits, says }: Refused): Promise
   await cluster.edit(edits);
   try {
     const checkUnchanged = await watchForChanges(cluster);
-    const { code, stdout, stderr } = await cluster.attempt(...planLive);
+    const { code, stdout, stderr } = await cluster.attempt('plan');
     assert.match(stdout + stderr, says);
-    assert.notEqual(code, 0);
-    assert.match((await cluster.quorate(applyLive, 1)).stderr, says);
+    assert.equal(code, 1);
+    assert.match((await cluster.quorate(apply, 1)).stderr, says);
     // Only the library shows error codes, and this process does not reach servers.
     if (cluster.site.kind === 'local')
       await assert.rejects(async () => (await openCluster({ dir: cluster.dir })).apply(), { code: 'plan-refused' });
@@ -73,18 +75,22 @@ async function applyRows(cluster: Cluster, rows: readonly AcceptedRow[], { follo
   const before = await processIds(cluster);
   const earlierPlan = await readFile(cluster.planFile, 'utf8');
   await cluster.edit(rows.flatMap(({ edits }) => edits));
+  await appendFile(cluster.planFile, '\n\n#   a comment, which any rewriting would move or lose');
+  const editedPlan = await readFile(cluster.planFile, 'utf8');
 
   const preview = await previewEdits(cluster);
-  await verify(`plan --live after ${title}`, () => {
+  await verify(`plan after ${title}`, () => {
     const printed = preview.output.stdout + preview.output.stderr;
-    const isReadOnUse = rows.every((row) => row.outcome === 'in effect' && row.isReadOnUse);
-    assert.equal(preview.output.code, isReadOnUse ? 0 : 2, printed);
+    assert.equal(preview.output.code, 2, printed);
     for (const { warns } of rows) if (warns !== undefined) assert.match(printed, warns);
   });
   await verify(`before confirming ${title}`, () => preview.checkUnconfirmed(earlierPlan));
 
-  const { stdout, stderr } = await cluster.quorate(applyLive, isLeftToUser ? 2 : 0);
-  if (isLeftToUser) await cluster.quorate(planLive, 2);
+  const { stdout, stderr } = await cluster.quorate(apply, isLeftToUser ? 2 : 0);
+  await verify(`the plan file after ${title}`, async () =>
+    assert.equal(await readFile(cluster.planFile, 'utf8'), editedPlan),
+  );
+  if (isLeftToUser) await cluster.quorate(['plan'], 2);
   else await cluster.expectPlannedMembers();
   await verify(title, () => checkRestarts(cluster, rows, before));
   await verify(`the preview of ${title}`, preview.checkApplied);
@@ -115,20 +121,20 @@ async function runRound(cluster: Cluster, round: Round, verify: Verify): Promise
 }
 
 /** The texts of the plan before and after a round. */
-interface Revision {
+interface PlanTexts {
   readonly before: string;
   readonly after: string;
 }
 
 /** Undoes a round with `apply --set`. Its outcome is not in the table, so it only has to match its preview. */
-async function undoRound(cluster: Cluster, { before, after }: Revision): Promise<void> {
+async function undoRound(cluster: Cluster, { before, after }: PlanTexts): Promise<void> {
   const present = await readFile(cluster.planFile, 'utf8');
   const edits = assignmentsBetween(parse(after), parse(before)).map(parseAssignment);
   if (edits.length === 0) return;
   const undone = stringify(applyFieldEdits(parse(present), edits));
   await writeFile(cluster.planFile, undone);
   const preview = await previewEdits(cluster);
-  const isRefused = await isRefusedBy(cluster);
+  const isRefused = preview.output.code === 1;
   if (!isRefused) await preview.checkUnconfirmed(present);
   await writeFile(cluster.planFile, present);
   const checkUnchanged = await watchForChanges(cluster);
@@ -139,11 +145,6 @@ async function undoRound(cluster: Cluster, { before, after }: Revision): Promise
   await preview.checkApplied();
   // `apply` never replaces a key.
   if (/--new-key\b/.test(stdout + stderr)) await cluster.followHints(stdout + stderr, 'cert renew');
-}
-
-async function isRefusedBy(cluster: Cluster): Promise<boolean> {
-  const { code, stdout } = await cluster.attempt(...planLive, '--json');
-  return code === 1 || stdout.includes('"refused"');
 }
 
 async function runTopic(t: ExecutionContext, cluster: Cluster, topic: Topic): Promise<void> {
@@ -160,15 +161,15 @@ async function runTopic(t: ExecutionContext, cluster: Cluster, topic: Topic): Pr
   await cluster.edit(topic.initial);
   await startCluster(cluster);
   await topic.afterStart?.(cluster);
-  const revisions: Revision[] = [];
+  const texts: PlanTexts[] = [];
   for (const round of topic.rounds) {
     const before = await readFile(cluster.planFile, 'utf8');
     await runRound(cluster, round, verify);
-    revisions.unshift({ before, after: await readFile(cluster.planFile, 'utf8') });
+    texts.unshift({ before, after: await readFile(cluster.planFile, 'utf8') });
   }
   if (cluster.site.kind === 'local')
-    for (const [at, revision] of revisions.entries())
-      await verify(`undoing round ${revisions.length - at}`, () => undoRound(cluster, revision));
+    for (const [at, each] of texts.entries())
+      await verify(`undoing round ${texts.length - at}`, () => undoRound(cluster, each));
   t.is(failures, 0);
 }
 

@@ -3,9 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { openHistoryFile } from '../../../wizard/access/history/file.js';
 import { activeGrants } from '../../../wizard/access/history/grants.js';
+import { credentialFlags } from '../../lifecycle/etcdctl.js';
 import type { Cluster } from '../cluster.js';
 import { add, remove, rename, reorder, set } from '../edit.js';
-import { type Kit, namesInStore, newKit, oldKit, request, responds } from '../observe.js';
+import { clientUrl, type Kit, namesInStore, newKit, oldKit, request, responds } from '../observe.js';
 import type { Round, Topic } from '../row.js';
 
 /** A role that reads the keys below its name. */
@@ -24,6 +25,15 @@ async function passwordOf(cluster: Cluster, user: string, { key }: Kit): Promise
   const password = await readFile(join(dirname(key), `${user}.password`), 'utf8');
   return { ...oldKit(cluster, 'app'), login: `${user}:${password.trim()}` };
 }
+
+/** Gives two roles of the plan to a user whom Quorate does not know. */
+async function addOutsider(cluster: Cluster): Promise<void> {
+  const flags = credentialFlags({ ...oldKit(cluster, 'root'), endpoints: cluster.members.map(clientUrl) });
+  for (const words of ['add outsider:secret', 'grant-role outsider lent', 'grant-role outsider shared'])
+    await cluster.shell(`etcdctl ${flags.join(' ')} user ${words}`);
+}
+
+const outsider = (cluster: Cluster): Kit => ({ ...oldKit(cluster, 'app'), login: 'outsider:secret' });
 
 const permissions = 'access.roles[mixed].permissions';
 
@@ -72,6 +82,16 @@ const roles: Round = {
       check: (cluster) => lacks(cluster, 'role', 'b'),
     },
     {
+      edits: [remove('access.roles', 'lent')],
+      outcome: 'in effect',
+      warns: /role lent/,
+      async check(cluster) {
+        await request(cluster, outsider(cluster), 'get /lent/', 'denied');
+        await lacks(cluster, 'role', 'lent');
+      },
+      keeps: async (cluster) => assert((await namesInStore(cluster, 'user')).includes('outsider')),
+    },
+    {
       edits: [rename('access.roles', 'c', 'renamed'), rename('access.users[bob].roles', 'c', 'renamed')],
       outcome: 'in effect',
       check: (cluster) => lacks(cluster, 'role', 'c'),
@@ -80,7 +100,6 @@ const roles: Round = {
     {
       edits: [set('access.roles[mixed].owner', 'ann')],
       outcome: 'in effect',
-      isReadOnUse: true,
       keeps: responds('ann', { 'get /narrowed/': 'allowed' }),
     },
     {
@@ -97,6 +116,15 @@ const users: Round = {
       edits: [set('access.users[ann].key', 'elsewhere')],
       outcome: 'refused',
       says: /key of user ann.*user request ann/s,
+    },
+    {
+      // A user of the plan holds this role too.
+      edits: [remove('access.roles', 'shared'), remove('access.users[ann].roles', 'shared')],
+      outcome: 'in effect',
+      async check(cluster) {
+        await request(cluster, outsider(cluster), 'get /shared/', 'denied');
+        await responds('ann', { 'get /shared/': 'denied' })(cluster);
+      },
     },
     {
       edits: [add('access.users', { name: 'gil', roles: ['a'] })],
@@ -171,7 +199,7 @@ const isPermanent = (user: string) => async (cluster: Cluster) => {
   );
 };
 
-/** This edit has a round of its own, so that it is all that `plan --live` has to list. */
+/** This edit has a round of its own, so that it is all that `plan` has to list. */
 const endDates: Round = {
   rows: [
     {
@@ -186,7 +214,7 @@ const endDates: Round = {
 export const accessTopic: Topic = {
   title: 'users and roles',
   initial: [
-    ...['a', 'b', 'c', 'd'].map((name) => add('access.roles', readerOf(name))),
+    ...['a', 'b', 'c', 'd', 'lent', 'shared'].map((name) => add('access.roles', readerOf(name))),
     add('access.roles', {
       name: 'mixed',
       permissions: [
@@ -197,11 +225,12 @@ export const accessTopic: Topic = {
         { access: 'read', key: '/removed' },
       ],
     }),
-    add('access.users', { name: 'ann', roles: ['mixed'] }),
+    add('access.users', { name: 'ann', roles: ['mixed', 'shared'] }),
     add('access.users', { name: 'bob', roles: ['a', 'b', 'c', 'd'] }),
     ...['cy', 'dee', 'eve'].map((name) => add('access.users', { name, roles: ['a'] })),
     add('access.users', { name: 'dns', roles: ['a', 'd'], application: 'coredns', prefix: '/a/' }),
     ...['fay', 'hal'].map((name) => add('access.users', { name, roles: ['a'], password: true })),
   ],
+  afterStart: addOutsider,
   rounds: [roles, users, endDates],
 };

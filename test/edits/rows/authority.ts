@@ -37,7 +37,7 @@ const order: Round = {
       outcome: 'refused',
       says: /store\.forbidden\.example.*rotate-ca/s,
     },
-    { edits: [reorder(constraints)], outcome: 'in effect', isReadOnUse: true },
+    { edits: [reorder(constraints)], outcome: 'in effect' },
   ],
 };
 
@@ -121,7 +121,7 @@ const token: Round = {
   // This user decides against another rotation.
   async followUp(cluster) {
     await cluster.edit([set('pki.key', undefined), set(constraints, undefined)]);
-    await cluster.quorate(['apply', '--live', '--yes']);
+    await cluster.quorate(['apply', '--yes']);
   },
 };
 

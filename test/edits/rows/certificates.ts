@@ -21,7 +21,6 @@ async function issue(cluster: Cluster, words: string): Promise<string> {
 const issues = (edits: readonly Edit[], words: string, expected: RegExp): InEffect => ({
   edits,
   outcome: 'in effect',
-  isReadOnUse: true,
   check: async (cluster) => assert.match(await issue(cluster, words), expected),
 });
 
@@ -130,7 +129,7 @@ const peerDomain: Round = {
           assert.match((await servedCertificate(cluster, member, 'peerPort')).subjectAltName ?? '', /\.corp\.example/),
         ),
     },
-    { edits: [set('pki.peerDomain', 'corp.example')], only: 'included', outcome: 'in effect', isReadOnUse: true },
+    { edits: [set('pki.peerDomain', 'corp.example')], only: 'included', outcome: 'in effect' },
   ],
 };
 

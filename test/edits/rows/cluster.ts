@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
 import { serviceName } from '../../../wizard/plan/plan.js';
 import type { Cluster } from '../cluster.js';
 import { add, remove, rename, reorder, set } from '../edit.js';
@@ -26,12 +27,21 @@ const hasUnitProperties = (member: string, expected: Readonly<Record<string, str
     assert.equal((await cluster.onHost(member, `systemctl show -P ${name} ${serviceName(cluster)}`)).trim(), value);
 };
 
+const refusesRevision = (revision: number) => async (cluster: Cluster) => {
+  const plan = await readFile(cluster.planFile);
+  await cluster.edit([set('revision', revision)]);
+  const { stderr } = await cluster.attempt('plan', '--offline');
+  await writeFile(cluster.planFile, plan);
+  assert.match(stderr, /the plan is outdated/);
+};
+
 const otherFolder = (cluster: Cluster): string =>
   cluster.site.kind === 'local' ? cluster.file('moved') : '/srv/moved';
 
 const identity: Round = {
   rows: [
     { edits: [set('version', 2)], outcome: 'refused', says: /version/ },
+    { edits: [set('revision', 4)], outcome: 'refused', says: /outdated: it has revision 4.*set revision: 5/s },
     { edits: [set('cluster.name', 'prod')], outcome: 'refused', says: /cluster\.name.*demo.*snapshot/s },
     {
       edits: [set('cluster.engine', ({ engine }) => (engine === 'etcd' ? 'included' : 'etcd'))],
@@ -69,6 +79,7 @@ const oneMember: Round = {
       restarts: ['m2'],
       check: hasUnitProperties('m2', { Description: 'second', Nice: '2' }),
     },
+    { edits: [set('revision', 7)], outcome: 'in effect', check: refusesRevision(6) },
     // Fields of other run modes only cause a warning.
     {
       edits: [set('cluster.instance', 'events')],
@@ -131,6 +142,6 @@ const backToDefaults: Round = {
 
 export const clusterTopic: Topic = {
   title: 'cluster settings',
-  initial: [set('cluster.cipherSuites', [aes128, aes256])],
+  initial: [set('revision', 5), set('cluster.cipherSuites', [aes128, aes256])],
   rounds: [identity, oneMember, allMembers, backToDefaults],
 };

@@ -28,7 +28,6 @@ async function prepare(cluster: Cluster): Promise<void> {
 const logsIn = (edit: Edit, expected: RegExp, members = ['m1', 'm2', 'm3']): InEffect => ({
   edits: [edit],
   outcome: 'in effect',
-  isReadOnUse: true,
   async check(cluster) {
     for (const name of members) assert.match(await cluster.onHost(name, `cat ${loginLog}`), expected);
   },

@@ -112,7 +112,6 @@ const history: Round = {
       edits: [set('upkeep.keepHistory', true)],
       only: 'local',
       outcome: 'in effect',
-      isReadOnUse: true,
       keeps: responds('app', { 'get /app/first --rev=2': 'allowed' }),
     },
   ],
