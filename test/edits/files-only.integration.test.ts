@@ -21,6 +21,9 @@ const oneHost = [
 
 const fitsOneHost = ({ path }: Edit): boolean => !/^members(?!\[m1\])/.test(path);
 
+/** A plan can't return to an earlier revision. */
+const isReversible = ({ path }: Edit): boolean => path !== 'revision';
+
 for (const [at, topic] of [clusterTopic, membersTopic, accessTopic, certificatesTopic].entries())
   test.serial(`with files only, the dry runs preview edits of ${topic.title}, and their reverse`, async (t) => {
     const cluster = await Cluster.create(t, 'local', engineOfRow(at));
@@ -34,13 +37,18 @@ for (const [at, topic] of [clusterTopic, membersTopic, accessTopic, certificates
     await cluster.quorate(['apply', '--yes']);
     for (const round of topic.rounds) {
       const rows = round.rows.filter(({ only, outcome }) => only === undefined && outcome !== 'refused');
-      const edits = rows.flatMap((row) => row.edits).filter(fitsOneHost);
+      const edits = rows
+        .flatMap((row) => row.edits)
+        .filter(fitsOneHost)
+        .filter(isReversible);
       if (edits.length === 0) continue;
       const before = await readFile(cluster.planFile);
       await cluster.edit(edits);
       const after = await readFile(cluster.planFile);
       await checkDryRuns();
-      await cluster.quorate(['apply', '--yes']);
+      const isLeftToUser = rows.some(({ outcome }) => outcome === 'left to the user');
+      const { stdout, stderr } = await cluster.quorate(['apply', '--yes'], isLeftToUser ? 2 : 0);
+      if (isLeftToUser) await round.followUp?.(cluster, stdout + stderr);
       await writeFile(cluster.planFile, before);
       await checkDryRuns();
       await writeFile(cluster.planFile, after);

@@ -147,7 +147,7 @@ async function undoRound(cluster: Cluster, { before, after }: PlanTexts): Promis
   if (/--new-key\b/.test(stdout + stderr)) await cluster.followHints(stdout + stderr, 'cert renew');
 }
 
-async function runTopic(t: ExecutionContext, cluster: Cluster, topic: Topic): Promise<void> {
+async function runTopic(t: ExecutionContext, cluster: Cluster, topic: Topic, undoes: boolean): Promise<void> {
   let failures = 0;
   const verify: Verify = async (title, check) => {
     try {
@@ -167,15 +167,21 @@ async function runTopic(t: ExecutionContext, cluster: Cluster, topic: Topic): Pr
     await runRound(cluster, round, verify);
     texts.unshift({ before, after: await readFile(cluster.planFile, 'utf8') });
   }
-  if (cluster.site.kind === 'local')
+  if (undoes)
     for (const [at, each] of texts.entries())
       await verify(`undoing round ${texts.length - at}`, () => undoRound(cluster, each));
   t.is(failures, 0);
 }
 
-export function testTopic(tools: Requirement, kind: SiteKind, engine: EngineName, topic: Topic): void {
+export function testTopic(
+  tools: Requirement,
+  kind: SiteKind,
+  engine: EngineName,
+  topic: Topic,
+  { undoes = false } = {},
+): void {
   if ((topic.only ?? kind) !== kind) return;
   tools.serial(`${engine}: edits of ${topic.title} have their outcomes`, async (t) => {
-    await runTopic(t, await Cluster.create(t, kind, engine, topic.spareHosts), topic);
+    await runTopic(t, await Cluster.create(t, kind, engine, topic.spareHosts), topic, undoes);
   });
 }

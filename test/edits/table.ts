@@ -1,3 +1,5 @@
+import type { EngineName } from '../../wizard/plan/plan.js';
+import { engineOfRow } from '../support/engines.js';
 import type { Topic } from './row.js';
 import { accessTopic } from './rows/access.js';
 import { authorityTopic } from './rows/authority.js';
@@ -23,3 +25,6 @@ export const topics: readonly Topic[] = [
   // Its position gives it the engine etcd on servers.
   etcdPathTopic,
 ];
+
+/** The engine on which a topic's rounds are also undone. */
+export const localEngineOf = (topic: Topic): EngineName => engineOfRow(topics.indexOf(topic));
