@@ -71,7 +71,7 @@ async function readStore(t: ExecutionContext, cluster: TestCluster) {
 }
 
 /** Through a portal in this process. */
-async function useInvitation(dir: string, { link, code }: { link: string; code: string }): Promise<void> {
+export async function useInvitation(dir: string, { link, code }: { link: string; code: string }): Promise<void> {
   const folders = { folder: join(dir, 'portal'), journalFolder: journalFolderIn(dir) };
   const portal = await Portal.open({ ...folders, now: () => new Date(), log: () => {} });
   const device = { ...deviceOf(newKey()), device: 'laptop' };

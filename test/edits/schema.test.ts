@@ -3,8 +3,7 @@
 import test from 'ava';
 import * as z from 'zod';
 import { planSchema } from '../../wizard/plan/schema.js';
-import { type Edit, listChanges } from './edit.js';
-import { pendingRows } from './pending/cases.js';
+import { listChanges } from './edit.js';
 import { statefulSetRows } from './rows/statefulset.js';
 import { topics } from './table.js';
 
@@ -28,11 +27,8 @@ function requiredEdits(schema: Schema, path: string): readonly string[] {
 
 const allRows = [...topics.flatMap(({ rounds }) => rounds.flatMap((round) => round.rows)), ...statefulSetRows];
 
-function editsWithoutRow(
-  schema: z.ZodType,
-  rows: readonly { readonly edits: readonly Edit[] }[] = allRows,
-): readonly string[] {
-  const edits = rows.flatMap((row) => row.edits);
+function editsWithoutRow(schema: z.ZodType): readonly string[] {
+  const edits = allRows.flatMap((row) => row.edits);
   const covered = new Set(edits.map(({ change, path }) => `${change} ${path.replace(/\[.*?\]/g, '[]')}`));
   const required = requiredEdits(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }), '');
   return required.filter((edit) => !covered.has(edit));
@@ -40,10 +36,6 @@ function editsWithoutRow(
 
 test('every field of the plan has a row, and every list one for each kind of change', (t) => {
   t.deepEqual(editsWithoutRow(planSchema), []);
-});
-
-test('each of these changes is also tried as a pending edit', (t) => {
-  t.deepEqual(editsWithoutRow(planSchema, pendingRows), []);
 });
 
 test('a new field needs a row, also within a list or a transformed section', (t) => {

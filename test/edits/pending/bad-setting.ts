@@ -1,15 +1,14 @@
-// Commands that write the members' files or start members, while the plan has a setting with which no member can start.
+// Commands that write the members' files or start members, after the apply of a setting has failed, because no member can
+// start with it.
 
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import * as z from 'zod';
-import { StateSection } from '../../../wizard/dir/state.js';
 import type { EngineName } from '../../../wizard/plan/plan.js';
 import { Cluster } from '../cluster.js';
 import { set } from '../edit.js';
 import { checkOneCluster } from '../observe.js';
-import { applyLive, startCluster } from '../run.js';
+import { startCluster } from '../run.js';
 import type { SiteKind } from '../site.js';
 
 const logFlag = ({ engine }: Cluster): string => (engine === 'etcd' ? 'log-outputs' : 'audit-log');
@@ -41,8 +40,7 @@ function rowsOf(cluster: Cluster, snapshot: string): readonly Row[] {
       : cluster.onHost(name, `systemctl stop ${cluster.engine === 'etcd' ? 'etcd' : 'quorate'}`);
   return [
     { line: `snapshot restore ${snapshot} --yes` },
-    // A restore applies the plan's roles. None of the later commands may.
-    { line: 'recover --yes', prepare: () => stop('m2').then(() => cluster.edit([setWriterPrefix('/')])) },
+    { line: 'recover --yes', prepare: () => stop('m2') },
     { line: 'member replace m3 --yes' },
     { line: `member add m4 ${host}:${clientPort} --yes` },
     { line: 'member remove m4 --yes' },
@@ -60,13 +58,12 @@ export async function checkBadSetting(t: ExecutionContext, kind: SiteKind, engin
   await cluster.quorate(['snapshot', 'save', snapshot]);
   const [flag, value] = badSetting(cluster);
   await cluster.edit([set('cluster.settings', { [flag]: value })]);
-  // On hosts, the failed apply is rolled back. In both places, DIR's files now have the setting.
-  await (kind === 'servers' ? cluster.quorate(applyLive, 1) : cluster.quorate(['apply', '--yes']));
+  await cluster.quorate(['apply', '--yes'], 1);
+  await cluster.edit([setWriterPrefix('/')]);
 
   for (const { line, code, prepare } of rowsOf(cluster, snapshot)) {
     await prepare?.();
-    const { stderr } = await cluster.quorate(line.split(' '), code);
-    t.regex(stderr, new RegExp(`the members keep their settings.*cluster.settings.${flag}`), line);
+    await cluster.quorate(line.split(' '), code);
     await cluster.expectPlannedMembers();
     await cluster.handOutKits();
     await checkOneCluster(cluster);
@@ -76,23 +73,12 @@ export async function checkBadSetting(t: ExecutionContext, kind: SiteKind, engin
       t.false(settings.includes(value), line);
     }
   }
-  t.regex((await cluster.quorate(['plan', '--live'], 2)).stdout, new RegExp(flag));
+  t.regex((await cluster.quorate(['plan'], 2)).stdout, new RegExp(flag));
   await cluster.edit([setWriterPrefix('/app/')]);
-  await checkWithoutRecord(t, cluster, snapshot);
   if (kind === 'local') await checkRepair(cluster, snapshot);
 }
 
-/** An earlier release did not record the settings in effect. */
-async function checkWithoutRecord(t: ExecutionContext, cluster: Cluster, snapshot: string): Promise<void> {
-  await new StateSection('settingsInEffect', z.unknown()).write(cluster.dir, undefined);
-  for (const line of [`snapshot restore ${snapshot} --yes`, 'member replace m3 --yes']) {
-    const { stderr } = await cluster.quorate(line.split(' '), 1);
-    t.regex(stderr, /m3 would load an edit that is not in effect: .*settings\./, line);
-    await checkOneCluster(cluster);
-  }
-}
-
-/** A cluster that can no longer start with the settings in effect gets the corrected ones. */
+/** A cluster that can no longer start with the applied settings gets the corrected ones from an apply. */
 async function checkRepair(cluster: Cluster, snapshot: string): Promise<void> {
   // etcd 3.4 writes to a file only with that logger.
   const settings = {
@@ -102,11 +88,12 @@ async function checkRepair(cluster: Cluster, snapshot: string): Promise<void> {
   for (const repair of ['recover --yes', `snapshot restore ${snapshot} --yes`]) {
     await mkdir(cluster.file('logs'));
     await cluster.edit([set('cluster.settings', settings)]);
-    await cluster.quorate(applyLive);
+    await cluster.quorate(['apply', '--yes']);
     await cluster.quorate(['down']);
     await rm(cluster.file('logs'), { recursive: true });
     await cluster.quorate(['up', '--detach'], 1);
     await cluster.edit([set('cluster.settings', undefined)]);
+    await cluster.quorate(['apply']);
     await cluster.quorate(repair.split(' '));
     await checkOneCluster(cluster);
   }

@@ -1,7 +1,7 @@
 // Revocations in a cluster that has a member which the plan lacks.
 
 import assert from 'node:assert/strict';
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { peerName } from '#pki';
@@ -71,7 +71,6 @@ async function startByHand(cluster: Cluster, member: Member): Promise<void> {
 }
 
 async function checkOldPlan(t: ExecutionContext, cluster: Cluster): Promise<void> {
-  const complete = await readFile(cluster.planFile);
   await cluster.edit([remove('members', 'm3'), set('cluster.settings[snapshot-count]', 4321)]);
   t.deepEqual(await revoke(cluster, 'ann'), everywhere);
   const removal = await cluster.quorate(['user', 'remove', 'eve', '--yes', '--json']);
@@ -79,13 +78,9 @@ async function checkOldPlan(t: ExecutionContext, cluster: Cluster): Promise<void
   const isLocal = cluster.site.kind === 'local';
   t.is(JSON.parse(removal.stdout).watchesEnded, isLocal || cluster.engine === 'included');
 
-  await cluster.edit([set('cluster.settings', undefined)]);
-  await cluster.quorate(['apply', '--yes']);
-  // That apply has retired the files for m3's host. A member on this machine keeps its files while it runs.
-  t.deepEqual(await revoke(cluster, 'bob'), isLocal ? everywhere : missed('m3'));
-  await writeFile(cluster.planFile, complete);
-  await cluster.edit([remove('access.users', 'eve')]);
-  await cluster.quorate(['apply', '--live', '--yes']);
+  t.regex((await cluster.quorate(['apply', '--yes'], 1)).stderr, /has the member m3, which the plan lacks/);
+  t.deepEqual(await revoke(cluster, 'bob'), everywhere);
+  await cp(join(cluster.dir, 'applied.yaml'), cluster.planFile);
   await request(cluster, oldKit(cluster, 'bob'), 'get /app/a', 'rejected');
 }
 

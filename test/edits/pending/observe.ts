@@ -3,12 +3,14 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import { parse, stringify } from 'yaml';
 import { EtcdClient } from '#cluster';
 import { formatPermissions } from '../../../wizard/access/format-keys.js';
 import { openHistoryFile } from '../../../wizard/access/history/file.js';
 import { activeGrants } from '../../../wizard/access/history/grants.js';
 import { readAccess } from '../../../wizard/access/live.js';
 import { effectiveUserPermissions } from '../../../wizard/access/users-and-roles.js';
+import { acceptsConnections } from '../../../wizard/client/health.js';
 import { readTree } from '../../lifecycle/processes.js';
 import type { Cluster } from '../cluster.js';
 
@@ -58,25 +60,32 @@ function describeInitialAccess(path: string, content: Buffer): Entry[] {
   return [...entries('user', access.users), ...entries('role', access.roles)];
 }
 
+function describeRecord(content: Buffer): Entry[] {
+  return [['applied.yaml', stringify(parse(content.toString()), { sortMapEntries: true })]];
+}
+
+/** These have times or random values throughout, or are what differs on purpose. */
+const skipped = /\/(quorate\.yaml|state\.json|history\.jsonl|data|portal-state|retired|[^/]*\.(mdb|mdb-lock|log))$/;
+
 /** Follows one sequence of commands. A file with random content is described by how often it has changed. */
 export class Observer {
   readonly #cluster: Cluster;
-  readonly #isRunning: boolean;
   readonly #versions = new Map<string, { content: Buffer; count: number; entries: readonly Entry[] }>();
 
-  constructor(cluster: Cluster, isRunning: boolean) {
+  constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#isRunning = isRunning;
   }
 
   async observe(): Promise<Observation> {
     const { dir } = this.#cluster;
-    const trees = await Promise.all(['users', 'members', 'portal'].map((folder) => readTree(join(dir, folder))));
-    const files = trees.flatMap((tree) => [...tree]);
+    const files = [...(await readTree(dir, skipped))];
+    const isRunning = await acceptsConnections(this.#cluster.member('m1'), 5_000);
     return new Map([
-      ...files.flatMap(([path, content]) => this.#describe(relative(dir, path), content)),
+      ...files.flatMap(([path, content]) =>
+        this.#describe(relative(dir, path).replace(/\d{8}T\d{6}Z/, 'TIME'), content),
+      ),
       ...(await readEndDates(this.#cluster)),
-      ...(this.#isRunning ? await readStore(this.#cluster) : []),
+      ...(isRunning ? await readStore(this.#cluster) : []),
     ]);
   }
 
@@ -92,8 +101,23 @@ export class Observer {
 
 function describeFile(path: string, content: Buffer, count: number): Entry[] {
   const version: Entry = [path, `version ${count}`];
+  if (path === 'applied.yaml') return describeRecord(content);
   if (path.endsWith('.crt')) return [version, ...describeCertificate(path, content)];
-  if (/\.(key|der|password)$/.test(path)) return [version];
+  if (path.endsWith('.copy'))
+    return [[path, `${content.toString('latin1').match(/^-> X25519 /gm)?.length} recipients`]];
+  if (/\.(key|der|password|pid|db|csr)$/.test(path)) return [version];
   if (path.endsWith('initial-access.json')) return describeInitialAccess(path, content);
   return [[path, sortLines(content.toString().replace(/^( *password:) .*/m, '$1'))]];
+}
+
+function linesOnlyIn(one: string | undefined, other = ''): string {
+  const others = other.split('\n');
+  return JSON.stringify(one?.split('\n').filter((line) => !others.includes(line))) ?? 'nothing';
+}
+
+export function describeDifferences(found: Observation, wanted: Observation = new Map()): string[] {
+  return [...new Set([...found.keys(), ...wanted.keys()])].flatMap((subject) => {
+    const [is, should] = [found.get(subject), wanted.get(subject)];
+    return is === should ? [] : `${subject} has ${linesOnlyIn(is, should)} instead of ${linesOnlyIn(should, is)}`;
+  });
 }
