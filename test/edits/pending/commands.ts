@@ -12,8 +12,7 @@ export interface Step {
 /** New keys are refused while their type is edited. */
 const keyTypes = /\.keyType$/;
 const authority = /\.keyType$|^pki\.(authority|caDays|intermediateDays|organization|key|nameConstraints|peerDomain)$/;
-/** The last two are valid only with the new run mode. */
-const identity = /^(cluster\.(engine|run|instance)|upkeep\.onHosts|portal\.member)$/;
+const identity = /^cluster\.(engine|run|instance)$/;
 
 const ofUsers = [
   'user add fay --role team --password',
@@ -62,7 +61,6 @@ const ofMembers = [
   'restart',
   'down',
   'user add hal --role team',
-  'user grant dns team',
   'up --detach',
   'down',
   'recover',

@@ -69,19 +69,20 @@ const conflicts = [
   },
   {
     user: 'cy',
+    until: { 'cy-a': '2096-01-31' },
     pending: [add('access.users[cy].roles', 'extra'), set('access.users[cy].until[cy-a]', '2098-01-31')],
     grant: 'user grant cy cy-a --until 2097-01-31',
     revocation: 'user revoke cy cy-a',
   },
 ];
 
-for (const { user, pending, grant, revocation } of conflicts)
+for (const { user, until, pending, grant, revocation } of conflicts)
   test(`a pending edit refuses ${grant}, and does not undo ${revocation}`, async (t) => {
     const { run, edit, read, readable } = await setUp(t);
     const [a, b] = [`${user}-a`, `${user}-b`];
     edit(
       ...[a, b].map((name) => add('access.roles', readerOf(name))),
-      add('access.users', { name: user, roles: [a, b] }),
+      add('access.users', { name: user, roles: [a, b], until }),
     );
     await run('apply');
     const reads = () => readable(user, `/${a}/`, `/${b}/`, '/extra/', '/app/');

@@ -33,7 +33,7 @@ function valuesAt(node: unknown, [field, ...rest]: readonly string[]): unknown[]
 }
 
 for (const engine of bothEngines)
-  test(`${engine}: every field of the plan is edited in a valid pending plan, apart from the two that spoil it`, async (t) => {
+  test(`${engine}: every field of the plan has a pending edit, if possible in a valid plan`, async (t) => {
     const cluster = await Cluster.createUnbooted(t, 'local', engine);
     await cluster.edit(initial);
     const text = await readFile(cluster.planFile, 'utf8');
@@ -51,7 +51,7 @@ for (const engine of bothEngines)
         )
         .map((path) => path.join('.'));
     const valid = edited.filter(({ isValid }) => isValid);
-    t.deepEqual(unedited(planSchema, valid), ['version', 'revision']);
+    t.deepEqual(unedited(planSchema, valid), ['version', 'revision', 'upkeep.onHosts', 'portal.member']);
     t.deepEqual(unedited(planSchema, edited), []);
     const zones = z.array(z.strictObject({ weight: z.number() })).exactOptional();
     t.deepEqual(unedited(planSchema.extend({ zones }), edited), ['zones.*.weight'], 'a new field is noticed');

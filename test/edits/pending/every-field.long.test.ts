@@ -1,4 +1,5 @@
+import { testEngine } from '../../support/engines.js';
+import { pendingPlans } from './plans.js';
 import { testPendingPlans } from './run.js';
 
-// every-field.integration.test.ts has the included store.
-testPendingPlans('etcd');
+testPendingPlans(testEngine('etcd'), pendingPlans);

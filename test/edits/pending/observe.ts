@@ -65,7 +65,8 @@ function describeRecord(content: Buffer): Entry[] {
 }
 
 /** These have times or random values throughout, or are what differs on purpose. */
-const skipped = /\/(quorate\.yaml|state\.json|history\.jsonl|data|portal-state|retired|[^/]*\.(mdb|mdb-lock|log))$/;
+const skipped =
+  /\/(quorate\.yaml|state\.json|history\.jsonl|data|portal-state|retired|issued|[^/]*\.(mdb|mdb-lock|log))$/;
 
 /** Follows one sequence of commands. A file with random content is described by how often it has changed. */
 export class Observer {
@@ -115,9 +116,9 @@ function linesOnlyIn(one: string | undefined, other = ''): string {
   return JSON.stringify(one?.split('\n').filter((line) => !others.includes(line))) ?? 'nothing';
 }
 
-export function describeDifferences(found: Observation, wanted: Observation = new Map()): string[] {
-  return [...new Set([...found.keys(), ...wanted.keys()])].flatMap((subject) => {
+export function describeDifferences(found: Observation, wanted: Observation = new Map()): Entry[] {
+  return [...new Set([...found.keys(), ...wanted.keys()])].flatMap((subject): Entry[] => {
     const [is, should] = [found.get(subject), wanted.get(subject)];
-    return is === should ? [] : `${subject} has ${linesOnlyIn(is, should)} instead of ${linesOnlyIn(should, is)}`;
+    return is === should ? [] : [[subject, `has ${linesOnlyIn(is, should)} instead of ${linesOnlyIn(should, is)}`]];
   });
 }

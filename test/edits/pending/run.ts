@@ -16,7 +16,7 @@ import { shared } from '../../support/shared-fixture.js';
 import { Cluster } from '../cluster.js';
 import { type Step, steps } from './commands.js';
 import { describeDifferences, type Observation, Observer } from './observe.js';
-import { initial, type PendingPlan, pendingPlans } from './plans.js';
+import { initial, type PendingPlan } from './plans.js';
 
 const noEdits: PendingPlan = { title: 'no edits', edits: [] };
 
@@ -74,8 +74,17 @@ class Sequence {
   }
 }
 
-/** Creates the cluster, and observes it before the steps and after each, without a pending edit. */
-async function prepare(t: ExecutionContext, engine: EngineName) {
+/** The cluster before the steps and after each, without a pending edit. */
+interface Baseline {
+  readonly cluster: Cluster;
+  readonly expected: readonly Observation[];
+  readonly problems: readonly string[];
+}
+
+const checkExit = ({ line, code: wanted = 0 }: Step, { code, stdout, stderr }: Ended): string[] =>
+  code === wanted ? [] : [`${line} exits with ${code} instead of ${wanted}:\n${stdout}${stderr}`];
+
+async function prepare(t: ExecutionContext, engine: EngineName): Promise<Baseline> {
   const cluster = await Cluster.create(t, 'local', engine);
   await cluster.edit(initial);
   await cluster.expectPlannedMembers();
@@ -83,49 +92,59 @@ async function prepare(t: ExecutionContext, engine: EngineName) {
   await execute('cp', ['-a', cluster.dir, cluster.file('first')]);
   const sequence = await Sequence.begin(cluster);
   const expected = [await sequence.observer.observe()];
+  const problems: string[] = [];
   for (const step of steps) {
-    const { code, stdout, stderr } = await sequence.run(step, noEdits);
-    if (code !== (step.code ?? 0)) throw new Error(`${step.line} exits with ${code}:\n${stdout}${stderr}`);
+    problems.push(...checkExit(step, await sequence.run(step, noEdits)).map((text) => `without edits, ${text}`));
     expected.push(await sequence.observer.observe());
   }
-  return { cluster, expected };
+  return { cluster, expected, problems };
 }
 
-/** Checks that the plan file still has the pending edits, beside the command's own. */
-async function checkPlanFile(t: ExecutionContext, cluster: Cluster, pending: PendingPlan, step: Step, written: string) {
+/** Whether the plan file still has the pending edits, beside the command's own. */
+async function keepsEdits(cluster: Cluster, pending: PendingPlan, step: Step, written: string): Promise<boolean> {
   const text = await readFile(cluster.planFile, 'utf8');
-  if (pending.refusal !== undefined) t.is(text, written, step.line);
-  else t.deepEqual(withoutOrder(text), withoutOrder(await editedText(cluster, pending, step)), step.line);
+  if (pending.refusal !== undefined) return text === written;
+  return isDeepStrictEqual(withoutOrder(text), withoutOrder(await editedText(cluster, pending, step)));
 }
 
-async function compare(t: ExecutionContext, cluster: Cluster, expected: readonly Observation[], pending: PendingPlan) {
+/** Names each difference once, with the command that caused it. */
+async function findProblems({ cluster, expected }: Baseline, pending: PendingPlan): Promise<string[]> {
   const sequence = await Sequence.begin(cluster);
-  const check = async (title: string, wanted: Observation | undefined): Promise<void> =>
-    void t.deepEqual(describeDifferences(await sequence.observer.observe(), wanted), [], title);
-  await check('at first', expected[0]);
+  const problems: string[] = [];
+  const reported = new Set<string>();
+  const compare = async (title: string, wanted: Observation | undefined): Promise<void> => {
+    for (const [subject, difference] of describeDifferences(await sequence.observer.observe(), wanted)) {
+      if (!reported.has(subject)) problems.push(`${title}: ${subject} ${difference}`);
+      reported.add(subject);
+    }
+  };
+  await compare('at first', expected[0]);
   for (const [at, step] of steps.entries()) {
     const [before, after] = [expected[at], expected[at + 1]];
     let ended = await sequence.run(step, pending);
-    await checkPlanFile(t, cluster, pending, step, ended.written);
-    const editsPlan = !isDeepStrictEqual(before?.get('applied.yaml'), after?.get('applied.yaml'));
+    if (!(await keepsEdits(cluster, pending, step, ended.written))) problems.push(`${step.line} spoils the plan file`);
+    const editsPlan = before?.get('applied.yaml') !== after?.get('applied.yaml');
     if (pending.refusal !== undefined && editsPlan && !commandOf(step)?.isUrgent) {
-      t.is(ended.code, 1, step.line);
-      t.regex(ended.stderr, pending.refusal, step.line);
-      await check(`the refusal of ${step.line}`, before);
+      if (ended.code !== 1 || !pending.refusal.test(ended.stderr))
+        problems.push(`${step.line} is not refused for the plan: ${ended.stderr}`);
+      await compare(`the refusal of ${step.line}`, before);
       ended = await sequence.run(step, noEdits);
     }
-    t.is(ended.code, step.code ?? 0, `${step.line}:\n${ended.stdout}${ended.stderr}`);
-    await check(step.line, after);
+    problems.push(...checkExit(step, ended));
+    await compare(step.line, after);
   }
+  return problems;
 }
 
-export function testPendingPlans(engine: EngineName): void {
+export function testPendingPlans(engine: EngineName, plans: readonly PendingPlan[]): void {
   const { serial: test } = requires('etcd');
-  const prepared = shared((t) => prepare(t, engine));
-  for (const pending of pendingPlans)
+  const baselineOf = shared((t) => prepare(t, engine));
+  for (const pending of plans)
     test(`${engine}: with ${pending.title}, each command does what it does without the edits`, async (t) => {
-      const { cluster, expected } = await prepared(t);
+      const baseline = await baselineOf(t);
+      const { cluster } = baseline;
       t.teardown(async () => writeFile(cluster.planFile, await editedText(cluster, noEdits, { line: '' })));
-      await compare(t, cluster, expected, pending);
+      const problems = [...baseline.problems, ...(await findProblems(baseline, pending))];
+      t.is(problems.length, 0, problems.join('\n'));
     });
 }
