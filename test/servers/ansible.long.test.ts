@@ -77,7 +77,7 @@ withAnsible.serial(
 
     await writeInstallers();
     await expectPlay('', { succeeded: true, ok: [2, 2, 2], changed: [1, 1, 1] });
-    await admin.runOk('bootstrap');
+    await admin.runOk('apply', '--yes');
     await writeInstallers();
     await expectPlay('', { ...previewed, changed: [0, 0, 0] });
 
@@ -92,6 +92,7 @@ withAnsible.serial(
     t.regex(predicted.output, /ETCD_MAX_TXN_OPS=\S*200.*would restart m1/);
     t.deepEqual(await states(), before);
     await expectPlay('', { succeeded: true, ok: [3, 3, 3], changed: [1, 1, 1] });
+    await admin.runOk('apply', '--yes');
     await admin.runOk('cert', 'verify', '--live', '--strict');
 
     const eves = await Promise.all(others.map((host) => clientOf(t, { ...network, servers: [host] }, admin, 'eve')));

@@ -1,0 +1,171 @@
+// Two administrators and the jobs of docs/how-to/automation.md take turns.
+
+import { execFileSync } from 'node:child_process';
+import { symlink, writeFile } from 'node:fs/promises';
+import { userInfo } from 'node:os';
+import { delimiter, join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { binaryOf, withVersions } from '../support/etcd-releases.js';
+import { temporaryFolder } from '../support/folders.js';
+import '../support/restore-environment.js';
+import { writeEtcdMirror } from '../wizard/packaging/etcd-mirror.js';
+import { createAgeKey, createRepository, revokeAndCommit } from './pipeline.js';
+import { withCommandHost } from './quorate.js';
+import { bootServers, onServersWith, type Servers } from './servers.js';
+import { clientOf, stateOf } from './site.js';
+import { serveOnNetwork } from './workstation.js';
+
+/** Serves etcd 3.5 and 3.6 like their download server, and returns their versions. */
+async function serveEtcd(t: ExecutionContext, network: Servers<3>): Promise<string[]> {
+  const mirror = temporaryFolder(t);
+  const { PATH } = process.env;
+  const versions: string[] = [];
+  for (const minor of ['3.5', '3.6'] as const) {
+    const [, version = ''] = /Version: (\S+)/.exec(execFileSync(binaryOf(minor), ['--version']).toString()) ?? [];
+    const bin = temporaryFolder(t);
+    await symlink(binaryOf(minor), join(bin, 'etcd'));
+    process.env.PATH = `${bin}${delimiter}${PATH}`;
+    writeEtcdMirror(mirror, version);
+    versions.push(version);
+  }
+  process.env.PATH = PATH;
+  await serveOnNetwork(t, network, 'python3', '-u', '-m', 'http.server', '--directory', mirror, '80');
+  process.env.QUORATE_ETCD_MIRROR = 'http://10.78.0.1';
+  process.env.XDG_CACHE_HOME = temporaryFolder(t);
+  return versions;
+}
+
+const { serial: test } = withVersions(['3.5', '3.6'], onServersWith('git', 'etcdctl', 'python3'));
+
+test('two administrators and a job take turns, and no change is undone', async (t) => {
+  const network = withCommandHost(t, await bootServers(t, 3));
+  const { servers } = network;
+  const [h1, h2, h3] = servers;
+  const [older = '', newer = ''] = await serveEtcd(t, network);
+  const repository = await createRepository(t, network);
+  const [kim, lee, jobKey] = [
+    await repository.clone('kim'),
+    await repository.clone('lee'),
+    await createAgeKey(t, 'ci'),
+  ];
+  await writeFile(
+    kim.planFile,
+    `version: 1
+cluster:
+  name: demo
+  engine: etcd
+  etcdVersion: ${older}
+  run: systemd
+  ssh: { config: ${network.sshConfig} }
+members:
+  - { name: m1, host: ${h1.address} }
+admins: [${kim.key.entry}, ${lee.key.entry}, ${jobKey.entry}]
+access:
+  roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }]
+  users:
+    - { name: app, roles: [writer] }
+`,
+  );
+  await kim.runOk('apply', '--live', '--yes');
+  const { fingerprint } = JSON.parse((await kim.quorate('status', '--json')).stdout);
+  for (const key of [kim.key, lee.key, jobKey]) await key.trust(fingerprint);
+  await kim.shell('git add .; git commit -m Install; git push -u origin main');
+
+  type Clone = typeof kim;
+  const update = (admin: Clone) => admin.shell('git pull; quorate pull --identity "$AGE_KEY_FILE"');
+  const readHosts = () =>
+    Promise.all(
+      servers.map(async (host) => [await stateOf(host), await host.run('cat /var/backups/*/dir.copy | cksum')]),
+    );
+  const runJob = async (more?: string): Promise<void> => {
+    const { code, output } = await repository.apply(jobKey.file, more);
+    t.is(code, 0, output);
+  };
+  const root = await clientOf(t, network, kim, 'root');
+  const expectNothingToDo = async (): Promise<void> => {
+    const before = await readHosts();
+    await runJob('quorate plan\ncmp quorate/quorate.yaml "$QUORATE_DIR/quorate.yaml"');
+    t.deepEqual(await readHosts(), before);
+  };
+  /** Sends the administrator's edit through a merge request, and both jobs. */
+  const merge = async (admin: Clone, listed: RegExp, commit = 'git commit -am Edit'): Promise<void> => {
+    await admin.shell(`${commit}; git push --force origin HEAD:request`);
+    const review = await repository.review('request');
+    t.is(review.code, 0, review.output);
+    t.regex(review.output, listed);
+    await admin.shell('git push');
+    await runJob();
+    await expectNothingToDo();
+  };
+  await expectNothingToDo();
+
+  // One user is added by a command, and one in git.
+  await update(lee);
+  await lee.runOk('user', 'add', 'ann', '--role', 'writer');
+  await lee.shell('git commit -am "Add ann"; git push');
+  await update(kim);
+  await kim.edit(/^ +- \{ name: app,.*\n/m, '$&    - { name: bob, roles: [writer] }\n');
+  await merge(kim, /user bob/);
+  await update(lee);
+  const [app, ann, bob] = [
+    await clientOf(t, network, lee, 'app'),
+    await clientOf(t, network, lee, 'ann'),
+    await clientOf(t, network, lee, 'bob'),
+  ];
+  const writers = () => Promise.all([app, ann, bob].map((client) => client('put', '/app/a', 'kept')));
+  t.deepEqual(await writers(), ['OK', 'OK', 'OK']);
+
+  // The job for a merged setting runs between a colleague's revocation and its commit.
+  await kim.edit('  run: systemd\n', '$&  settings: { max-request-bytes: 20000, snapshot-count: 5000 }\n');
+  await kim.shell('git commit -am "Limit requests"; git push');
+  const putLarge = () => app('put', '/app/large', 'x'.repeat(50_000));
+  const commitAt = revokeAndCommit.indexOf('git commit');
+  await lee.shell(revokeAndCommit.slice(0, commitAt));
+  const revoked = await readHosts();
+  const outdated = await repository.apply(jobKey.file);
+  t.is(outdated.code, 1, outdated.output);
+  t.regex(outdated.output, new RegExp(`the plan is outdated.*revision 2, by ${userInfo().username}.*ann.*writer`, 's'));
+  t.deepEqual(await readHosts(), revoked);
+  t.deepEqual(await writers(), ['OK', 'refused', 'OK']);
+  t.is(await putLarge(), 'OK');
+  await lee.shell(revokeAndCommit.slice(commitAt));
+  await runJob();
+  t.regex(await putLarge(), /request is too large/);
+  await expectNothingToDo();
+
+  // A merge request that restores the earlier plan fails its review.
+  await kim.shell('git pull; git revert --no-edit HEAD; git push --force origin HEAD:request; git reset --hard HEAD~');
+  t.like(await repository.review('request'), { code: 1 });
+
+  const added = [h2, h3].map(({ address }, at) => `  - { name: m${at + 2}, host: ${address} }\n`);
+  await kim.edit(/^admins:/m, `${added.join('')}$&`);
+  await merge(kim, /member m2.*member m3/s);
+  const expectMembers = async (version: string): Promise<void> => {
+    t.is((await root('member', 'list')).match(/, started, m\d, .*, false$/gm)?.length, 3);
+    const status = await root('endpoint', 'status', '--cluster');
+    t.is(status.split('\n').filter((line) => line.includes(`, ${version},`)).length, 3, status);
+    for (const host of [h2, h3]) t.regex(await host.run('cat /etc/quorate/member.env'), /CLUSTER_STATE="?existing/);
+    t.is(await app('get', '/app/a'), '/app/a\nkept');
+  };
+  await expectMembers(older);
+
+  // An administrator whose DIR predates the job's change has to pull first.
+  t.regex((await lee.quorate('user', 'remove', 'bob', '--yes')).stderr, /outdated copy.*quorate pull/s);
+  await update(lee);
+  await lee.runOk('user', 'remove', 'bob', '--yes');
+  await lee.shell('git commit -am "Remove bob"; git push');
+
+  await update(kim);
+  await kim.edit(older, newer);
+  await merge(kim, /etcdVersion|etcd/);
+  await expectMembers(newer);
+  await lee.shell('git pull');
+  await merge(lee, /etcdVersion|etcd/, 'git revert --no-edit HEAD');
+  await expectMembers(older);
+
+  t.deepEqual(await writers(), ['OK', 'refused', 'refused']);
+  t.regex(await putLarge(), /request is too large/);
+  await update(kim);
+  t.is(await kim.shell('git status --porcelain'), '');
+  await kim.runOk('plan');
+});
