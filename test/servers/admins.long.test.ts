@@ -6,10 +6,13 @@ import { Decrypter, generateX25519Identity, identityToRecipient } from 'age-encr
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
-import { adminIn, withCommandHost } from './quorate.js';
+import { releasedMain } from '../support/released.js';
+import { createAgeKey } from './pipeline.js';
+import { adminAt, adminIn, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
+import { clientOf, folderWithPlan, refused } from './site.js';
 
-onServers.test(
+onServers.serial(
   "upkeep survives a colleague's changes, and a removed administrator reads no later backup",
   async (t) => {
     const booted = withCommandHost(t, await bootServers(t, 1));
@@ -46,9 +49,9 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     t.regex(status, /outdated copy.*\n(warning: .*\n)*hint: quorate pull/);
     t.notRegex(status, /access apply|apply --live/);
     t.is((await ann.quorate('upkeep')).code, 1);
-    const refused = await ann.quorate('upkeep', '--status');
-    t.is(refused.code, 1);
-    t.regex(refused.stdout, /^certificates .*not run: .*outdated copy/m);
+    const report = await ann.quorate('upkeep', '--status');
+    t.is(report.code, 1);
+    t.regex(report.stdout, /^certificates .*not run: .*outdated copy/m);
     t.regex((await runTimer()).stderr, /now has copy/);
     await ann.runOk('upkeep', '--status');
     t.notRegex(await ann.runOk('status'), /outdated(?! Node\.js)|eve/);
@@ -80,7 +83,10 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     const planFile = join(bob.dir, 'quorate.yaml');
     await writeFile(planFile, (await readFile(planFile, 'utf8')).replace(/,\s*\{ name: leaver,[^}]*\}/, ''));
     await rm(join(bob.dir, 'signing.key'));
-    await bob.runOk('cert', 'rotate-ca', '--new-keys', '--yes');
+    const rotate = ['cert', 'rotate-ca', '--new-keys', '--yes'];
+    t.regex(await refused(t, bob, ...rotate), /leaver.*quorate apply/s);
+    await bob.runOk('apply', '--yes');
+    await bob.runOk(...rotate);
     t.deepEqual(await readersOfNextBackup(), [true, false]);
     await bob.runOk('cert', 'rotate-ca', '--finish', '--yes');
     t.notRegex(await bob.runOk('status'), /its host lacks/);
@@ -111,3 +117,47 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     t.deepEqual(await readersOfNextBackup(), [false, true]);
   },
 );
+
+for (const hasEdit of [false, true])
+  onServers.serial(
+    `a shared copy of 0.9.0 ${hasEdit ? 'with' : 'without'} a pending edit gets its record`,
+    async (t) => {
+      const network = withCommandHost(t, await bootServers(t, 1));
+      const [host] = network.servers;
+      const { dir } = await folderWithPlan(t, network, { engine: 'etcd' });
+      const released = adminAt(t, network, dir, await releasedMain('0.9.0'));
+      const [key, planFile] = [await createAgeKey(t, 'ann'), join(dir, 'quorate.yaml')];
+      await appendFile(planFile, `admins: [${key.entry}]\n`);
+      await released.runOk('deploy', '--yes', ...programOf('etcd'));
+      await key.trust(JSON.parse((await released.quorate('status', '--json')).stdout).fingerprint);
+      if (hasEdit) {
+        await writeFile(planFile, (await readFile(planFile, 'utf8')).replace('readwrite', 'read'));
+        // That release only writes the files, and stores a copy.
+        await released.runOk('apply', '--yes');
+      }
+      const pull = async () => {
+        const admin = await adminIn(t, network);
+        await admin.runOk('pull', '--identity', key.file, '--host', host.address);
+        return admin;
+      };
+      const admin = await pull();
+      const [app, eve] = [await clientOf(t, network, admin, 'app'), await clientOf(t, network, admin, 'eve')];
+      const writers = () => Promise.all([app, eve].map((client) => client('put', '/app/a', '1')));
+      t.regex((await admin.quorate('doctor', '--json')).stdout, /record-lost/);
+      const addUser = ['user', 'add', 'bob', '--role', 'writer'];
+      if (hasEdit) {
+        t.regex(await refused(t, admin, ...addUser), /applied\.yaml.* is missing.*users and roles.*quorate apply/s);
+        t.regex(await admin.runOk('user', 'remove', 'eve', '--yes'), /warning: .*applied\.yaml/);
+        t.deepEqual(await writers(), ['OK', 'refused']);
+        await admin.runOk('apply', '--yes');
+        t.deepEqual(await writers(), ['refused', 'refused']);
+        await admin.runOk(...addUser);
+      } else {
+        t.regex(await admin.runOk(...addUser), /the plan matches the cluster, and is recorded now/);
+        t.deepEqual(await writers(), ['OK', 'OK']);
+      }
+      const colleague = await pull();
+      t.notRegex((await colleague.quorate('doctor', '--json')).stdout, /record-lost|edit-pending/);
+      t.is(await (await clientOf(t, network, colleague, 'bob'))('get', '/app/a'), '/app/a\n1');
+    },
+  );

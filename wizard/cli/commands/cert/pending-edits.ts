@@ -3,6 +3,7 @@
 import { withUsableEdits } from '../../../dir/plan-store.js';
 import { WizardError } from '../../../errors/errors.js';
 import { formatFields, listEditedFields } from '../../../plan/differences.js';
+import { formatNames } from '../../../util/format.js';
 import type { Workspace } from '../../../workspace.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import type { Context } from '../../command.js';
@@ -32,5 +33,16 @@ export async function refusePendingKeyTypes(workspace: Workspace): Promise<void>
   if (fields.length === 0) return;
   throw new WizardError('plan-differs', `new keys would not get the type of a pending edit: ${formatFields(fields)}`, {
     hint: [{ text: 'undo that edit, or first run', command: ['apply'] }],
+  });
+}
+
+/** Refuses a new CA while an administrator's removal is pending, because the next copy of DIR would give them its key. */
+export async function refusePendingAdminRemovals(workspace: Workspace): Promise<void> {
+  const { plan } = await reopenWorkspace(await withUsableEdits({ ...workspace, edited: undefined }));
+  const leavers = (workspace.plan.admins ?? []).filter(({ key }) => !plan.admins?.some((each) => each.key === key));
+  if (leavers.length === 0) return;
+  const names = formatNames(leavers.map(({ name }) => name));
+  throw new WizardError('plan-differs', `${names} would get the new CA's key: their removal from admins is pending`, {
+    hint: [{ text: 'first run', command: ['apply'] }],
   });
 }
