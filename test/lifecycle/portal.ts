@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { mayBeAlive } from '../../wizard/dir/process-identity.js';
+import { recordPlan } from '../support/record.js';
 import { until } from '../support/wait.js';
 import { signInLink } from '../wizard/portal/kits.js';
 import type { TestProvider } from '../wizard/portal/provider.js';
@@ -54,6 +55,8 @@ export class Portal {
       await operator.editPlan((plan) => {
         plan.portal = { ...fields, ...(signIn && { signIn }) };
       });
+      // `apply` would start the portal, whose process the test has to own.
+      if (model.version !== 'released') await recordPlan(operator.dir);
     }
     const { stdout, stderr } = await operator.complete([
       'invite',

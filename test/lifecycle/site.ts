@@ -66,3 +66,7 @@ export interface Site {
   logs(): Promise<string>;
   close(): Promise<void>;
 }
+
+/** Like `deployArgs`, and also applies pending edits. `up` does that only with `--yes`. */
+export const deployEditsArgs = ({ deployArgs }: Site): readonly string[] =>
+  deployArgs.includes('--yes') ? deployArgs : [...deployArgs, '--yes'];

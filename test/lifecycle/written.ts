@@ -80,7 +80,7 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
     },
     {
       title: 'several edits of the plan at once, with an interrupted apply',
-      text: `etcd 3/5: refused-edit name user=cy,root; edit apply members=m4,m5 san permission=read kill@80; apply-set 200`,
+      text: `etcd 3/5: refused-edit name user=cy,root; edit unconfirmed,apply members=m4,m5 san permission=read kill@80; apply-set 200`,
     },
     {
       title: 'of five members two survive, and one of them lags',

@@ -22,7 +22,7 @@ access:
   await runOk('snapshot', 'save', snapshot);
 
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('readwrite', 'read'));
-  t.regex(await runOk('init', '--yes'), /access changes are pending/);
+  t.regex((await quorate('init', '--yes')).stderr, /^error: .*edits.*quorate apply/ms);
   await runOk('cert', 'renew', '--all', '--yes');
   t.is((await put()).code, 0);
   await runOk('deploy', '--yes');

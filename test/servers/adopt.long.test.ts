@@ -63,7 +63,7 @@ async function setUpByHand(t: ExecutionContext, booted: Servers<3>): Promise<Set
   const tls = ['--cacert', at('ca.crt'), '--cert', at('root.crt'), '--key', at('root.key')];
   await runOk('adopt', '--endpoints', first, ...tls);
   await runOk('cert', 'ca-import', at('ca.crt'), at('ca.key'));
-  await runOk('apply');
+  await runOk('apply', '--yes');
   return { ...owner, etcdctl };
 }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { until } from '../support/wait.js';
 import { programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan, stateOf } from './site.js';
+import { clientOf, copyInstaller, folderWithPlan, stateOf, writeMemberFiles } from './site.js';
 
 onServers.test('on a host that Quorate has not installed, apply does its part and lists the rest', async (t) => {
   const network = await bootServers(t, 1);
@@ -45,10 +45,10 @@ onServers.test('on a host that Quorate has not installed, apply does its part an
   await until('the cluster matches', async () => (await admin.quorate('plan', '--live')).code === 0);
 
   await edit('max-txn-ops: 64', 'max-txn-ops: 32');
-  await admin.runOk('apply', '--yes');
+  await writeMemberFiles(admin);
   await install();
   await edit('max-txn-ops: 32', 'max-txn-ops: 64');
-  await admin.runOk('apply', '--yes');
+  await writeMemberFiles(admin);
   t.regex((await admin.quorate('plan', '--live')).stdout, /and a restart/, 'the undone edit was installed');
 
   await admin.runOk('user', 'add', 'leaver', '--read', '/app/');
@@ -57,6 +57,6 @@ onServers.test('on a host that Quorate has not installed, apply does its part an
 
   await edit('access:', '  - { name: m2, host: 10.78.0.12 }\n  - { name: m3, host: 10.78.0.13 }\naccess:');
   t.regex((await admin.quorate('apply', '--live', '--yes')).stderr, /can only be added one at a time/);
-  await admin.runOk('apply', '--yes');
+  await writeMemberFiles(admin);
   t.regex(await readFile(join(admin.dir, 'members/m2/etc/quorate/member.env'), 'utf8'), /CLUSTER_STATE="?existing/);
 });

@@ -99,7 +99,7 @@ upkeep: { onHosts: true }
   t.regex(await host.run('journalctl -u quorate-upkeep'), /revoked role root from user ann: its end date has passed/);
   const writes = async (name: string) => (await quorate('kv', 'put', '/x', '1', '--as', name)).code === 0;
   t.deepEqual([await writes('ann'), await writes('bob')], [false, true]);
-  await runOk('apply');
+  await runOk('apply', '--yes');
   t.regex((await quorate('access', 'history', '--events')).stdout, /ann +end date +role root expired/);
 });
 

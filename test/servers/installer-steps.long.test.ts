@@ -66,14 +66,14 @@ onServers.serial(`without SSH, a command names its step, and repeating it contin
   const planFile = join(admin.dir, 'quorate.yaml');
   const plan = await readFile(planFile, 'utf8');
   await writeFile(planFile, plan.replace('filesOnly: true', '$&, systemd: { Service: { User: other } }'));
-  t.regex(await refused(t, admin, ...rotate), /installed with the account/);
+  t.regex(await refused(t, admin, 'apply', '--yes'), /installed with the account/);
   await admin.runOk('user', 'add', 'ann', '--role', 'writer');
   t.notRegex(await readFile(join(admin.dir, `members/m1/etc/systemd/system/${unit}.service`), 'utf8'), /=other/);
 
   if (engine !== 'etcd') return;
   const edited = await readFile(planFile, 'utf8');
   await writeFile(planFile, edited.replace(/systemd: \{[^}]*\}\s*\}/, 'etcdVersion: 3.6.99'));
-  await admin.runOk('apply', '--yes');
+  t.like(await admin.quorate('apply', '--yes'), { code: 2 });
   const { code, stdout } = await admin.quorate('plan', '--live');
   t.is(code, 2);
   t.regex(stdout, /m1 +runs 3\.\d+\.\d+, the plan has 3\.6\.99/);

@@ -13,7 +13,7 @@ import { until } from '../support/wait.js';
 import { eventually } from './node.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
-import { folderWithPlan, refused } from './site.js';
+import { folderWithPlan, refused, writeMemberFiles } from './site.js';
 
 interface Site {
   readonly network: Servers<3>;
@@ -132,10 +132,10 @@ onServers.serial(`apply changes on the hosts exactly what it lists: ${engine}`, 
 
   const fields = 'settings: { quota-backend-bytes: 3000000000 }, systemd: { Service: { LimitNOFILE: 9000 } },';
   await edit('cluster: {', `$& ${fields}`);
-  await admin.runOk('apply', '--yes');
+  await writeMemberFiles(admin);
   await edit('settings: {', '$& snapshot-count: 20000,');
   await edit('name: m1,', '$& addresses: [db.example.org],');
-  const pending = await applyAsListed(t, site, 'after apply --yes');
+  const pending = await applyAsListed(t, site, 'after deploy --script');
   t.true(pending.includes('+ ETCD_QUOTA_BACKEND_BYTES=3000000000'));
   t.true(pending.includes('- LimitNOFILE=65536'));
 
@@ -167,7 +167,7 @@ onServers.serial(`apply changes on the hosts exactly what it lists: ${engine}`, 
   t.regex(ofHandEdit, /the plan still has cluster\.systemd\.Service\.LimitNOFILE: 8$/m);
   t.regex((await admin.quorate('plan', '--live')).stdout, /LimitNOFILE=8 +was 9000; restarts m\d, m\d, m\d/);
   await writeFile(file, plan);
-  await admin.runOk('apply', '--yes');
+  await writeMemberFiles(admin);
   t.deepEqual(await applyAsListed(t, site, 'after an edit was rolled back and undone'), []);
   t.notRegex((await admin.quorate('status')).stderr, /lacks changed settings/);
 });

@@ -5,6 +5,7 @@ import type { EngineName } from '../../wizard/plan/plan.js';
 import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { testEngine } from '../support/engines.js';
+import { recordPlan } from '../support/record.js';
 import { releasedMain } from '../support/released.js';
 import { readState, writeState } from '../support/state.js';
 import { until } from '../support/wait.js';
@@ -116,6 +117,7 @@ async function oldCopiesAreRefused(site: Site): Promise<void> {
   const plan = join(diverged.dir, 'quorate.yaml');
   const text = await readFile(plan, 'utf8');
   await writeFile(plan, text.replace('ssh: {', 'ssh: { port: 23,'));
+  await recordPlan(diverged.dir);
   t.regex(await diverged.runOk('user', 'add', 'bob', '--role', 'writer'), /warning: no host can confirm/);
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('port: 23,', ''));
   t.regex(await refused(t, diverged, 'deploy', '--yes'), outdated);

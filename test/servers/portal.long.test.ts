@@ -49,7 +49,7 @@ onServers.serial(`deploy runs the portal beside a member, moves it, and removes 
 
 // Nobody signs in, so the provider need not run. Without a warning, the running portal has reported the plan's
 // settings.
-onServers.serial(`apply uploads the roles of groups to the portal, and no other change: ${engine}`, async (t) => {
+onServers.serial(`apply uploads the portal's settings, and restarts no member: ${engine}`, async (t) => {
   const booted = await bootServers(t, 1);
   const [h1] = booted.servers;
   const { dir, quorate, runOk } = await adminIn(t, booted);
@@ -58,7 +58,7 @@ onServers.serial(`apply uploads the roles of groups to the portal, and no other 
     plan,
     `version: 1
 cluster: { name: demo, engine: ${engine}, run: systemd, ssh: { config: ${booted.sshConfig}, user: admin } }
-members: [{ name: m1, host: ${h1.address}, settings: { snapshot-count: 10000 } }]
+members: [{ name: m1, host: ${h1.address} }]
 access:
   roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }]
 portal:
@@ -78,29 +78,23 @@ portal:
   const before = await member();
 
   await edit('[root]', '[writer]');
-  await edit('10000', '20000');
   await h1.run('mv ~admin/.ssh ~admin/locked');
-  const failed = await quorate('apply');
-  t.regex(failed.stderr, outdated);
-  t.is(failed.code, 2);
+  t.like(await quorate('apply', '--yes'), { code: 1 });
   await h1.run('mv ~admin/locked ~admin/.ssh');
   await runOk('deploy', '--certificates', '--yes');
   t.deepEqual((await onHost()).roles, { dev: ['root'] });
-  const said = await runOk('apply');
-  t.regex(said, /uploaded the roles of groups to the portal on m1/);
-  t.notRegex(said, outdated);
+  t.notRegex(await runOk('apply', '--yes'), outdated);
   t.deepEqual((await onHost()).roles, { dev: ['writer'] });
   t.is(await member(), before);
 
   await h1.run('systemctl stop quorate-portal');
   await edit('roles: { dev', 'blocked: [eve], roles: { dev');
-  await runOk('apply');
+  await runOk('apply', '--yes');
   t.deepEqual((await onHost()).blocked, ['eve'], 'a stopped portal is updated too');
 
   await edit('clientId: first', 'clientId: second');
-  t.regex(await runOk('apply', '--yes'), outdated);
-  t.is((await onHost()).clientId, 'first');
-  t.notRegex(await runOk('deploy', '--yes'), outdated);
+  t.notRegex(await runOk('apply', '--yes'), outdated);
+  t.is((await onHost()).clientId, 'second');
   await edit('dev:', 'ops:');
   t.notRegex(await runOk('deploy', '--yes'), outdated);
   t.deepEqual((await onHost()).roles, { ops: ['writer'] });

@@ -135,7 +135,7 @@ onServers.serial(`0.2.0 with a portal, timers and two administrators upgrades un
   await underLoad(t, hosts, dir, async () => {
     await runAllTimers();
     await ann('deploy --yes');
-    await ann('apply');
+    await ann('apply --yes');
     await ann('upkeep --install --identity ann.txt');
     await oldBob('pull --identity bob.txt');
     await oldBob('user remove leaver --yes');
@@ -164,8 +164,9 @@ const upgrades = [
   ['0.5.0', engine],
   ['0.6.0', engine],
   ['0.7.0', engine],
-  ['0.8.0', 'included'],
-  ['0.8.0', 'etcd'],
+  ['0.8.0', engine],
+  ['0.9.0', 'included'],
+  ['0.9.0', 'etcd'],
 ] as const;
 
 for (const [release, engine] of upgrades)

@@ -41,11 +41,13 @@ onServers.serial(`hosts at new addresses keep their data, in one command: ${engi
   t.log(`recovered in ${Math.round((performance.now() - began) / 1000)} s`);
   t.regex(await runOk(...words), /needs no recovery/);
 
-  // This time the plan is edited.
+  // This time the plan is edited first.
   await Promise.all(servers.map((server) => readdress(server, 2, sshConfig)));
   const plan = join(dir, 'quorate.yaml');
   await writeFile(plan, (await readFile(plan, 'utf8')).replaceAll('10.78.1.', '10.78.2.'));
-  await runOk('recover', '--yes');
+  t.regex((await quorate('recover', '--yes')).stderr, /new addresses.*--replace m1=ADDRESS/);
+  await runOk('recover', '--replace', ...servers.map((server, at) => `m${at + 1}=${inSubnet(server, 2)}`), '--yes');
+  await runOk('plan');
   t.notRegex(await runOk('status'), /its host lacks/);
   t.is((await quorate('kv', 'get', '/app/a', '--as', 'app')).stdout, '/app/a\nkept\n');
 });

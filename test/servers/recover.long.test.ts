@@ -13,6 +13,7 @@ import { testEngine } from '../support/engines.js';
 import { findEtcdutl } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
+import { recordPlan } from '../support/record.js';
 import { testWorkspace } from '../support/workspace.js';
 import { eventually } from './node.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
@@ -95,6 +96,7 @@ onServers.test(`recover repairs expired certificates, a full store and single me
   await writeFile(file, text);
   const longAgo = new Date(Date.now() - 400 * dayMs);
   await applyArtifacts(testWorkspace(dir, parsePlanText(text, file).plan, { now: () => longAgo }));
+  await recordPlan(dir);
   const expired = await readFile(join(dir, 'members/m1/etc/quorate/server.crt'));
   await runOk('cert', 'renew', '--all', '--yes');
   await runOk('deploy', '--yes', ...programOf(engine));

@@ -5,7 +5,7 @@ import { endsBroken } from '../support/final-checks/index.js';
 import { until } from '../support/wait.js';
 import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan } from './site.js';
+import { clientOf, folderWithPlan, writeMemberFiles } from './site.js';
 
 for (const engine of bothEngines)
   onServers.serial(`${engine}: restart keeps the quorum over SSH, and applies no edit`, async (t) => {
@@ -20,7 +20,7 @@ for (const engine of bothEngines)
     const planFile = join(admin.dir, 'quorate.yaml');
     const plan = await readFile(planFile, 'utf8');
     await writeFile(planFile, plan.replace(`engine: ${engine}`, '$&, settings: { max-request-bytes: 1000 }'));
-    await admin.runOk('apply', '--yes');
+    await writeMemberFiles(admin);
 
     const before = await show('InvocationID');
     await admin.runOk('restart');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { testEngine } from '../support/engines.js';
 import { type Admin, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan, refused } from './site.js';
+import { clientOf, folderWithPlan, refused, writeMemberFiles } from './site.js';
 import { underLoad } from './under-load.js';
 
 const engine = testEngine();
@@ -36,7 +36,7 @@ onServers.serial(`two clusters share hosts, and a setting is rolled out under lo
   const large = 'x'.repeat(50_000);
   t.is(await app('put', '/app/large', large), 'OK');
   await editPlan(main, 'run: systemd', 'run: systemd, settings: { max-request-bytes: 20000 }');
-  await main.runOk('apply', '--yes');
+  await writeMemberFiles(main);
   t.regex(
     await main.runOk('deploy', '--dry-run'),
     /1\. m\d: upload 1 file \(settings\), restart, wait until healthy\n2\. /,

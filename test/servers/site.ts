@@ -61,6 +61,10 @@ export async function clientOf(t: ExecutionContext, network: Network, { dir }: P
   };
 }
 
+/** Writes the plan to the members' files in DIR, and changes no host. */
+export const writeMemberFiles = ({ dir, runOk }: Admin): Promise<string> =>
+  runOk('deploy', '--script', join(dir, 'scripts'));
+
 /** Writes the installer of m1, and copies it to /root/NAME on the server. */
 export async function copyInstaller(
   admin: Admin,

@@ -125,15 +125,15 @@ onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and fol
     `curl -sf --noproxy '*' ${files} --resolve demo.store.svc:2379:${address} https://demo.store.svc:2379/version`;
   await eventually(() => shell(`if ${version(kit)}; then exit 1; fi`));
   await shell(version(kit.replaceAll('/kit/', '/users/app/').replaceAll('leaver', 'app')));
-  t.regex((await other.quorate('apply')).stderr, /is older than the Secret store\/demo: it rejects /);
+  t.regex((await other.quorate('apply', '--yes')).stderr, /is older than the Secret store\/demo: it rejects /);
 
   const plan = join(dir, 'quorate.yaml');
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('8192Mi', '7Gi'));
-  const resized = await runOk('apply');
+  const { stderr: resized } = await quorate('apply', '--yes');
   await shell(/kubectl -n store delete [^;]*/.exec(resized)?.[0] ?? 'false');
   await follow(resized);
   await ready();
-  t.notRegex(await runOk('apply'), /Kubernetes rejects/);
+  t.notRegex(await runOk('apply', '--yes'), /Kubernetes rejects/);
   t.is(await pods(), before);
 
   for (const words of [

@@ -70,7 +70,7 @@ onServers.serial(`a unit is ready when its member listens, and has the plan's di
   });
 
   await setFields(tuning);
-  t.regex((await admin.quorate('plan')).stdout, /\+ ?MemoryMax=4G/);
+  t.regex((await admin.quorate('plan', '--offline')).stdout, /\+ ?MemoryMax=4G/);
   t.regex((await admin.quorate('plan', '--live')).stdout, /MemoryMax=4G +was unset; restarts m1/);
   await admin.runOk('apply', '--live', '--yes');
   const properties = await propertiesOf(host, unit);

@@ -3,6 +3,7 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { readTextIfPresent } from '#pki';
 import { type Admin, adminIn, programOf, withCommandHost } from '../../servers/quorate.js';
 import { bootServers, type Server, type Servers } from '../../servers/servers.js';
 import { clientOf } from '../../servers/site.js';
@@ -95,7 +96,10 @@ export class Hosts {
     const systemd = JSON.stringify({ Unit: dependencies, Service: { LimitNOFILE: this.maxOpenFiles } });
     const { engine, mode } = this.setup;
     const access = mode === 'ssh' ? `ssh: { config: ${this.network.sshConfig} }` : 'filesOnly: true';
+    const file = join(this.admin.dir, 'quorate.yaml');
+    const [revision = ''] = /^revision: .*/m.exec((await readTextIfPresent(file)) ?? '') ?? [];
     const plan = `version: 1
+${revision}
 cluster: { name: demo, engine: ${engine}, run: systemd, ${access}, systemd: ${systemd}, settings: ${JSON.stringify(this.settings)} }
 members:
 ${this.all.map(({ member, server }) => `  - { name: ${member}, host: ${server.address} }`).join('\n')}
@@ -106,7 +110,13 @@ access:
   users:
     - { name: app, roles: [writer] }
 `;
-    await writeFile(join(this.admin.dir, 'quorate.yaml'), plan);
+    await writeFile(file, plan);
+  }
+
+  /** Writes the plan, and the members' files in DIR. It changes no host. */
+  async writeFiles(): Promise<void> {
+    await this.writePlan();
+    await this.runOk('deploy', '--script', join(this.admin.dir, 'scripts'));
   }
 
   async quorate(...words: readonly string[]): Promise<Result> {

@@ -55,8 +55,7 @@ const table = {
     variants: ['quota-backend-bytes', 'max-txn-ops'],
     async run(hosts, _host, name) {
       hosts.settings[name] = (hosts.settings[name] ?? 0) + 1;
-      await hosts.writePlan();
-      await hosts.runOk('apply', '--yes');
+      await hosts.writeFiles();
     },
   },
   /** The same for a line of the unit. */
@@ -64,8 +63,7 @@ const table = {
     onHost: false,
     async run(hosts) {
       hosts.maxOpenFiles += 1;
-      await hosts.writePlan();
-      await hosts.runOk('apply', '--yes');
+      await hosts.writeFiles();
     },
   },
   /** Rolls out a unit that can't start, and then corrects the plan. */
@@ -79,8 +77,7 @@ const table = {
       const output = await rollout.then(() => 'it succeeds', String);
       if (!output.includes('rolled back')) throw new Violation('restart', `a bad unit is not rolled back: ${output}`);
       await untilHealthy(hosts);
-      await hosts.writePlan();
-      await hosts.runOk('apply', '--yes');
+      await hosts.writeFiles();
     },
   },
   /** The member is started before its disk is mounted. */
@@ -103,8 +100,7 @@ const table = {
     needsHealth: true,
     async run(hosts) {
       hosts.hasPortal = !hosts.hasPortal;
-      await hosts.writePlan();
-      await hosts.runOk('apply', '--yes');
+      await hosts.writeFiles();
     },
   },
   leave: {

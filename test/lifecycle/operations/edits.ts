@@ -8,6 +8,7 @@ import { hintOf } from '../instructions.js';
 import { hasCommands } from '../model.js';
 import type { EditablePlan } from '../operator.js';
 import { concludeEdits, modelAfterEdits, possibleEdits, writeEdits } from '../plan-edits.js';
+import { deployEditsArgs } from '../site.js';
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
 import { type Args, combine, type Operation, unchanged, when } from './operation.js';
@@ -30,18 +31,23 @@ async function runOnce(world: World, args: Args): Promise<number | null> {
   return code;
 }
 
-async function applyFiles(world: World): Promise<void> {
-  await expectUnchanged(world, 'apply --yes', ['members', 'permissions'], async () => {
-    if ((await runOnce(world, ['apply', '--yes'])) === 1 && world.outage === undefined)
-      throw new Violation('convergence', 'apply --yes fails with a valid plan');
-  });
+async function applyOnce(world: World): Promise<void> {
+  const code = await runOnce(world, ['apply', '--yes', ...world.releaseArgs]);
+  if (code === 0) await expectLivePlan(world, 0);
+  else if (code !== null && world.outage === undefined)
+    throw new Violation('convergence', `apply --yes exits with ${code} for a valid plan`);
 }
+
+const applyUnconfirmed = (world: World): Promise<void> =>
+  expectUnchanged(world, 'apply without --yes', ['members', 'permissions', 'files'], async () => {
+    if ((await world.operator.run(['apply', ...world.releaseArgs])).code === 0) await expectLivePlan(world, 0);
+  });
 
 const applyAccess = (world: World, args: Args): Promise<void> =>
   expectUnchanged(world, args.join(' '), ['members'], () => runOnce(world, args));
 
 async function deploy(world: World): Promise<void> {
-  const { code } = await world.operator.complete(world.site.deployArgs);
+  const { code } = await world.operator.complete(deployEditsArgs(world.site));
   if (code === 0 && world.outage === undefined) await checkConvergence(world, world.servingMembers(world.target));
 }
 
@@ -58,28 +64,29 @@ async function applyThroughLibrary(world: World): Promise<void> {
 /** What the administrator may try before `apply --live`. */
 const commands: Readonly<Record<string, (world: World) => Promise<unknown>>> = {
   live: async () => {},
-  apply: applyFiles,
+  apply: applyOnce,
+  unconfirmed: applyUnconfirmed,
   deploy,
   library: applyThroughLibrary,
   bootstrap: (world) => applyAccess(world, ['bootstrap', '--yes']),
   'access-apply': (world) => applyAccess(world, ['access', 'apply', '--yes']),
-  'try-deploy': (world) => runOnce(world, world.site.deployArgs),
+  'try-deploy': (world) => runOnce(world, deployEditsArgs(world.site)),
   'try-live': (world) => runOnce(world, applyLive(world)),
 };
 
 const commandChains = [
   'live',
   'live',
-  'apply',
+  'unconfirmed,apply',
   'deploy',
   'library',
-  'apply,deploy',
-  'apply,try-deploy',
+  'unconfirmed,deploy',
+  'try-deploy',
   'try-live,deploy',
   'bootstrap',
-  'apply,bootstrap',
+  'bootstrap,apply',
   'access-apply',
-  'apply,access-apply',
+  'access-apply,deploy',
 ];
 
 async function expectLivePlan({ operator, outage }: World, expected: 0 | 2): Promise<void> {

@@ -3,6 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { hasCommands, type Model, portalRoles, type Role, rolesOf, usersWhere, withUser } from '../model.js';
 import { execute } from '../processes.js';
+import { deployEditsArgs } from '../site.js';
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
 import { combine, type Operation, when } from './operation.js';
@@ -15,8 +16,7 @@ async function offerRoles({ operator, site }: World): Promise<void> {
   await operator.editPlan((plan) => {
     plan.portal = { ...plan.portal, requests: { roles: portalRoles } };
   });
-  await operator.complete(['apply', '--yes']);
-  await operator.complete(site.deployArgs);
+  await operator.complete(deployEditsArgs(site));
 }
 
 /** Saves a snapshot while a user has a role that is about to end, and lets upkeep revoke it. */

@@ -61,27 +61,35 @@ export const mistakes = {
     },
   },
 
-  /** Runs unrelated commands while the plan has the users and roles of an older revision, and then notices. */
+  /**
+   * Tries to apply the plan of an older revision. Then runs unrelated commands while only its users and roles are pasted
+   * into the current plan, and notices.
+   */
   'old-plan': {
     weight: 3,
     duringOutage: 'takes-effect',
     isEvent: true,
-    choices: (model) => when(hasCommands(model) && model.copy === 'old'),
+    choices: (model) => when(model.version === 'current' && model.copy === 'old'),
     next: unchanged,
     async run({ operator, copyOfDir, model }) {
       const file = join(operator.dir, 'quorate.yaml');
-      const [current, older] = [await readFile(file), await readFile(join(copyOfDir, 'quorate.yaml'), 'utf8')];
+      const [current, older] = [await readFile(file, 'utf8'), await readFile(join(copyOfDir, 'quorate.yaml'), 'utf8')];
+      if ((parse(older).revision ?? 0) < (parse(current).revision ?? 0)) {
+        await writeFile(file, older);
+        await operator.expectRefusal(['apply', '--yes']);
+        await writeFile(file, current);
+      }
       await operator.editPlan((plan) => {
         plan.access = parse(older).access;
       });
       const takesName = parse(older).access.users.some(
         ({ name }: { name: string }) => model.users[name]?.owner !== undefined,
       );
-      if (takesName) await operator.expectRefusal(['user', 'grant', bystander, 'reader', '--yes']);
-      else
-        for (const verb of ['grant', 'revoke']) await operator.complete(['user', verb, bystander, 'reader', '--yes']);
-      await writeFile(file, current);
-      await operator.complete(['apply', '--yes']);
+      if (takesName) await operator.expectRefusal(['apply', '--yes']);
+      for (const verb of ['grant', 'revoke']) await operator.complete(['user', verb, bystander, 'reader', '--yes']);
+      await operator.editPlan((plan) => {
+        plan.access = parse(current).access;
+      });
     },
   },
 } satisfies Record<string, Operation>;

@@ -1,4 +1,5 @@
 import { hasCommands, type Model, type Role, rolesOf, userNames, usersWhere, without, withUser } from '../model.js';
+import { deployEditsArgs } from '../site.js';
 import type { World } from '../world.js';
 import { combine, type Operation, when } from './operation.js';
 
@@ -19,9 +20,14 @@ const hasValidKit = ({ owner, invited, revoked }: Model['users'][string]): boole
 /** The two ways in which an edited plan reaches the store. */
 const ways = ['access-apply', 'deploy'];
 
-async function applyAccess({ operator, site }: World, way: string, ...options: readonly string[]): Promise<void> {
-  await operator.complete(['apply', '--yes']);
-  await operator.complete(way === 'deploy' ? site.deployArgs : ['access', 'apply', '--yes', ...options]);
+async function applyAccess(
+  { operator, site, model }: World,
+  way: string,
+  ...options: readonly string[]
+): Promise<void> {
+  // The previous release has to write DIR's files first.
+  if (model.version === 'released') await operator.complete(['apply', '--yes']);
+  await operator.complete(way === 'deploy' ? deployEditsArgs(site) : ['access', 'apply', '--yes', ...options]);
 }
 
 export const userOperations = {
