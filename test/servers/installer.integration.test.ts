@@ -6,6 +6,7 @@ import type { ExecutionContext } from 'ava';
 import { findUnguarded, guardedCommands } from '../commands/guarded.js';
 import type { Etcdctl } from '../support/etcdctl.js';
 import { temporaryFolder } from '../support/folders.js';
+import { recordPlan } from '../support/record.js';
 import { installAsPredicted } from './dry-run.js';
 import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
@@ -84,8 +85,9 @@ async function checkUnfitNewHost(t: ExecutionContext, admin: Admin, spare: Serve
   await isRefused('deploy');
 }
 
-/** The plan must have a second member. */
+/** The plan must have a second member, which need not run. */
 async function checkPartialRestore(t: ExecutionContext, admin: Admin): Promise<void> {
+  await recordPlan(admin.dir);
   const snapshot = join(temporaryFolder(t), 'saved.db');
   await admin.runOk('snapshot', 'save', snapshot);
   await admin.quorate('snapshot', 'restore', snapshot);

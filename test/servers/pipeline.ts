@@ -1,5 +1,6 @@
 // A git repository with a plan, the clones of its administrators, and the jobs of docs/how-to/automation.md.
 
+import { readFileSync } from 'node:fs';
 import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
@@ -11,7 +12,7 @@ import { main } from '../support/quorate.js';
 import { type AdminMachine, adminAt } from './quorate.js';
 
 const [reviewJob = '', applyJob = '', besideJob = ''] = commandsUnder(
-  await readFile('docs/how-to/automation.md', 'utf8'),
+  readFileSync('docs/how-to/automation.md', 'utf8'),
   'In CI',
 );
 
