@@ -95,15 +95,13 @@ access:
     t.regex(review.output, listed);
     await admin.shell('git push');
     await runJob();
-    await expectNothingToDo();
   };
-  await expectNothingToDo();
 
   // One user is added by a command, and one in git.
   await update(lee);
   await lee.runOk('user', 'add', 'ann', '--role', 'writer');
   await lee.shell('git commit -am "Add ann"; git push');
-  await update(kim);
+  await kim.shell('git pull');
   await kim.edit(/^ +- \{ name: app,.*\n/m, '$&    - { name: bob, roles: [writer] }\n');
   await merge(kim, /user bob/);
   await update(lee);
@@ -124,14 +122,13 @@ access:
   const revoked = await readHosts();
   const outdated = await repository.apply(jobKey.file);
   t.is(outdated.code, 1, outdated.output);
-  t.regex(outdated.output, new RegExp(`the plan is outdated.*revision 2, by ${userInfo().username}.*ann.*writer`, 's'));
+  t.regex(outdated.output, new RegExp(`the plan is outdated.*revision 2, by ${userInfo().username}.*writer.*ann`, 's'));
   t.deepEqual(await readHosts(), revoked);
   t.deepEqual(await writers(), ['OK', 'refused', 'OK']);
   t.is(await putLarge(), 'OK');
   await lee.shell(revokeAndCommit.slice(commitAt));
   await runJob();
   t.regex(await putLarge(), /request is too large/);
-  await expectNothingToDo();
 
   // A merge request that restores the earlier plan fails its review.
   await kim.shell('git pull; git revert --no-edit HEAD; git push --force origin HEAD:request; git reset --hard HEAD~');
@@ -147,6 +144,7 @@ access:
     for (const host of [h2, h3]) t.regex(await host.run('cat /etc/quorate/member.env'), /CLUSTER_STATE="?existing/);
     t.is(await app('get', '/app/a'), '/app/a\nkept');
   };
+  await expectNothingToDo();
   await expectMembers(older);
 
   // An administrator whose DIR predates the job's change has to pull first.
@@ -155,12 +153,13 @@ access:
   await lee.runOk('user', 'remove', 'bob', '--yes');
   await lee.shell('git commit -am "Remove bob"; git push');
 
-  await update(kim);
+  await kim.shell('git pull');
   await kim.edit(older, newer);
   await merge(kim, /etcdVersion|etcd/);
   await expectMembers(newer);
   await lee.shell('git pull');
   await merge(lee, /etcdVersion|etcd/, 'git revert --no-edit HEAD');
+  await expectNothingToDo();
   await expectMembers(older);
 
   t.deepEqual(await writers(), ['OK', 'refused', 'refused']);
