@@ -37,7 +37,9 @@ export const latestRevision = async (dir: string, { text }: PlanRecord): Promise
   text === undefined ? ((await log.read(dir))?.at(-1)?.revision ?? 0) : revisionOf(text);
 
 const describeEntry = ({ revision, by, at, changes }: Entry): string =>
-  escapeInvisible(`revision ${revision}, by ${by} at ${formatTimestamp(at)} UTC: ${changes.join('; ')}`);
+  escapeInvisible(
+    `revision ${revision}, by ${by} at ${formatTimestamp(at)} UTC${changes.length > 0 ? ': ' : ''}${changes.join('; ')}`,
+  );
 
 /** Returns the error for a plan whose revision is lower than DIR's, or undefined if the plan is current. */
 export async function findOutdatedPlan(

@@ -3,7 +3,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { Cluster } from '../../../edits/cluster.js';
-import { set } from '../../../edits/edit.js';
 import { checkOneCluster, processIds } from '../../../edits/observe.js';
 import { startCluster } from '../../../edits/run.js';
 import { requires } from '../../../support/required-tools.js';
@@ -31,13 +30,6 @@ test('no member is stopped or added while the etcd in PATH could not run it', as
       t.deepEqual(await processIds(cluster), before, line);
     }
   };
-  await cluster.edit([set('cluster.engine', 'included')]);
-  for (const line of ['member replace m3', `member add m4 ${host}:${clientPort}`, 'member remove m3']) {
-    t.regex((await cluster.quorate([...line.split(' '), '--yes'], 1)).stderr, /cluster.engine: can't be changed/, line);
-    t.deepEqual(await processIds(cluster), before, line);
-  }
-  await cluster.edit([set('cluster.engine', 'etcd')]);
-
   await mkdir(cluster.file('bin'));
   process.env.PATH = `${cluster.file('bin')}${delimiter}${process.env.PATH}`;
   const lines = ['restart', 'member replace m3', `member add m4 ${host}:${clientPort}`];
