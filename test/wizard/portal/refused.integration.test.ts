@@ -5,6 +5,7 @@ import { ClusterError } from '#cluster';
 import { hashCode } from '../../../wizard/portal/codes.js';
 import { Portal } from '../../../wizard/portal/server/portal.js';
 import { appliedCluster, rootClient } from '../../support/local-cluster.js';
+import { freePort } from '../../support/ports.js';
 import { requires } from '../../support/required-tools.js';
 import { recordsOf } from './portal.js';
 
@@ -18,7 +19,8 @@ const newKey = (): string => pem(generateKeyPairSync('ec', { namedCurve: 'P-256'
 /** A cluster with a portal in this process, whose clock can be set, and the user ann. */
 async function portalHere(t: ExecutionContext, engine: 'included' | 'etcd' = 'included') {
   const cluster = await appliedCluster(t, { engine });
-  cluster.writePlan((text) => `${text}portal: { host: localhost }\n`);
+  const port = await freePort();
+  cluster.writePlan((text) => `${text}portal: { host: localhost, port: ${port} }\n`);
   t.is((await cluster.run(['up', '--detach', '--yes'])).code, 0);
   const client = rootClient(t, cluster);
   await client.auth.userAdd('ann', undefined);
@@ -139,7 +141,7 @@ for (const engine of ['included', 'etcd'] as const) {
       t.teardown(() => other.close());
       await t.throwsAsync(other.enrolment.enter('before', code), { instanceOf: ClusterError });
       const { pin } = portal.files.contact;
-      t.is((await cluster.run(['apply'])).code, 0);
+      t.like(await cluster.run(['apply', '--yes']), { code: 0 });
       await portal.reload();
       t.not(portal.files.contact.pin, pin, 'the key that links pin was on the same machine');
       await invite('again', await recordsOf(t, cluster));

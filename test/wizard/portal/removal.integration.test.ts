@@ -84,7 +84,7 @@ requires('curl').serial(
     const client = rootClient(t, cluster);
     const records = keysWithPrefix('/quorate/portal/');
     const { kvs } = await client.range(records);
-    const rolledBack = ['quorate.yaml', 'pki', 'members', 'state.json'];
+    const rolledBack = ['quorate.yaml', 'applied.yaml', 'pki', 'members', 'state.json'];
     for (const path of rolledBack) cpSync(cluster.at(path), join(home, 'copy', path), { recursive: true });
     await runOk(t, cluster, 'user', 'remove', 'dan', '--yes');
 
@@ -99,10 +99,10 @@ requires('curl').serial(
     t.is(await statusOf(dan, `${portal.url}/records`, 'POST'), '403');
 
     writeState(cluster.dir, 'users', '{');
-    const damaged = await cluster.run(['apply']);
+    const damaged = await cluster.run(['apply', '--yes']);
     t.is(damaged.code, 1);
     t.regex(damaged.stderr, /state\.json is damaged in "users"\nhint: .*delete "users"/);
     writeState(cluster.dir, 'users', undefined);
-    await runOk(t, cluster, 'apply');
+    await runOk(t, cluster, 'apply', '--yes');
   },
 );
