@@ -1,6 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { applyArtifacts } from '../../../../wizard/artifacts/apply.js';
+import { readProcessEnv } from '../../../../wizard/dir/process-identity.js';
 import { rollOut, startsMember } from '../../../../wizard/rollout/rollout.js';
 import { changeScopes } from '../../../../wizard/runtime/driver.js';
 import { bothEngines } from '../../../support/engines.js';
@@ -130,7 +131,7 @@ test('restart and down stop no member while running members are slow to respond'
   t.deepEqual(pidsOf(cluster), before);
 });
 
-test('a single member is restarted with a warning, unless it would load new settings', async (t) => {
+test('a single member is restarted with a warning, and with its applied settings', async (t) => {
   const cluster = await appliedCluster(t, { keyType: 'ecdsa-p256' });
   t.like(await cluster.run(['restart']), { code: 1 });
   await cluster.run(['up', '--detach']);
@@ -143,6 +144,9 @@ test('a single member is restarted with a warning, unless it would load new sett
   await applyArtifacts(testWorkspace(cluster.dir, readPlan(cluster.dir)));
   t.regex(readFileSync(cluster.at('members/m1/etc/quorate/member.env'), 'utf8'), /MAX_REQUEST_BYTES/);
   const running = cluster.pid('m1');
-  t.regex((await cluster.run(['restart'])).stderr, /^error: .*\nhint: .*quorate apply --live/);
-  t.is(cluster.pid('m1'), running);
+  t.like(await cluster.run(['restart']), { code: 0 });
+  const restarted = cluster.pid('m1') ?? t.fail();
+  t.not(restarted, running);
+  t.truthy(readProcessEnv(restarted, 'ETCD_NAME'));
+  t.is(readProcessEnv(restarted, 'ETCD_MAX_REQUEST_BYTES'), undefined);
 });
