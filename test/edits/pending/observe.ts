@@ -106,9 +106,9 @@ function describeFile(path: string, content: Buffer, count: number): Entry[] {
   if (path.endsWith('.crt')) return [version, ...describeCertificate(path, content)];
   if (path.endsWith('.copy'))
     return [[path, `${content.toString('latin1').match(/^-> X25519 /gm)?.length} recipients`]];
-  if (/\.(key|der|password|pid|db|csr)$/.test(path)) return [version];
+  if (/\.(key|der|crl|password|pid|started|db|csr)$/.test(path)) return [version];
   if (path.endsWith('initial-access.json')) return describeInitialAccess(path, content);
-  return [[path, sortLines(content.toString().replace(/^( *password:) .*/m, '$1'))]];
+  return [[path, sortLines(content.toString().replace(/(?<=^ *password:|vector\(time\(\)\) >) .*/gm, ''))]];
 }
 
 function linesOnlyIn(one: string | undefined, other = ''): string {

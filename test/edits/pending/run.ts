@@ -9,6 +9,7 @@ import { entriesByName } from '../../../wizard/plan/differences.js';
 import type { EngineName } from '../../../wizard/plan/plan.js';
 import { commandOf } from '../../commands/columns.js';
 import { environmentFor, useInvitation } from '../../commands/fixture.js';
+import { allowDoctorErrors } from '../../support/final-checks/index.js';
 import { execute } from '../../support/programs.js';
 import { type Ended, runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
@@ -85,6 +86,8 @@ const checkExit = ({ line, code: wanted = 0 }: Step, { code, stdout, stderr }: E
   code === wanted ? [] : [`${line} exits with ${code} instead of ${wanted}:\n${stdout}${stderr}`];
 
 async function prepare(t: ExecutionContext, engine: EngineName): Promise<Baseline> {
+  // The steps revoke a kit, and finish a rotation without renewing it or the certificate for metrics.
+  allowDoctorErrors(t, 'revoked', 'chain-incomplete');
   const cluster = await Cluster.create(t, 'local', engine);
   await cluster.edit(initial);
   await cluster.expectPlannedMembers();
