@@ -48,7 +48,7 @@ const refused = (result: Result): readonly string[] => [
 
 const refusedForEdit = (result: Result): readonly string[] => [
   ...refused(result),
-  ...expect(/pending edit/.test(result.stderr), result.stderr),
+  ...expect(/pending edit|edits that the cluster lacks/.test(result.stderr), result.stderr),
 ];
 
 export const commandOf = ({ line }: Pick<Row, 'line'>): ParsedCommand | undefined =>
