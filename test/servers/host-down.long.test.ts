@@ -1,15 +1,50 @@
-import { readFile, rm } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { serviceName } from '../../wizard/plan/plan.js';
 import { testEngine } from '../support/engines.js';
 import { until } from '../support/wait.js';
-import { programOf } from './quorate.js';
-import { bootServers, onServers, type Server } from './servers.js';
+import { type Admin, programOf } from './quorate.js';
+import { bootServers, onServers, type Server, type Servers } from './servers.js';
 import { clientOf, folderWithPlan, refused, stateOf } from './site.js';
 
 // etcd reads the revocation list from a copy on each host.
 const engine = testEngine('etcd');
 
 const secondsSince = (start: number): string => `${((performance.now() - start) / 1000).toFixed(1)} s`;
+
+/** Narrows a role and changes a setting, first while all members are stopped, and then while a host is down. */
+async function checkPendingEdits(t: ExecutionContext, booted: Servers<3>, admin: Admin): Promise<void> {
+  const { dir, quorate, runOk } = admin;
+  const [planFile, record] = [join(dir, 'quorate.yaml'), join(dir, 'applied.yaml')];
+  const edit = async (from: string, to: string) =>
+    writeFile(planFile, (await readFile(planFile, 'utf8')).replace(from, to));
+  const app = await clientOf(t, booted, admin, 'app');
+  const applied = await readFile(record, 'utf8');
+  await edit('readwrite', 'read');
+  await edit('run: systemd', '$&, settings: { max-txn-ops: 200 }');
+  for (const host of booted.servers) await host.run(`systemctl stop ${serviceName({ engine })}`);
+  t.regex((await quorate('plan')).stderr, /^quorate apply --live --yes .*makes the changes/m);
+  const idle = await quorate('apply', '--yes');
+  t.is(idle.code, 2);
+  t.regex(idle.stderr, /access of app.* works once the members run.*apply --live/s);
+  for (const words of [['bootstrap'], ['access', 'apply']])
+    t.regex(await refused(t, admin, ...words), /^hint: start the cluster.*quorate status/m);
+  t.is(await readFile(record, 'utf8'), applied);
+  await runOk('apply', '--live', '--yes');
+  t.deepEqual([await app('get', '/app/a'), await app('put', '/app/a', '2')], ['/app/a\n1', 'refused']);
+
+  const [, , h3] = booted.servers;
+  await edit('prefix: /app/', 'prefix: /other/');
+  await edit('max-txn-ops: 200', 'max-txn-ops: 300');
+  await h3.stop();
+  await refused(t, admin, 'apply', '--yes');
+  t.is(await app('get', '/app/a'), 'refused');
+  t.regex(await readFile(record, 'utf8'), /max-txn-ops: 200.*prefix: \/other\//s);
+  await h3.boot();
+  await runOk('apply', '--yes');
+  t.regex(await readFile(record, 'utf8'), /max-txn-ops: 300/);
+}
 
 onServers.serial(
   `a revocation reaches the hosts that answer, and upkeep the one that was down: ${engine}`,
@@ -61,5 +96,6 @@ onServers.serial(
     t.notRegex((await quorate('doctor', '--json')).stdout, /host-outdated/);
     t.deepEqual(await processes(), running);
     t.is(await root('user', 'get', 'app'), 'User: app\nRoles:');
+    await checkPendingEdits(t, booted, admin);
   },
 );

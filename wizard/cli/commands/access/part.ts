@@ -1,7 +1,9 @@
 // What `bootstrap` and `access apply` do before they apply the plan's users and roles.
 
+import { hasServerResponded } from '#cluster';
 import { usersMissingFromPlan } from '../../../access/records/roster.js';
-import { withRootClient } from '../../../client/client.js';
+import { isUnavailable, withRootClient } from '../../../client/client.js';
+import { describeStoreFailure, storeFailureError } from '../../../operations/users/state.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Context, GlobalOptions } from '../../command.js';
 import { revocationPrompt } from '../confirm.js';
@@ -9,7 +11,7 @@ import { readWorkspace, withEditedPlan } from '../plan-file.js';
 
 /**
  * Opens a workspace with the pending edits of users and roles, and confirms the removal of deleted users.
- * @throws {@link ClusterError} if the store does not respond. Nothing has been written then.
+ * @throws {@link WizardError} `not-running` if the store does not respond. Nothing has been written then.
  */
 export async function prepareAccessPart(
   context: Context,
@@ -17,7 +19,11 @@ export async function prepareAccessPart(
 ): Promise<{ readonly workspace: Workspace; readonly revoke: readonly string[] }> {
   const workspace = await readWorkspace(await withEditedPlan(context, [['access']]));
   const { plan, dir, signal } = workspace;
-  await withRootClient(plan, dir, (client) => client.auth.status({ signal }));
+  await withRootClient(plan, dir, (client) => client.auth.status({ signal })).catch((error: unknown) => {
+    if (signal.aborted || !isUnavailable(error) || hasServerResponded(error)) throw error;
+    const failure = { unreachable: error.message };
+    throw storeFailureError(describeStoreFailure(failure), failure);
+  });
   const revoke = await usersMissingFromPlan(workspace);
   if (revoke.length > 0) await revocationPrompt(context, given)(revoke);
   return { workspace, revoke };
