@@ -21,6 +21,10 @@ const passphrase = 'the right passphrase';
 /** What a command can change. */
 export interface Observation {
   readonly plan: string;
+  /** The record of the applied plan. */
+  readonly applied: string;
+  /** The settings with which the first member starts. */
+  readonly settings: string;
   readonly files: ReadonlyMap<string, unknown>;
   /** As the first member has it, at its original address. Undefined if it does not respond there. */
   readonly access: string | undefined;
@@ -67,7 +71,7 @@ async function readStore(t: ExecutionContext, cluster: TestCluster) {
 }
 
 /** Through a portal in this process. */
-async function useInvitation(dir: string, { link, code }: { link: string; code: string }): Promise<void> {
+export async function useInvitation(dir: string, { link, code }: { link: string; code: string }): Promise<void> {
   const folders = { folder: join(dir, 'portal'), journalFolder: journalFolderIn(dir) };
   const portal = await Portal.open({ ...folders, now: () => new Date(), log: () => {} });
   const device = { ...deviceOf(newKey()), device: 'laptop' };
@@ -118,6 +122,8 @@ export async function localFixture(t: ExecutionContext): Promise<Fixture> {
     const store = await readStore(t, cluster);
     return {
       plan: readFileSync(cluster.at('quorate.yaml'), 'utf8'),
+      applied: readFileSync(cluster.at('applied.yaml'), 'utf8'),
+      settings: readFileSync(cluster.at('members/m1/etc/quorate/member.env'), 'utf8'),
       files: new Map(fingerprintsIn(cluster.dir)),
       access: store?.access,
       members: `${store?.size} ${cluster.pid('m1')}`,

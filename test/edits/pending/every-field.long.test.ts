@@ -1,0 +1,5 @@
+import { testEngine } from '../../support/engines.js';
+import { pendingPlans } from './plans.js';
+import { testPendingPlans } from './run.js';
+
+testPendingPlans(testEngine('etcd'), pendingPlans);
