@@ -1,6 +1,5 @@
 // With `invite --approve`, an approval is for the one key that the administrator has seen.
 
-import { recordPlan } from '../../support/record.js';
 import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
@@ -9,6 +8,7 @@ import { invite } from '../../../wizard/portal/invite.js';
 import { Portal } from '../../../wizard/portal/server/portal.js';
 import { freePort } from '../../support/ports.js';
 import { runHere } from '../../support/quorate.js';
+import { recordPlan } from '../../support/record.js';
 import { createContext, createPlan, membersAt, prepareDir, startStore, writePlan } from '../decisions/fixtures.js';
 
 const access = { roles: [{ name: 'dev', permissions: [{ access: 'read', prefix: '/dev/' }] }] };

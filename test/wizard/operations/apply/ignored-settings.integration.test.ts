@@ -1,6 +1,6 @@
-import { recordPlan } from '../../../support/record.js';
 import { readFileSync } from 'node:fs';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 
 requires('etcd').test(

@@ -1,8 +1,8 @@
-import { withPendingEdits } from '../../../../wizard/dir/plan-store.js';
 import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import test from 'ava';
 import { noPassphrases } from '../../../../wizard/dir/authority.js';
+import { withPendingEdits } from '../../../../wizard/dir/plan-store.js';
 import { silentReporter } from '../../../../wizard/dir/session.js';
 import { applyChanges, planApply } from '../../../../wizard/operations/apply/apply.js';
 import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operations/member-state/live.js';
