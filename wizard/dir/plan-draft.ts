@@ -100,6 +100,13 @@ async function editPlanFile(
 }
 
 /**
+ * Without a record, an outdated plan may lack the access that a command revokes, while a newer copy still has it. The
+ * revision then has to rise although no text changes.
+ */
+const isOnlyPlanOutdated = async (dir: string, record: PlanRecord, written: string): Promise<boolean> =>
+  record.text === undefined && (await findOutdatedPlan(dir, record, written)) !== undefined;
+
+/**
  * Applies an edit to the plan that the command works with, and checks the result.
  * @throws {@link WizardError} `answer-refused` or `plan-refused` if the result is invalid, `plan-differs` if the edit
  * conflicts with a pending one, or `plan-refused` if the plan file is unreadable or outdated. An urgent command is
@@ -113,7 +120,8 @@ export async function draftPlan(editor: PlanEditor, edit: PlanEdit, explain?: Ex
   const base = edited?.text ?? record.text ?? written;
   const { plan: before } = await parseDirPlan(dir, base);
   const ours = edit(base, before);
-  if (ours === base) return { before, plan: before, texts: undefined };
+  const mayEditNewer = isUrgent && edit !== noEdit && (await isOnlyPlanOutdated(dir, record, written));
+  if (ours === base && !mayEditNewer) return { before, plan: before, texts: undefined };
   const revision = Math.max(await latestRevision(dir, record), revisionOf(written)) + 1;
   const own = withRevision(ours, revision);
   const { plan } = await parseDirPlan(dir, own).catch((error: unknown) => Promise.reject(explain?.(error) ?? error));

@@ -9,6 +9,7 @@ import { revisionOf } from '../plan/revision.js';
 import { escapeInvisible, formatTimestamp } from '../util/format.js';
 import type { PlanRecord } from './applied-plan.js';
 import { copyRecordCommand } from './applied-plan.js';
+import { appliedPlanFile } from './layout.js';
 import { StateSection } from './state.js';
 
 const entrySchema = z.object({ revision: z.int(), by: z.string(), at: z.string(), changes: z.array(z.string()) });
@@ -52,13 +53,20 @@ export async function findOutdatedPlan(
   const later = ((await log.read(dir)) ?? []).filter((entry) => entry.revision > revision);
   const what = `the plan is outdated: it has revision ${revision}, and the cluster has revision ${latest}`;
   const lines = later.map((entry) => `\n  ${describeEntry(entry)}`).join('');
-  return new WizardError('plan-refused', lines === '' ? what : `${what}\nit would undo these changes:${lines}`, {
-    fields: ['revision'],
-    hint: [
-      ...(record.text === undefined
-        ? []
-        : [{ text: 'to continue from the applied plan', shell: copyRecordCommand(dir) }]),
-      { text: `to keep this plan, add the changes that you want to it, and set revision: ${latest}` },
-    ],
-  });
+  return new WizardError(
+    'plan-refused',
+    lines === ''
+      ? what
+      : `${what}\nit would undo the edits that were applied since, and these changes by commands:${lines}`,
+    {
+      fields: ['revision'],
+      hint:
+        record.text === undefined
+          ? `use the current plan; or add the changes that you want to keep to this one, and set revision: ${latest}`
+          : [
+              { text: 'to continue from the applied plan', shell: copyRecordCommand(dir) },
+              { text: `to keep this plan, add what you need from ${appliedPlanFile}, and set revision: ${latest}` },
+            ],
+    },
+  );
 }

@@ -12,7 +12,6 @@ import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import type { ApplyStep } from '../../artifacts/apply.js';
 import { computePendingSteps } from '../../artifacts/apply.js';
 import { filesBeforeDirMove } from '../../artifacts/own-paths.js';
-import type { PlanRecord } from '../../dir/applied-plan.js';
 import { describeLostRecord, readRecord } from '../../dir/applied-plan.js';
 import { kitsFolder, planFile } from '../../dir/layout.js';
 import { withLock } from '../../dir/lock.js';
@@ -81,8 +80,7 @@ async function adminsDiffer({ plan: { admins = [] }, dir }: Workspace): Promise<
   return last === undefined ? keys.length > 0 : !isDeepStrictEqual(last.recipients?.toSorted() ?? keys, keys);
 }
 
-async function findDifference(workspace: Workspace, record: PlanRecord, text: string): Promise<string | undefined> {
-  if ((await findOutdatedPlan(workspace.dir, record, text)) !== undefined) return 'the plan is outdated';
+async function findDifference(workspace: Workspace): Promise<string | undefined> {
   if (await adminsDiffer(workspace)) return 'the plan has other admins than the last copy of DIR';
   if (await filesDiffer(workspace)) return "the plan differs from DIR's files, or from the members";
   return (await accessDiffers(workspace)) ? "the plan differs from the cluster's users and roles" : undefined;
@@ -100,8 +98,11 @@ export function restoreRecord(given: Workspace): Promise<WizardError | undefined
     const text = await readText(join(dir, planFile));
     const workspace = openWorkspace(given, (await parseDirPlan(dir, text)).plan);
     const lost = describeLostRecord(dir, record.state);
+    const outdated = await findOutdatedPlan(dir, record, text);
+    if (outdated !== undefined)
+      return new WizardError('plan-differs', `${lost}, and ${outdated.message}`, { hint: outdated.hint });
     // A revocation has to go on, whatever is wrong with the files or the store.
-    const difference = await findDifference(workspace, record, text).catch((error: Error) =>
+    const difference = await findDifference(workspace).catch((error: Error) =>
       signal.aborted ? Promise.reject(error) : `the plan can't be compared: ${error.message}`,
     );
     if (difference !== undefined)

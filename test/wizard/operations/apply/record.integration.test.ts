@@ -184,3 +184,22 @@ test('a refusal says that the role is in a pending edit', async (t) => {
   edit('roles: [{', 'roles: [{ name: reader, permissions: [{ access: read, prefix: /r/ }] }, {');
   t.regex(await exits(1, 'user grant app reader'), /edits that wait for quorate apply.*: access\.roles\[reader\]/);
 });
+
+test('without a record, a revocation with an older plan outdates the newer plan too', async (t) => {
+  const { exits, read, writes, at } = await runningCluster(t, 'included');
+  const older = read('quorate.yaml');
+  await exits(0, 'user grant app --readwrite /more/');
+  const newer = read('quorate.yaml');
+  rmSync(at('applied.yaml'));
+  writeFileSync(at('quorate.yaml'), older);
+  t.regex(
+    await exits(1, 'user add eve --read /e/'),
+    /is missing, and the plan is outdated.*hint: use the current plan/s,
+  );
+  await exits(0, 'user revoke app --readwrite /more/');
+  writeFileSync(at('quorate.yaml'), newer);
+  t.regex(await exits(1, 'apply --yes'), /the plan is outdated/);
+  t.false(await writes('app', '/more/a'));
+  writeFileSync(at('quorate.yaml'), `${older}revision: 2\n`);
+  await exits(0, 'apply --yes');
+});
