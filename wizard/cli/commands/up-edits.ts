@@ -23,11 +23,10 @@ async function applyEdits(context: Context, given: Options<'up'>): Promise<boole
   const workspace = await readWorkspace(await withEditedPlan(context));
   workspace.runtime.driver.requireLocal();
   const planned = await planApply(workspace, { starts: false });
-  if (given.yes !== true) {
-    printChanges(terminal, workspace.plan, planned, terminal.say);
-    printChangeWarnings(terminal, planned.changes);
-    if (!(await confirmChanges(planned.changes))) return false;
-  }
+  const asks = given.yes !== true;
+  if (asks) printChanges(terminal, workspace.plan, planned, terminal.say);
+  printChangeWarnings(terminal, planned.changes);
+  if (asks && !(await confirmChanges(planned.changes))) return false;
   const result = await applyAndReport(context, given, workspace, planned, {});
   const code = await printResult(terminal, given, result);
   if (code === exitCodes.failed) throw new WizardError('unverified', 'the edits were not verified');
