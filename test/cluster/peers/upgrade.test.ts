@@ -111,7 +111,8 @@ test('a peer that does not read is disconnected, and its waiting messages are dr
   socket.pause();
   // PeerRequest: id 1, topic "large".
   socket.write(framed(Buffer.from([0x08, 1, 0x12, 5, ...Buffer.from('large')])));
-  await new Promise((resolve) => setTimeout(resolve, 600));
+  // Short waits keep pace with the pings, also if this process stalls.
+  for (let pings = 0; pings < 12; pings += 1) await new Promise((resolve) => setTimeout(resolve, 50));
   // What the system's buffers held still arrives.
   let takenBytes = 0;
   socket.on('data', ({ length }) => {

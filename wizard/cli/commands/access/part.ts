@@ -20,7 +20,9 @@ export async function prepareAccessPart(
   const workspace = await readWorkspace(await withEditedPlan(context, [['access']]));
   const { plan, dir, signal } = workspace;
   await withRootClient(plan, dir, (client) => client.auth.status({ signal })).catch((error: unknown) => {
-    if (signal.aborted || !isUnavailable(error) || hasServerResponded(error)) throw error;
+    // For local members, `addMemberStateToError` names the cause and the command.
+    if (plan.cluster.run === 'local' || signal.aborted || !isUnavailable(error) || hasServerResponded(error))
+      throw error;
     const failure = { unreachable: error.message };
     throw storeFailureError(describeStoreFailure(failure), failure);
   });
