@@ -89,7 +89,7 @@ export function encryptCaKeys(dir: string): void {
 export const environmentFor = (line: string, secret = passphrase): NodeJS.ProcessEnv =>
   line === 'cert passphrase' ? { QUORATE_CA_NEW_PASSPHRASE: passphrase } : { QUORATE_CA_PASSPHRASE: secret };
 
-async function inHome(home: string, work: () => Promise<Ended>): Promise<Ended> {
+export async function inHome(home: string, work: () => Promise<Ended>): Promise<Ended> {
   const previous = process.cwd();
   process.env.HOME = home;
   process.chdir(home);

@@ -19,10 +19,12 @@ export async function needsCaImport(plan: Plan, dir: string): Promise<boolean> {
 export const importCaHint = (): string =>
   `${command('cert ca-import CA-CERTIFICATE CA-KEY')}, then ${command('apply')}`;
 
-/** @throws {@link WizardError} `authority-incomplete` */
-export async function requireCa({ plan, dir }: Workspace): Promise<void> {
-  if (!(await needsCaImport(plan, dir))) return;
-  throw new WizardError('authority-incomplete', "this needs the key of the cluster's CA, which was not imported", {
+export const missingCaError = (): WizardError =>
+  new WizardError('authority-incomplete', "this needs the key of the cluster's CA, which was not imported", {
     hint: importCaHint(),
   });
+
+/** @throws {@link WizardError} `authority-incomplete` */
+export async function requireCa({ plan, dir }: Workspace): Promise<void> {
+  if (await needsCaImport(plan, dir)) throw missingCaError();
 }

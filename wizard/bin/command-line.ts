@@ -169,7 +169,8 @@ function addCommand(
     const named = parser.registeredArguments
       .map((argument, index) => [argument.name(), parser.processedArgs[index]] as const)
       .filter(([name]) => !options.has(name));
-    const context = { ...(await contextOf(invocation, given)), isUrgent: command.isUrgent };
+    const isUrgent = typeof command.isUrgent === 'function' ? command.isUrgent(given) : command.isUrgent;
+    const context = { ...(await contextOf(invocation, given)), isUrgent };
     const all = { ...given, ...Object.fromEntries(named) };
     // QUORATE_DIR may have been set for this command only.
     const dir = given.dir || invocation.environment.QUORATE_DIR || undefined;
@@ -178,8 +179,8 @@ function addCommand(
       try {
         finish(await runCommand(command, context, all, parser.processedArgs));
       } catch (error) {
-        const { addMemberStateToError } = await import('../cli/commands/not-running.js');
-        throw addStoreHint(await addMemberStateToError(error, context, all));
+        const { explainByState } = await import('../cli/commands/state-errors.js');
+        throw addStoreHint(await explainByState(error, context, all));
       } finally {
         context.terminal.releaseMessages();
         context.terminal.showNextSteps();

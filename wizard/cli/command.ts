@@ -62,7 +62,7 @@ export interface CommandEntry<Option extends string, Argument extends string> ex
    */
   readonly applies?: (given: OptionValues<Option>) => 'plan' | 'part';
   /** Whether the command ends access, saves a backup or repairs the cluster. The plan file can't stop it. */
-  readonly isUrgent?: true;
+  readonly isUrgent?: true | ((given: OptionValues<Option>) => boolean);
   /** Whether the command copies the running Node.js binary to other machines. */
   readonly copiesNode?: true;
 }

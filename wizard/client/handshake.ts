@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { request } from 'node:https';
+import { isIP } from 'node:net';
 import { type ConnectionOptions, connect, type SecureVersion, type TLSSocket } from 'node:tls';
 import { withTimeout } from '#cluster';
 import { currentTransport, tunnelOption } from './transport.js';
@@ -139,3 +140,7 @@ const timedOut = ({ timeoutMs = defaultTimeoutMs }: ConnectionAttempt): NodeJS.E
   Object.assign(new Error(`no response within ${timeoutMs / 1000} s`), { code: 'ETIMEDOUT' });
 const closed = (): NodeJS.ErrnoException =>
   Object.assign(new Error('connection closed by the server'), { code: 'ECONNRESET' });
+
+/** Whether a certificate is valid for a host name or an IP address. */
+export const isValidFor = (certificate: X509Certificate, host: string): boolean =>
+  (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;

@@ -26,7 +26,7 @@ export function storeErrorHint({ name, code, hint }: CodedError): string | undef
 
 /** The hint for a command that has lost the store, and continues if it is run again. */
 export const resumeAfterFailureHint = (isRunning: boolean, start: string): string =>
-  `${isRunning ? `find the cause with ${command('doctor')}` : start}, then run the same command again to continue`;
+  `${isRunning ? `find the cause with ${command('doctor')}` : start}, then run the same command again to continue${isRunning ? '' : `; ${command('status')} says how`}`;
 
 // By name, because importing the class would load the client.
 export const isStoreError = (error: unknown): error is ClusterError =>

@@ -127,7 +127,7 @@ async function findProblems({ cluster, expected }: Baseline, pending: PendingPla
     let ended = await sequence.run(step, pending);
     if (!(await keepsEdits(cluster, pending, step, ended.written))) problems.push(`${step.line} spoils the plan file`);
     const editsPlan = before?.get('applied.yaml') !== after?.get('applied.yaml');
-    if (pending.refusal !== undefined && editsPlan && !commandOf(step)?.isUrgent) {
+    if (pending.refusal !== undefined && editsPlan && commandOf(step)?.isUrgent !== true) {
       if (ended.code !== 1 || !pending.refusal.test(ended.stderr))
         problems.push(`${step.line} is not refused for the plan: ${ended.stderr}`);
       await compare(`the refusal of ${step.line}`, before);

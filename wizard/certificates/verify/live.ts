@@ -1,4 +1,3 @@
-import type { X509Certificate } from 'node:crypto';
 import type { SecureVersion } from 'node:tls';
 import {
   type Certificate,
@@ -15,6 +14,7 @@ import {
   type Endpoint,
   type HandshakeResult,
   type HealthResponse,
+  isValidFor,
   requestHealth,
   tlsHandshake,
 } from '../../client/handshake.js';
@@ -163,7 +163,7 @@ function presented(
     const hint = `issue the certificate again with ${endpoint.host}`;
     findings.push(finding('error', path, 'no-names', 'it has no subject alternative names', hint));
   }
-  if (hasNames && opened !== undefined && !answersTo(opened, endpoint.host)) {
+  if (hasNames && opened !== undefined && !isValidFor(opened, endpoint.host)) {
     const message = `its certificate does not contain ${endpoint.host}, the address used to connect`;
     findings.push(finding('error', path, 'names-missing', message, 'issue the certificate again with that name'));
   }
@@ -174,9 +174,6 @@ function presented(
   }
   return findings;
 }
-
-const answersTo = (certificate: X509Certificate, host: string): boolean =>
-  (/^[\d.]+$|:/.test(host) ? certificate.checkIP(host) : certificate.checkHost(host)) !== undefined;
 
 /** The TLS versions that the server accepts; undefined if it stops responding. */
 async function spokenVersions(

@@ -8,7 +8,7 @@ import { stopNamedMembers } from '../../operations/apply/down.js';
 import { startLocalCluster, stopCluster } from '../../operations/apply/up.js';
 import { watchAccess } from '../../operations/credentials/observe.js';
 import { selectMembersByName } from '../../operations/deploy/deploy.js';
-import { stopBackgroundPortal } from '../../operations/portal/background.js';
+import { isBackgroundPortalAlive, stopBackgroundPortal } from '../../operations/portal/background.js';
 import { ensureRootKit } from '../../operations/root-kit.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { upCommandLine } from '../../runtime/hints.js';
@@ -137,11 +137,18 @@ async function stopAll(context: Context, { json }: Options<'down'>): Promise<voi
   const orphans = await stopOrphans(dir);
   if (orphans.length > 0) terminal.done(`stopped ${describeOrphans(orphans)}, whose folder was deleted`);
   else if ((await membersWithPidFiles(dir)).length === 0) await requirePlanFile(context);
+  const hasPortal = await isBackgroundPortalAlive(dir);
   const stopped = (await pathExists(dir)) ? await stopCluster(context) : [];
+  const runsElsewhere = stopped.length === 0 && !['none', 'local'].includes((await readCluster(dir)).mode);
+  if (runsElsewhere && !hasPortal && orphans.length === 0)
+    throw usageError(
+      "the members don't run on this machine, so nothing was stopped",
+      await adviseInstead('stop', [], dir),
+    );
   if (json === true) terminal.json({ stopped: [...orphans.flatMap(({ member }) => member ?? []), ...stopped] });
   printSummary(terminal, { headline: describeStopped(stopped) });
   if (stopped.length > 0) return suggestStart(context, stopped, upCommandLine());
-  if (['none', 'local'].includes((await readCluster(dir)).mode)) return;
+  if (!runsElsewhere) return;
   terminal.warn('the members of this cluster were not stopped: down only stops those with run: local');
   terminal.hint(renderHint(await adviseInstead('stop', [], dir)));
 }

@@ -115,7 +115,7 @@ function nameOf(csr: CertificateRequest, plan: Plan): string {
   if (finding !== undefined) throw invalidAnswerError(`${csr.where}: ${finding.what}`, finding.hint ?? again);
   const known = usersOf(plan).find((user) => user.name === name);
   if (known === undefined || known.key === 'elsewhere' || known.key === 'existing') return name;
-  const hint = `if ${name} will keep the key from now on, add "key: elsewhere" to the plan and move ${kitFolder(name)} away`;
+  const hint = `if ${name} will keep the key from now on, add "key: elsewhere" to the plan, move ${kitFolder(name)} away, and run ${command('apply')}`;
   throw invalidAnswerError(
     `${csr.where} is for ${name}, who already has a key and a certificate in ${kitFolder(name)}`,
     hint,

@@ -1,5 +1,6 @@
 import { recordAdoptedMembers } from '../../dir/adoption.js';
 import { WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { beginWork } from '../../errors/work.js';
 import type { Member } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
@@ -38,7 +39,7 @@ export async function uninstallMembers(
     const used = settings.get('ETCD_DATA_DIR');
     if (installation?.state === 'installed' && used !== folder)
       throw new WizardError('host-unfit', `${member.name}: its data is in ${used}, and the plan says ${folder}`, {
-        hint: 'set dataDir in the plan as it was',
+        hint: `set dataDir in the plan as it was, and run ${command('apply')}`,
       });
     if (installation === undefined && data.length > 0)
       throw new WizardError('host-unfit', `${member.name}: ${folder} has data that Quorate did not install`, {

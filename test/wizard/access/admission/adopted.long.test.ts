@@ -11,9 +11,9 @@ test("the portal holds a leaver's name until the adopted etcd reads the revocati
   const { cluster, dir, run, handOut } = await adopted(t, { auth: 'certificate' });
   const settings = { host: 'localhost', port: await freePort(), requests: { roles: ['app'] } };
   await appendFile(join(dir, 'quorate.yaml'), `\nportal: ${JSON.stringify(settings)}\n`);
-  // Apply starts a portal too, and exits with 2 because the member is not taken over.
+  // Apply starts a portal too.
   t.teardown(async () => void (await stopBackgroundPortal(dir)));
-  await run(2, 'apply', '--yes');
+  await run(0, 'apply', '--yes');
   await run(0, 'user', 'add', 'sam', '--role', 'app');
   const leaverWrites = await handOut('sam', '/app/a');
   await run(0, 'user', 'remove', 'sam', '--yes');
@@ -22,12 +22,12 @@ test("the portal holds a leaver's name until the adopted etcd reads the revocati
   const portal = await Portal.open({ ...folders, now: () => new Date(), log: () => {} });
   t.teardown(() => portal.close());
   const request = { name: 'sam', role: 'app', reason: 'work', from: '127.0.0.1', ...deviceOf(newKey()) };
-  await run(2, 'apply', '--live', '--yes');
+  await run(0, 'apply', '--live', '--yes');
   t.regex(await outcomeOf(portal.requests.authorize(request)), /can't be used again.*quorate apply --live/);
 
   await copyFile(join(dir, 'pki/ca.crl.der'), cluster.crlFile);
   await cluster.restart({ readsCrl: true });
-  await run(2, 'apply', '--live', '--yes');
+  await run(0, 'apply', '--live', '--yes');
   await portal.requests.authorize(request);
   await run(0, 'user', 'approve', 'sam', '--yes');
   t.false(await leaverWrites());

@@ -48,8 +48,10 @@ withTools.test(
     const early = await run('apply');
     t.is(early.code, 1);
     t.regex(early.stderr, /quorate cert ca-import/);
+    t.regex((await run('cert', 'list')).stderr, /quorate cert ca-import/);
     t.is((await run('cert', 'ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'))).code, 0);
-    t.is((await run('apply', '--yes')).code, 2, 'the members need their new files');
+    t.is((await run('apply', '--yes')).code, 0);
+    t.is((await run('plan')).code, 0, 'the members may keep their own files');
     t.is(await state(), before);
     t.is((await run('plan', '--offline')).code, 0);
 

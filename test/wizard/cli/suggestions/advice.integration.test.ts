@@ -147,8 +147,8 @@ test('a value after --password does not become a user', async (t) => {
 
 test('down says that it has not stopped members on servers', async (t) => {
   const { code, stderr } = await runHere(['down', '--dir', await folderIn(t, 'systemd')]);
-  t.is(code, 0);
-  t.regex(stderr, /were not stopped.*\nhint: on each host: sudo systemctl stop etcd\n$/);
+  t.is(code, 2);
+  t.regex(stderr, /nothing was stopped.*\nhint: on each host: sudo systemctl stop etcd\n$/);
 });
 
 test('init names the members as in NAME=HOST, and does not resume with other names', async (t) => {

@@ -100,7 +100,7 @@ test('of separate CAs, the one that members accept from clients is imported', as
   const serverKey = join(cluster.pki, '../../vault/servers/ca.key');
   t.regex(await run(1, 'cert', 'ca-import', cluster.serverCa, serverKey), /its certificates are rejected at n0/);
   t.notRegex(await run(0, 'cert', 'ca-import', cluster.clientCa.certificate, cluster.clientCa.key), /warning/);
-  await run(2, 'apply', '--yes');
+  await run(0, 'apply', '--yes');
   await run(0, 'user', 'add', 'ann', '--role', 'app');
   t.true(await (await handOut('ann', '/app/a'))());
 });

@@ -25,7 +25,7 @@ test('the password of a user from before the adoption is replaced by a chosen or
   const { stdout, stderr } = await choose('chosen by hand\n');
   t.regex(stderr, /\(verified at n0\)/);
   t.notRegex(stdout + stderr, /chosen by hand/);
-  t.regex(await run(2, 'apply', '--yes'), /member n0 .*needs its new files/);
+  await run(0, 'apply', '--yes');
   t.true(await signsIn(cluster, 'app:chosen by hand'));
   t.false(await signsIn(cluster, cluster.app.login ?? ''));
   t.true(await signsIn(cluster, `app:${(await json(0, 'user', 'passwd', 'app')).password}`));
@@ -44,7 +44,7 @@ test("root's kit and later commands follow every change of root's password", asy
   t.true(await kitWorks());
 
   await writeFile(file, 'edited\n');
-  t.regex(await run(2, 'apply', '--yes'), /member n0 .*needs its new files/);
+  await run(0, 'apply', '--yes');
   t.true(await signsIn(cluster, 'root:edited'));
 
   const changeByHand = async (password: string): Promise<void> => {

@@ -129,6 +129,7 @@ test('member commands reject invalid arguments before they change the plan or th
     [['add', 'm2', `127.0.0.1:${m1?.clientPort}`], 1, /is used twice: client port of m2/],
     [['add', 'm1', '127.0.0.1:1,2'], 1, /the plan already has a member m1, at 127\.0\.0\.1/],
     [['remove', '../x', '--yes'], 2, /is not a valid member name/],
+    [['remove', 'm7', '--yes'], 2, /there is no member m7\nhint: members: m1/],
     [['remove', 'm1', '--yes'], 1, /can't remove the last voter/],
     [['remove', 'm1'], 2, /there is no terminal/],
     [['replace', 'm9', '--yes'], 2, /the plan has no member "m9"\nhint: members: m1/],

@@ -20,7 +20,7 @@ export async function prepareAccessPart(
   const workspace = await readWorkspace(await withEditedPlan(context, [['access']]));
   const { plan, dir, signal } = workspace;
   await withRootClient(plan, dir, (client) => client.auth.status({ signal })).catch((error: unknown) => {
-    // For local members, `addMemberStateToError` names the cause and the command.
+    // For local members, `explainByState` names the cause and the command.
     if (plan.cluster.run === 'local' || signal.aborted || !isUnavailable(error) || hasServerResponded(error))
       throw error;
     const failure = { unreachable: error.message };

@@ -4,7 +4,7 @@
 import { join } from 'node:path';
 import { formatHexId } from '#cluster';
 import { readTextIfPresent } from '#pki';
-import { tlsHandshake } from '../../../client/handshake.js';
+import { isValidFor, tlsHandshake } from '../../../client/handshake.js';
 import { listEntryOf } from '../../../client/member-match.js';
 import { memberFiles, memberFolder } from '../../../dir/layout.js';
 import { readAppliedMember } from '../../../dir/plan-store.js';
@@ -27,13 +27,24 @@ import { stepsOfMember } from './phase.js';
 import { compareRunningSettings, type RunningSettings } from './running-settings.js';
 import { compareRunningVersion, listManualPreparations } from './running-version.js';
 
-async function servesOtherCertificate(
-  { dir, signal }: Workspace,
-  { name, host, clientPort }: Member,
-): Promise<boolean> {
-  const own = await readTextIfPresent(join(dir, memberFolder(name), memberFiles.serverCertificate));
-  const [served] = (await tlsHandshake({ endpoint: { host, port: clientPort }, signal })).chain;
+const isForeign = async ({ dir, runtime }: Workspace, { name }: Member): Promise<boolean> =>
+  (await runtime.driver.foreignMembers(dir)).includes(name);
+
+async function readServedCertificate({ signal }: Workspace, { host, clientPort }: Member) {
+  return (await tlsHandshake({ endpoint: { host, port: clientPort }, signal })).chain[0];
+}
+
+async function servesOtherCertificate(workspace: Workspace, member: Member): Promise<boolean> {
+  const own = await readTextIfPresent(join(workspace.dir, memberFolder(member.name), memberFiles.serverCertificate));
+  const served = await readServedCertificate(workspace, member);
   return served !== undefined && own?.includes(served.toString()) !== true;
+}
+
+/** An adopted member may keep its own files for good, as long as its certificate has the addresses of the plan. */
+async function findUncertifiedAddresses(workspace: Workspace, member: Member, present: Member): Promise<string[]> {
+  const served = await readServedCertificate(workspace, present);
+  if (served === undefined) return [];
+  return member.addresses.filter((name) => !isValidFor(served, name.replace('*', 'any')));
 }
 
 /**
@@ -57,8 +68,11 @@ interface MemberTasks {
 const task = ({ name }: Member, effect: string, hint: string): Change =>
   manualChange('member', `member ${name}`, effect, hint);
 
-const deliveryHint = ({ dir, runtime }: Workspace, member: Member): string =>
-  runtime.texts.deliver(dir, member) ?? runtime.texts.start;
+/** An installer can't take over an adopted member. */
+const deliveryHint = async (workspace: Workspace, member: Member): Promise<string> => {
+  const { dir, runtime } = workspace;
+  return runtime.texts.deliver(dir, (await isForeign(workspace, member)) ? undefined : member) ?? runtime.texts.start;
+};
 
 const needsRestart = (settings: readonly string[]): string =>
   `needs its new files, and a restart${settings.length === 0 ? '' : `, for ${[...new Set(settings)].join(', ')}`}`;
@@ -70,7 +84,7 @@ const needsRestart = (settings: readonly string[]): string =>
 async function taskOfSilentMember(workspace: Workspace, member: Member, observed: MemberObservation): Promise<Change> {
   const { plan, runtime } = workspace;
   const { live, steps } = observed;
-  const deliver = deliveryHint(workspace, member);
+  const deliver = await deliveryHint(workspace, member);
   const silence = (await awaitsInstallation(workspace, live))
     ? 'not installed yet, or unreachable'
     : 'does not respond';
@@ -99,13 +113,7 @@ function listUnverified({ plan, engine }: Workspace, { name }: Member, running: 
   return [...(running.isComplete ? [] : [settings]), ...(plan.cluster.run === 'statefulset' ? [] : [boot])];
 }
 
-/**
- * Whether the member accepts a revoked certificate. Members whose files Quorate did not write are not tested, because
- * they can't be expected to read its revocation list.
- */
 async function acceptsRevoked(workspace: Workspace, present: Member): Promise<boolean> {
-  const { dir, runtime } = workspace;
-  if ((await runtime.driver.foreignMembers(dir)).includes(present.name)) return false;
   const results = await probeRevocations(workspace, () => true, { only: [present] });
   return results.some((result) => result.member === present.name && isAccepted(result));
 }
@@ -118,8 +126,9 @@ async function tasksOfServingMember(
 ): Promise<MemberTasks> {
   const running = await compareRunningSettings(workspace, member, present);
   const open = listUnverified(workspace, member, running);
+  const deliver = await deliveryHint(workspace, member);
   const needs = (effect: string, first = ''): MemberTasks => ({
-    changes: [task(member, effect, first + deliveryHint(workspace, member))],
+    changes: [task(member, effect, first + deliver)],
     unverified: open,
   });
   const move = await describeMove(workspace, member, live);
@@ -128,6 +137,12 @@ async function tasksOfServingMember(
     (await changesSettings(workspace, member, steps)) ||
     (!running.isComplete && (await hasStartedBeforeChange(workspace.dir, member.name, running.startedAt)));
   if (move !== '' || running.differences.length > 0 || mayHaveOldSettings) return needs(needsRestart(settings), move);
+  if (await isForeign(workspace, member)) {
+    const lacking = await findUncertifiedAddresses(workspace, member, present);
+    return lacking.length > 0
+      ? needs(`needs a certificate for ${lacking.join(', ')}`)
+      : { changes: [], unverified: open };
+  }
   if (stepsOfMember(steps, member.name).length > 0 || (await servesOtherCertificate(workspace, present)))
     return needs('needs its new files');
   if (depth === 'full' && (await acceptsRevoked(workspace, present))) return needs('needs the new revocation list');
@@ -146,7 +161,8 @@ async function findTasks(workspace: Workspace, member: Member, observed: MemberO
   const tasks = await tasksOfServingMember(workspace, member, serving.member, observed);
   const otherVersion = await compareRunningVersion(workspace, serving);
   if (otherVersion === undefined) return tasks;
-  return { ...tasks, changes: [task(member, otherVersion, deliveryHint(workspace, member)), ...tasks.changes] };
+  const upgrade = task(member, otherVersion, await deliveryHint(workspace, member));
+  return { ...tasks, changes: [upgrade, ...tasks.changes] };
 }
 
 export const manualMembers: MemberPhase = {

@@ -1,0 +1,82 @@
+// Runs every command in the states in which a cluster can't do everything. See README.md.
+
+import test, { type ExecutionContext } from 'ava';
+import { onServersWith } from '../servers/servers.js';
+import { endsBroken } from '../support/final-checks/index.js';
+import type { Ended } from '../support/quorate.js';
+import { commandOf } from './columns.js';
+import { accessRows, clusterRows, hostRows, type Row } from './rows.js';
+import { adoptedCluster, clusterWithHostDown, ownCluster, type State } from './states.js';
+
+const reports = [
+  ...['plan', 'plan --live', 'plan --offline', 'status', 'doctor', 'compact', 'defrag', 'cert list', 'user list'],
+  ...['user show bob', 'role list', 'device list', 'member list', 'snapshot list', 'kv get /app/a', 'kv put /app/a 1'],
+  ...['plan', 'export', 'explain bob /bob/', 'denied', 'requests', 'history', 'matrix'].map((word) => `access ${word}`),
+].map((line) => ({ line }));
+
+const needsInput = ({ line, given = [] }: Row): boolean => line.includes('-stdin') || given.includes('JOIN');
+const rows: readonly Row[] = [...reports, ...accessRows, ...clusterRows].filter((row) => !needsInput(row));
+
+/** These exit with 1 when they report a problem. */
+const reportsProblems = /^(status|doctor|plan)\b/;
+
+/** Commands that stay in the foreground, need arguments, or log in to a host that the test has not set up. */
+const isUnsuitable = /^(up|portal|device revoke|user grant|user revoke|deploy)$|[A-Z]{3}/;
+
+/** Returns the first command of the last hint, without the program's name and `--dir`. */
+const suggestionOf = ({ stderr }: Ended): string | undefined =>
+  [...stderr.matchAll(/^hint: .*?quorate (.+?) --dir /gm)].at(-1)?.[1];
+
+function findProblem(line: string, { code, stderr }: Ended): string | undefined {
+  if (/this is a bug|\n +at /.test(stderr)) return 'it has crashed';
+  return code === 1 && !reportsProblems.test(line) && !/^hint: /m.test(stderr) ? 'it has no hint' : undefined;
+}
+
+async function checkCommands(t: ExecutionContext, state: State, tried: readonly Row[]): Promise<void> {
+  const problems: string[] = [];
+  const followed = new Set<string>();
+  for (const { line, given = [] } of tried) {
+    await state.reset();
+    for (const each of given) await state.run(each);
+    const result = await state.run(line);
+    const problem = findProblem(line, result);
+    if (problem !== undefined) problems.push(`${line}: ${problem}: ${result.stderr}`);
+    const suggested = result.code === 0 ? undefined : suggestionOf(result);
+    if (suggested === undefined || followed.has(suggested) || isUnsuitable.test(suggested)) continue;
+    followed.add(suggested);
+    const { code, stderr } = await state.run(suggested);
+    if (code !== 0 && /^error: /m.test(stderr) && !reportsProblems.test(suggested))
+      problems.push(`${line} suggests ${suggested}: ${stderr}`);
+  }
+  t.true(followed.size > 0);
+  t.is(problems.join('\n'), '');
+}
+
+const states: Readonly<Record<string, (t: ExecutionContext) => Promise<State>>> = {
+  'only written': (t) => ownCluster(t, 'engine: included', ['apply']),
+  'written for hosts': (t) => ownCluster(t, 'engine: etcd, run: systemd, filesOnly: true', ['apply']),
+  stopped: (t) => ownCluster(t, 'engine: included', ['apply --live', 'down']),
+  adopted: (t) => adoptedCluster(t, { auth: 'certificate' }),
+  "adopted without its CA's key": (t) => adoptedCluster(t, { auth: 'password', key: 'missing' }),
+};
+
+for (const [title, create] of Object.entries(states))
+  test.serial(`each command does its job, or gives one that works, on a cluster that is ${title}`, async (t) => {
+    endsBroken(t, 'the last command may have been refused halfway');
+    await checkCommands(t, await create(t), rows);
+  });
+
+onServersWith('etcd').serial('each command does its job, or says why not, while a host is down', async (t) => {
+  endsBroken(t, 'a host stays down');
+  // Each attempt to reach that host takes seconds, so one row per command has to do.
+  const all = [...rows, ...hostRows];
+  const firsts = all.filter((row) => all.find((other) => commandOf(other) === commandOf(row)) === row);
+  const state = await clusterWithHostDown(t);
+  const problems: string[] = [];
+  for (const { line } of firsts) {
+    const result = await state.run(line);
+    const problem = findProblem(line, result);
+    if (problem !== undefined) problems.push(`${line}: ${problem}: ${result.stderr}`);
+  }
+  t.is(problems.join('\n'), '');
+});
