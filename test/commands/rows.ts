@@ -147,6 +147,17 @@ export const withoutRow: Readonly<Record<string, readonly string[]>> = {
     'apply --allow-downgrade',
   ],
   'it ends the cluster': ['deploy --remove', 'deploy --data'],
+  'it only matters on etcd: test/wizard/operations/credentials/': [
+    'apply',
+    'bootstrap',
+    'access apply',
+    'user revoke',
+    'user remove',
+    'user passwd',
+    'role revoke',
+    'cert revoke',
+    'device revoke',
+  ].map((name) => `${name} --no-restart`),
   'it only reports': ['cert renew --check', 'cert rotate-ca --status'],
   'it only changes the restored data': [
     'snapshot restore --skip-hash-check',

@@ -63,6 +63,8 @@ export interface CommandEntry<Option extends string, Argument extends string> ex
   readonly applies?: (given: OptionValues<Option>) => 'plan' | 'part';
   /** Whether the command ends access, saves a backup or repairs the cluster. The plan file can't stop it. */
   readonly isUrgent?: true | ((given: OptionValues<Option>) => boolean);
+  /** Whether it may end access. On etcd, it then closes open connections with a restart. */
+  readonly endsAccess?: true | ((given: OptionValues<Option>) => boolean);
   /** Whether the command copies the running Node.js binary to other machines. */
   readonly copiesNode?: true;
 }
@@ -90,6 +92,12 @@ export type CliCommand = ParsedCommand | PassedCommand;
 
 export const jsonOption = { '--json': 'print the result as JSON' };
 export const yesOption = { '-y, --yes': 'accept the defaults without asking' };
+
+/** The options of a command that ends access. */
+export const restartOptions = {
+  '-y, --yes': 'do not ask, even before restarting the members of etcd to close open connections',
+  '--no-restart': 'on etcd: leave connections and watches open that have lost their access',
+};
 
 export const expiryOptions = {
   '--until <date>':

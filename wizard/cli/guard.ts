@@ -92,10 +92,15 @@ const skipsEndDates = /^(init|upkeep)$/;
 /** Matches the commands that name outdated installers in their own result. */
 const reportsInstallers = /^(init|apply)$/;
 
-type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts' | 'applies'>;
+type Effects = Pick<
+  ParsedCommand,
+  'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts' | 'applies' | 'endsAccess'
+>;
 
 /** The options that the guard honours, in any command that has them. */
-type GuardedOptions = GlobalOptions & Pick<Options<'deploy'>, 'dryRun' | 'replaceCa'> & Pick<Options<'apply'>, 'json'>;
+type GuardedOptions = GlobalOptions &
+  Pick<Options<'deploy'>, 'dryRun' | 'replaceCa' | 'restart'> &
+  Pick<Options<'apply'>, 'json'>;
 
 const applies = (effect: ParsedCommand['changesDir'], given: GlobalOptions): boolean =>
   typeof effect === 'function' ? effect(given) : effect === true;
@@ -107,6 +112,8 @@ const effectsOf = (entry: Effects, given: GuardedOptions): ChangeEffects => ({
   changesLedger: entry.changesLedger === true,
   hosts: entry.hosts?.(given),
   applies: entry.applies?.(given),
+  endsAccess: applies(entry.endsAccess, given),
+  restart: given.restart,
   dryRun: given.dryRun === true,
   replaceCa: given.replaceCa === true,
 });

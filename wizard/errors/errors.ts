@@ -15,6 +15,8 @@ type WizardErrorCode =
   | 'not-running'
   /** Users and roles were applied, but are not enforced. */
   | 'unverified'
+  /** Access has ended, but etcd may still serve connections from before. */
+  | 'connections-open'
   | 'member-failed'
   | 'unhealthy'
   /** A host can't be reached, or a command failed there. */

@@ -8,6 +8,7 @@ import type {
   OpenClusterOptions,
   OperationOptions,
   PrefixOptions,
+  RevokeOptions,
 } from './types.js';
 
 const checker = new CallChecker(usageError);
@@ -20,6 +21,8 @@ const openOptions = objectWith<OpenClusterOptions>({
   signal: optional,
 });
 const operationOptions = objectWith<OperationOptions>({ signal: optional }).optional();
+const restart = z.boolean().optional();
+const revokeOptions = objectWith<RevokeOptions>({ restart, signal: optional }).optional();
 const texts = z.array(z.string()).optional();
 const prefixFields = { read: texts, write: texts, readwrite: texts, signal: optional };
 const grantFields = { ...prefixFields, until: z.string().optional() };
@@ -30,11 +33,11 @@ async function open(options: OpenClusterOptions): Promise<Cluster> {
   const cluster = await (await import('./cluster.js')).createCluster(options);
   checker.methods(cluster, {
     changes: [operationOptions],
-    apply: [operationOptions],
+    apply: [revokeOptions],
     addUser: [textArgument('name'), userOptions],
     grant: [textArgument('name'), objectWith<GrantOptions>(grantFields)],
-    revoke: [textArgument('name'), objectWith<PrefixOptions>(prefixFields)],
-    removeUser: [textArgument('name'), operationOptions],
+    revoke: [textArgument('name'), objectWith<PrefixOptions & RevokeOptions>({ ...prefixFields, restart })],
+    removeUser: [textArgument('name'), revokeOptions],
     status: [operationOptions],
   });
   return cluster;

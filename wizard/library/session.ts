@@ -76,7 +76,7 @@ export async function readWorkspace(session: Session, withEdits = false): Promis
   return workspace;
 }
 
-export type Operation = Pick<ChangeEffects, 'name' | 'applies'> & Pick<Session, 'isUrgent'>;
+export type Operation = Pick<ChangeEffects, 'name' | 'applies' | 'endsAccess' | 'restart'> & Pick<Session, 'isUrgent'>;
 
 /** Runs an operation under DIR's lock, and uploads the certificates and revocations that it has changed. */
 export async function withChange<Result>(

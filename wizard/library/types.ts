@@ -19,6 +19,11 @@ export interface OpenClusterOptions extends OperationOptions {
   readonly onWarning?: (text: string) => void;
 }
 
+export interface RevokeOptions extends OperationOptions {
+  /** On etcd, a call that ends access restarts the members to close open connections. False leaves those open. */
+  readonly restart?: boolean;
+}
+
 /** Key prefixes, by the access to them. */
 export interface PrefixOptions extends OperationOptions {
   readonly read?: readonly string[];
@@ -76,16 +81,16 @@ export interface Cluster {
   changes(options?: OperationOptions): Promise<readonly Change[]>;
   /** Like `quorate apply --live --yes`. `left` has the changes that Quorate can't make. */
   apply(
-    options?: OperationOptions,
+    options?: RevokeOptions,
   ): Promise<AccessReport & { readonly applied: readonly Change[]; readonly left: readonly Change[] }>;
   /** Adds the user to the plan and the store. For a user who has these roles already, it returns the existing kit. */
   addUser(name: string, options: AddUserOptions): Promise<ClientKit & AccessReport>;
   /** Like `quorate user grant` with prefixes. No other user's access changes. */
   grant(name: string, options: GrantOptions): Promise<AccessReport>;
   /** Like `quorate user revoke` with prefixes. */
-  revoke(name: string, options: PrefixOptions): Promise<AccessReport>;
+  revoke(name: string, options: PrefixOptions & RevokeOptions): Promise<AccessReport>;
   /** Revokes the user's certificates, and deletes the user from the store and the plan. */
-  removeUser(name: string, options?: OperationOptions): Promise<AccessReport>;
+  removeUser(name: string, options?: RevokeOptions): Promise<AccessReport>;
   status(options?: OperationOptions): Promise<ClusterStatus>;
   /** Stops the members on this machine, even after an abort. Their data is kept. */
   stop(): Promise<void>;

@@ -36,6 +36,7 @@ export interface LoggedUser {
   readonly lastTemporary?: RoleGrant;
   /** When certificates with this name were last revoked. */
   readonly revokedAt?: string;
+  readonly passwordReplacedAt?: string;
 }
 
 export interface LoggedRole {
@@ -70,6 +71,7 @@ interface Draft {
   lastLost?: RoleGrant;
   lastTemporary?: RoleGrant;
   revokedAt?: string;
+  passwordReplacedAt?: string;
 }
 
 const newDraft = (): Draft => ({ claim: undefined, mergedClaim: undefined, open: [], ended: new Map() });
@@ -107,6 +109,7 @@ function noteUserEvent(users: Map<string, Draft>, event: AccessEvent): void {
   else if (user.claim?.owner !== 'plan') user.mergedClaim = user.claim;
   user.claim = claim;
   if (revokingKinds.includes(event.kind)) user.revokedAt = event.at;
+  if (event.kind === 'password-replaced') user.passwordReplacedAt = event.at;
   users.set(event.user, user);
 }
 

@@ -1,4 +1,4 @@
-import { connectionOptions, defineCommand, jsonOption } from '../command.js';
+import { connectionOptions, defineCommand, jsonOption, restartOptions } from '../command.js';
 
 // The commands of the group `access`, in the order of its --help.
 
@@ -22,7 +22,8 @@ export const accessCommands = {
     options: {
       ...fileOption,
       ...pruneOption,
-      '-y, --yes': 'do not ask before removing users who were deleted from the plan',
+      ...restartOptions,
+      '-y, --yes': 'do not ask before removing users who were deleted from the plan, or restarting members',
       '--passwords <file>': 'write generated passwords to this new file (0600), not to the screen',
       ...connectionOptions,
       ...jsonOption,
@@ -34,6 +35,7 @@ export const accessCommands = {
     changesDir: ({ endpoints, file }) => (endpoints ?? file) === undefined,
     changesCluster: ({ endpoints }) => endpoints === undefined,
     applies: () => 'part',
+    endsAccess: true,
   }),
   'access export': defineCommand({
     summary: 'print users, roles and permissions of a cluster as YAML, for access plan and apply',

@@ -27,7 +27,7 @@ async function applyEdits(context: Context, given: Options<'up'>): Promise<boole
   if (asks) printChanges(terminal, workspace.plan, planned, terminal.say);
   printChangeWarnings(terminal, planned.changes);
   if (asks && !(await confirmChanges(planned.changes))) return false;
-  const result = await applyAndReport(context, given, workspace, planned, {});
+  const result = await applyAndReport(context, workspace, planned, {});
   const code = await printResult(terminal, given, result);
   if (code === exitCodes.failed) throw new WizardError('unverified', 'the edits were not verified');
   return true;
@@ -48,8 +48,10 @@ async function applyIfConfirmed(context: Context, given: Options<'up'>): Promise
   const isRepair = (given.members ?? []).length > 0 || given.newCluster === true;
   if (pending === undefined || isRepair || !(given.yes === true || context.terminal.interactive)) return pending;
   const { guardChange } = await import('../../operations/guard.js');
-  const code = await guardChange(context, { name: 'up', changesDir: true, applies: 'plan' }, async () =>
-    (await applyEdits(context, given)) ? exitCodes.done : exitCodes.cancelled,
+  const code = await guardChange(
+    context,
+    { name: 'up', changesDir: true, applies: 'plan', endsAccess: true },
+    async () => ((await applyEdits(context, given)) ? exitCodes.done : exitCodes.cancelled),
   );
   return code === exitCodes.done ? undefined : pending;
 }

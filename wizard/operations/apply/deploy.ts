@@ -14,7 +14,6 @@ import { command } from '../../errors/hints.js';
 import { requireNoRefutation } from '../../probes/verification.js';
 import type { Workspace } from '../../workspace.js';
 import { reopenWorkspace } from '../../workspace.js';
-import { warnOfOpenConnections } from '../credentials/connections.js';
 import { printPendingAccess } from '../credentials/pending-access.js';
 import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
 import { releaseHeldNames } from '../credentials/verify.js';
@@ -145,7 +144,6 @@ async function reportOnAccess(
     );
   }
   await releaseHeldNames(workspace);
-  await warnOfOpenConnections(workspace);
   await verifyWrites(plan, { dir, signal, progress: report.progress });
   report.done('verified: a key was written, read and deleted');
   if (replaceCa === true)

@@ -5,6 +5,7 @@ import type { AccessFacts } from '../../access/desired/facts.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { groupByUser } from '../../access/history/grants.js';
 import { summarizeHistory } from '../../access/history/log.js';
+import { findLossesOf, type Loss } from '../../access/history/losses.js';
 import { readAccess } from '../../access/live.js';
 import { locateUnplannedMembers } from '../../client/unplanned-members.js';
 import { rootTls } from '../../client/versions.js';
@@ -36,28 +37,31 @@ export interface OpenConnections {
   readonly accepting: readonly string[];
 }
 
-interface Loss extends Pick<OpenConnections, 'kind' | 'user'> {
-  readonly at: string;
-}
-
 export interface ConnectionFacts extends Pick<AccessFacts, 'log' | 'store'> {
   readonly authIsOn: boolean;
 }
 
-function findLosses({ log, store, authIsOn }: ConnectionFacts): Loss[] {
-  return [...log.users].flatMap(([user, { lastLost, revokedAt, open }]) => {
-    const narrowed = open.flatMap(({ role, from }) => {
-      const at = log.roles.get(role)?.narrowedAt;
-      return at !== undefined && at > from ? at : [];
-    });
-    const losses: Loss[] = [lastLost?.to ?? [], narrowed].flat().map((at) => ({ kind: 'watches', user, at }));
-    const hasAccess = !authIsOn || (store.users.get(user)?.length ?? 0) > 0;
-    return revokedAt !== undefined && hasAccess ? [{ kind: 'connections', user, at: revokedAt }, ...losses] : losses;
-  });
+export interface ConnectionFilter {
+  /** By default all. */
+  readonly users?: readonly string[];
+  /** Leaves out roles that ended by their date or through single sign-on. No command is there to restart for those. */
+  readonly isDeliberate?: boolean;
+  /** Access that has ended since then counts as open, without a look at the members' start times. */
+  readonly since?: Date;
 }
 
+const findLosses = ({ log, store, authIsOn }: ConnectionFacts): (Loss & { readonly user: string })[] =>
+  [...log.users].flatMap(([user, logged]) => {
+    const hasAccess = !authIsOn || (store.users.get(user)?.length ?? 0) > 0;
+    return findLossesOf(log, logged, hasAccess).map((loss) => ({ ...loss, user }));
+  });
+
 /** A member that got the revocation list late may have accepted connections until then. */
-function findLateRejection(late: readonly LateRejection[], loss: Loss, member: string): LateRejection | undefined {
+function findLateRejection(
+  late: readonly LateRejection[],
+  loss: Loss & { user: string },
+  member: string,
+): LateRejection | undefined {
   if (loss.kind !== 'connections') return undefined;
   return late.find(
     (each) => each.user === loss.user && each.member === member && Date.parse(each.acceptsUntil) > Date.parse(loss.at),
@@ -72,9 +76,11 @@ export async function findOpenConnections(
   workspace: Workspace,
   facts: ConnectionFacts,
   only = workspace.plan.members,
+  { isDeliberate = false, since }: ConnectionFilter = {},
 ): Promise<readonly OpenConnections[]> {
   const { dir, signal, engine } = workspace;
-  const losses = engine.closesRevokedConnections ? [] : findLosses(facts);
+  const all = engine.closesRevokedConnections ? [] : findLosses(facts);
+  const losses = all.filter(({ isUnattended }) => !(isDeliberate && isUnattended));
   if (losses.length === 0) return [];
   const tls = await rootTls(dir);
   const lateRejections = await readLateRejections(dir);
@@ -88,7 +94,8 @@ export async function findOpenConnections(
       const hasWatches = Boolean(metrics.get('etcd_debugging_mvcc_watcher_total'));
       return losses.flatMap((loss) => {
         const late = findLateRejection(lateRejections, loss, member.name);
-        const hasRestarted = Date.parse(late?.acceptsUntil ?? loss.at) <= startedMs;
+        const isRecent = since !== undefined && Date.parse(loss.at) >= since.getTime();
+        const hasRestarted = !isRecent && Date.parse(late?.acceptsUntil ?? loss.at) <= startedMs;
         if (hasRestarted || (loss.kind === 'watches' && !hasWatches)) return [];
         return { ...loss, member: member.name, accepts: late !== undefined && isStillAccepted(late, new Date()) };
       });
@@ -114,7 +121,7 @@ export function describeOpenConnections(
     const names = users.slice(0, maxNames).join(', ') + more;
     return kind === 'connections'
       ? `a certificate of ${names} was revoked, but etcd keeps serving connections that were open then`
-      : `${names} lost a role or a permission, but etcd keeps serving watches that were open then`;
+      : `${names} lost a role, a permission or a password, but etcd keeps serving watches that were open then`;
   };
   return new Map([...new Set(open.map(({ kind }) => kind))].map((kind) => [kind, describe(kind)]));
 }
@@ -143,39 +150,22 @@ export const openConnectionWarnings = (open: readonly OpenConnections[]): readon
   [...describeOpenConnections(open).values()].map((what) => `${what}; ${renderHint(restartSteps(open))}`);
 
 /**
- * Closes open connections by restarting the members that Quorate manages, one at a time.
- * @returns Whether every member of the cluster was restarted.
- */
-export async function closeConnections(workspace: Workspace): Promise<boolean> {
-  const { dir, runtime } = workspace;
-  const { restartMembers, resumeRestart } = await import('../../rollout/deliver.js');
-  await resumeRestart(workspace);
-  await confirmRejectionsBeforeRestart(workspace);
-  if ((await runtime.driver.stoppedMembers(dir)).length > 0 || !(await restartMembers(workspace))) return false;
-  return (await locateUnplannedMembers(workspace))?.length === 0;
-}
-
-/**
  * Reads the access history and the store, and passes them to `findOpenConnections`.
  * @returns Undefined if the store can't be read.
  */
 export async function observeOpenConnections(
   workspace: Workspace,
-  among?: readonly string[],
+  filter: ConnectionFilter = {},
 ): Promise<readonly OpenConnections[] | undefined> {
   if (workspace.engine.closesRevokedConnections) return [];
   const whole = summarizeHistory(await openHistoryFile(workspace.dir).read());
-  const log = { ...whole, users: new Map([...whole.users].filter(([name]) => among?.includes(name) ?? true)) };
+  const log = { ...whole, users: new Map([...whole.users].filter(([name]) => filter.users?.includes(name) ?? true)) };
+  if (![...log.users.values()].some((user) => findLossesOf(log, user, true).length > 0)) return [];
   const users = [...log.users].flatMap(([name, { revokedAt }]) => (revokedAt === undefined ? [] : name));
   const facts = await tryAsRoot(workspace, async (client, signal) => ({
     log,
     store: await readAccess(client, signal, { users, roles: [] }),
     authIsOn: (await client.auth.status({ signal })).enabled,
   }));
-  return 'unknown' in facts ? undefined : findOpenConnections(workspace, facts);
-}
-
-export async function warnOfOpenConnections(workspace: Workspace): Promise<void> {
-  const open = (await observeOpenConnections(workspace)) ?? [];
-  for (const warning of openConnectionWarnings(open)) workspace.report.warnOnce(warning);
+  return 'unknown' in facts ? undefined : findOpenConnections(workspace, facts, workspace.plan.members, filter);
 }

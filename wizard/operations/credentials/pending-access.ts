@@ -4,7 +4,6 @@ import { userFindings } from '../../doctor/access.js';
 import { command } from '../../errors/hints.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
-import { warnOfOpenConnections } from './connections.js';
 
 // Reports pending access changes. Passwords are not compared, because the store takes 0.1 s to check each one.
 
@@ -21,7 +20,6 @@ export async function printPendingAccess(workspace: Workspace): Promise<void> {
   const doubts = userFindings(live.facts);
   for (const { where, what, hint } of doubts.slice(0, maxShown)) report.warn(`${where}: ${what}; ${hint}`);
   if (doubts.length > maxShown) report.say(`  and ${doubts.length - maxShown} more: ${command('doctor')}`);
-  await warnOfOpenConnections(workspace);
   if (!drift.authIsOn)
     report.warn(`auth is disabled, so permissions have no effect: ${command('bootstrap')} enables it`);
   const pending = drift.changes.filter(isPending);

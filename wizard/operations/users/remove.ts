@@ -27,9 +27,8 @@ import type { Verification } from '../../probes/verification.js';
 import { didYouMean } from '../../util/nearest.js';
 import type { Workspace } from '../../workspace.js';
 import { certificatesIssuedTo } from '../credentials/certificates.js';
-import { closeConnections } from '../credentials/connections.js';
 import { endCredentials } from '../credentials/end.js';
-import { acceptedCertificates, type Credential, isOpenConnection } from '../credentials/list.js';
+import { acceptedCertificates, type Credential } from '../credentials/list.js';
 import type { StoreDeletion } from '../credentials/store-users.js';
 import { verifyEndedCredentials } from '../credentials/verify.js';
 import { deliverRevocations } from '../deliver-certificates.js';
@@ -50,8 +49,6 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly verifications: readonly Verification[];
   /** Why the revocation list is not on all hosts. The caller throws this error after reporting the result. */
   readonly uploadFailure: Error | undefined;
-  /** Whether open watches were closed: etcd checks permissions only when a watch starts. */
-  readonly watchesEnded: boolean;
   /** Leases on keys that the user could write. */
   readonly leases: readonly LeaseInfo[];
   /** The number of leases that were not checked. */
@@ -137,19 +134,13 @@ export function decideUserRemoval(state: AccessState, name: string): AccessDecis
  * still finds the user in the plan.
  */
 async function endAccess(workspace: Workspace, name: string) {
-  const { plan, engine, runtime } = workspace;
   const ended = await endCredentials(workspace, { kind: 'users', names: [name], fromStore: true });
   const deletion = ended.store;
   assert(deletion);
   const store = storeOutcome(deletion);
   const roles = 'deleted' in deletion ? deletion.deleted.get(name) : undefined;
   const search = roles === undefined ? noLeases : await searchLeases(workspace, name, roles);
-  // After an interrupted removal the user may be gone from the store, but still have open watches.
-  const mayWatch = store === 'removed' || (store === 'not-there' && usersOf(plan).some((user) => user.name === name));
-  // Only local members are restarted here, because a restart on servers needs a separate confirmation.
-  const restarts = mayWatch && runtime.driver.control === 'processes';
-  const watchesEnded = engine.closesRevokedConnections || (restarts && (await closeConnections(workspace)));
-  return { ended, store, watchesEnded, ...search };
+  return { ended, store, ...search };
 }
 
 async function remove(workspace: Workspace, name: string, now: Date): Promise<UserRemoval> {
@@ -158,7 +149,7 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   const state = await readStateForRemoval(workspace, name);
   await requireKnownUser(workspace, state, name, now);
   const change = await checkDecision(workspace, decideUserRemoval(state, name), { endsAccess: true });
-  const { ended, store, watchesEnded, leases, unseen, leasesError } = await endAccess(workspace, name);
+  const { ended, store, leases, unseen, leasesError } = await endAccess(workspace, name);
   const { workspace: edited, difference } = await writeDecision(change);
   const { result: revoked, later, listed, delivered, complete } = ended;
   const hasCa = !(await needsCaImport(plan, dir));
@@ -168,7 +159,6 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   const uploadFailure = await deliverRevocations(edited);
   const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dir, name, now)));
   const verifications = await verifyEndedCredentials(edited, ended, [isGone]);
-  const left = ended.stillWorks.filter((each) => !(watchesEnded && isOpenConnection(each)));
   return {
     revoked,
     later,
@@ -178,8 +168,7 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
     verifications,
     uploadFailure,
     store,
-    stillWorks: [...left, ...acceptedCertificates(verifications)],
-    watchesEnded,
+    stillWorks: [...ended.stillWorks, ...acceptedCertificates(verifications)],
     leases,
     leasesUnseen: unseen,
     leasesError,

@@ -18,27 +18,23 @@ requires('etcdctl').test('on the included store, a password and its watches end 
   await checkCell(setting, 'included', 'a compromised key', 'kit');
 });
 
-requires('etcd', 'etcdctl', 'tmux').test(
-  "a terminal offers to close etcd's connections, and scripts are warned",
-  async (t) => {
-    const here = await portalHere(t, {}, { engine: 'etcd' });
-    const { cluster } = here;
-    const clients = new TestClients(t, cluster);
-    const writes = clients.connection(clients.bystander);
-    await checkCell({ ...here, t, clients: new TestClients(t, cluster) }, 'etcd', 'a compromised key', 'kit');
-    t.true(await writes());
-    await delay(startTimeErrorMs);
-    const pane = openPane(t, `${process.execPath} ${main} cert revoke app --dir ${cluster.dir}`);
-    await pane.shows(/Revoke this certificate\?/);
-    pane.type('y');
-    pane.press('Enter');
-    await pane.shows(/restart the members now/);
-    t.true(await writes());
-    pane.press('Enter');
-    await pane.shows(/closed all connections.*ended with 0/s, 120_000);
-    t.false(await writes());
-  },
-);
+requires('etcd', 'etcdctl', 'tmux').test("a terminal offers to close etcd's connections", async (t) => {
+  const here = await portalHere(t, {}, { engine: 'etcd' });
+  const { cluster } = here;
+  const clients = new TestClients(t, cluster);
+  const writes = clients.connection(clients.bystander);
+  t.true(await writes());
+  await delay(startTimeErrorMs);
+  const pane = openPane(t, `${process.execPath} ${main} cert revoke app --dir ${cluster.dir}`);
+  await pane.shows(/Revoke this certificate\?/);
+  pane.type('y');
+  pane.press('Enter');
+  await pane.shows(/Restart the members/);
+  t.true(await writes());
+  pane.press('Enter');
+  await pane.shows(/closed the connections of app.*ended with 0/s, 120_000);
+  t.false(await writes());
+});
 
 requires('etcdctl').test('a leaked password is replaced once, also if the cluster is down at first', async (t) => {
   const cluster = await appliedCluster(t);

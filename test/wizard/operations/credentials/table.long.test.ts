@@ -1,4 +1,4 @@
-import { engineOfRow } from '../../../support/engines.js';
+import { bothEngines } from '../../../support/engines.js';
 import { requires } from '../../../support/required-tools.js';
 import { portalHere } from '../../portal/here.js';
 import { runningProvider } from '../../portal/provider.js';
@@ -7,8 +7,9 @@ import { TestClients } from './clients.js';
 import { jobUser, type Setting } from './holders.js';
 import { checkCell, type HolderKind, rows } from './table.js';
 
-for (const [row, title] of (Object.keys(rows) as (keyof typeof rows)[]).entries()) {
-  const engine = engineOfRow(row);
+const titles = Object.keys(rows) as (keyof typeof rows)[];
+
+for (const [title, engine] of titles.flatMap((each) => bothEngines.map((engine) => [each, engine] as const))) {
   requires('etcd', 'etcdctl', 'curl', 'openssl').serial(
     `${engine}: after ${title}, only what it names works`,
     async (t) => {

@@ -3,8 +3,10 @@
 import { X509Certificate } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { deviceIdOf } from '../../../../wizard/access/records/devices.js';
+import { openCluster } from '../../../../wizard/library/open.js';
+import type { Cluster } from '../../../../wizard/library/types.js';
 import type { Credential } from '../../../../wizard/operations/credentials/list.js';
-import { withoutUser } from '../../../../wizard/plan/edit-text.js';
+import { withoutUser, withPermissions } from '../../../../wizard/plan/edit-text.js';
 import { recordPlan } from '../../../support/record.js';
 import { eventually } from '../../../support/wait.js';
 import { fileOf, type Kit, runOk } from '../../portal/kits.js';
@@ -14,17 +16,20 @@ export type HolderKind = keyof typeof holders;
 export type Engine = 'included' | 'etcd';
 type Open = 'nothing' | 'watches' | 'connections';
 
+type Ending = string | ((cluster: Cluster) => Promise<unknown>);
+
 interface Row {
   /**
    * Prepares the command.
-   * @returns its arguments
+   * @returns its arguments, or a call of the library
    */
-  command(kit: Kit, setting: Setting): string | Promise<string>;
+  command(kit: Kit, setting: Setting): Ending | Promise<Ending>;
   /** For the kinds of users that the command applies to. */
   readonly stillWorks: Partial<Record<HolderKind, readonly string[]>>;
-  readonly openOnEtcd: Open;
-  /** Whether it leaves the credentials valid, and takes away what they allow. */
-  readonly endsRoles?: true;
+  /** What etcd still serves afterwards. By default nothing. */
+  readonly openOnEtcd?: Open;
+  /** Set if it does not list what still works, as after a change of roles. */
+  readonly listsNothing?: true;
 }
 
 const certificateOf = (kit: Kit): X509Certificate => new X509Certificate(fileOf(kit, `${kit.name}.crt`));
@@ -35,42 +40,91 @@ const withoutLine = (command: string): Row => ({
     return command;
   },
   stillWorks: { kit: [], invited: [] },
-  openOnEtcd: 'watches',
 });
+
+/** Moves the user from the shared role to one of their own, which `command` then narrows. */
+const withOwnRole = (command: Row['command']): Row => ({
+  async command(kit, setting) {
+    const run = (line: string) => runOk(setting.t, setting.cluster, ...line.split(' '));
+    await run(`role add own-${kit.name} --readwrite /app/`);
+    await run(`user grant ${kit.name} own-${kit.name}`);
+    // The user still reads the same keys, so this needs no restart, and no --yes.
+    await run(`user revoke ${kit.name} writer`);
+    return command(kit, setting);
+  },
+  stillWorks: { kit: [] },
+  listsNothing: true,
+});
+
+const narrowing =
+  (ending: Ending): Row['command'] =>
+  ({ name }, { cluster }) => {
+    const permissions = [{ access: 'read', prefix: '/other/' } as const];
+    cluster.writePlan((text) => withPermissions(text, { name: `own-${name}`, permissions }));
+    return ending;
+  };
 
 export const rows = {
   'user remove': {
     command: ({ name }) => `user remove ${name}`,
     stillWorks: { kit: [], invited: [], sso: ['sign-in'] },
-    openOnEtcd: 'nothing',
   },
   'device revoke': {
     command: (kit) => `device revoke ${deviceIdOf(certificateOf(kit).publicKey)}`,
     stillWorks: { invited: ['device 2', 'invitation'], sso: ['sign-in'] },
-    openOnEtcd: 'connections',
   },
   'cert revoke SERIAL': {
     command: (kit) => `cert revoke ${certificateOf(kit).serialNumber}`,
     stillWorks: { kit: ['certificate 2', 'password'], invited: ['device 2', 'invitation'], sso: ['sign-in'] },
-    openOnEtcd: 'connections',
   },
   'cert revoke NAME': {
     command: ({ name }) => `cert revoke ${name}`,
     stillWorks: { kit: ['password'], invited: ['invitation'], sso: ['sign-in'], job: ['job-token'] },
-    openOnEtcd: 'connections',
   },
   'a compromised key': {
     command: ({ name }) => `cert revoke ${name} --reason key-compromise`,
     stillWorks: { kit: [], invited: ['invitation'], sso: ['sign-in'] },
-    openOnEtcd: 'connections',
   },
   apply: withoutLine('apply'),
   'access apply --prune': withoutLine('access apply --prune'),
   'user revoke': {
     command: ({ name }) => `user revoke ${name} writer`,
     stillWorks: { kit: [], invited: ['request'] },
+    listsNothing: true,
+  },
+  'user revoke --no-restart': {
+    command: ({ name }) => `user revoke ${name} writer --no-restart`,
+    stillWorks: { kit: [] },
     openOnEtcd: 'watches',
-    endsRoles: true,
+    listsNothing: true,
+  },
+  'cert revoke --no-restart': {
+    command: ({ name }) => `cert revoke ${name} --no-restart`,
+    stillWorks: { kit: ['password'] },
+    openOnEtcd: 'connections',
+  },
+  'user passwd': {
+    command: ({ name }) => `user passwd ${name}`,
+    stillWorks: { kit: ['certificate', 'certificate 2'] },
+    listsNothing: true,
+  },
+  'role revoke': withOwnRole(({ name }) => `role revoke own-${name} --readwrite /app/`),
+  'a role that the plan narrows': withOwnRole(narrowing('apply')),
+  'a narrowed role and access apply': withOwnRole(narrowing('access apply')),
+  'a narrowed role and bootstrap': withOwnRole(narrowing('bootstrap')),
+  'a narrowed role and up': withOwnRole(narrowing('up --detach')),
+  "the library's apply": withOwnRole(narrowing((cluster) => cluster.apply())),
+  "the library's revoke": withOwnRole(
+    ({ name }) =>
+      (cluster) =>
+        cluster.revoke(name, { readwrite: ['/app/'] }),
+  ),
+  "the library's removeUser": {
+    command:
+      ({ name }) =>
+      (cluster) =>
+        cluster.removeUser(name),
+    stillWorks: { kit: [] },
   },
   'an end date': {
     async command({ name }, { t, cluster }) {
@@ -81,7 +135,7 @@ export const rows = {
     },
     stillWorks: { kit: [], invited: ['request'] },
     openOnEtcd: 'watches',
-    endsRoles: true,
+    listsNothing: true,
   },
 } satisfies Record<string, Row>;
 
@@ -112,6 +166,14 @@ async function tryOpen({ open }: Holder, valid: readonly string[]): Promise<Open
   return 'nothing';
 }
 
+/** @returns The output of a command that has succeeded. */
+async function end({ t, cluster }: Setting, ending: Ending): Promise<string> {
+  if (typeof ending !== 'string') return ending(await openCluster({ dir: cluster.dir })).then(() => '');
+  const { code, stdout, stderr } = await cluster.run([...ending.split(' '), '--yes']);
+  t.is(code, 0, stdout + stderr);
+  return stdout + stderr;
+}
+
 /** etcd reports its start time to the second. */
 export const startTimeErrorMs = 1_000;
 let count = 0;
@@ -131,12 +193,10 @@ export async function checkCell(
   const shown = (await cluster.run(['user', 'show', name])).stdout;
   t.deepEqual(kindsNamedIn(shown), kindsOf(Object.keys(holder.credentials)), `${cell}: ${shown}`);
 
-  const { code, stdout, stderr } = await cluster.run([...(await row.command(holder.kit, setting)).split(' '), '--yes']);
-  const said = stdout + stderr;
-  t.is(code, 0, said);
+  const said = await end(setting, await row.command(holder.kit, setting));
   const expected = row.stillWorks[kind] ?? [];
-  const open = engine === 'etcd' ? row.openOnEtcd : 'nothing';
-  if (!row.endsRoles) t.deepEqual(kindsNamedIn(said), kindsOf(expected), `${cell}: ${said}`);
+  const open = engine === 'etcd' ? (row.openOnEtcd ?? 'nothing') : 'nothing';
+  if (!row.listsNothing) t.deepEqual(kindsNamedIn(said), kindsOf(expected), `${cell}: ${said}`);
   t.is(openAccordingTo(said, name), open, `${cell}: ${said}`);
   t.is(openAccordingTo((await cluster.run(['status'])).stderr, name), open, `${cell}: status`);
   // The included store reads a new revocation list within a second.

@@ -19,7 +19,6 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { applyPlan } from '../../../operations/apply/phases.js';
-import { warnOfOpenConnections } from '../../../operations/credentials/connections.js';
 import { watchAccess } from '../../../operations/credentials/observe.js';
 import { reconcileUsersAndReport, revokePrunedUsers } from '../../../operations/credentials/reconcile-report.js';
 import { verifyEndedCredentials } from '../../../operations/credentials/verify.js';
@@ -167,7 +166,6 @@ async function accessResult(
   reportDifference(terminal, difference);
   const ended = { names: removedUsers(changes), serials: [], passwords: [] };
   const verifications = workspace === undefined ? [] : await verifyEndedCredentials(workspace, ended);
-  if (workspace !== undefined) await warnOfOpenConnections(workspace);
   if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
   return {
     json: () => ({ ...applied, verifications: verificationsJson(verifications) }),

@@ -22,8 +22,8 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { type CommandResult, printSummary, type Summary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
-import { concludeRevocation, unobservedConnectionsWarning } from '../open-connections.js';
 import { readPlanOrStandalone } from '../plan-file.js';
+import { concludeRevocation } from '../revocation.js';
 
 const title = (entry: LedgerEntry): string =>
   `${entry.serial}, ${entry.profile} certificate of ${ledgerEntryName(entry)}`;
@@ -44,9 +44,10 @@ export async function certRevokeCommand(context: Context, given: Options<'cert r
   const ended = await endCredentials(workspace, planned.selection);
   if (given.json !== true) for (const serial of ended.result) terminal.resultForScripts(serial);
   return concludeRevocation(context, given, workspace.plan, ended, async ({ stillWorks, verifications }) => {
-    // Some certificates belong to no user, such as those of a member, the portal's CA or the gateway.
-    const hasOthers = planned.valid.some(({ subject }) => !ended.names.includes(subject));
-    if (hasOthers && !workspace.engine.closesRevokedConnections) terminal.warnOnce(unobservedConnectionsWarning());
+    // The history has only users' certificates, and a member can't be restarted while its own is revoked.
+    const hasOthers = planned.valid.some(({ profile, subject }) => profile !== 'client' || subject === '');
+    if (hasOthers && !workspace.engine.closesRevokedConnections)
+      terminal.warn(`etcd keeps serving connections that are already open; to close them: ${command('restart')}`);
     if (given.json === true)
       terminal.json({
         reason,

@@ -18,8 +18,8 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { CommandResult } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
-import { concludeRevocation } from '../open-connections.js';
 import { readPlan } from '../plan-file.js';
+import { concludeRevocation } from '../revocation.js';
 
 const shortId = ({ id }: Device): string => id.slice(0, 8);
 const title = (device: Device): string =>

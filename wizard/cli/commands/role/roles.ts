@@ -3,7 +3,6 @@ import { readLiveAccess } from '../../../access/drift.js';
 import { formatPermissions } from '../../../access/format-keys.js';
 import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
 import { arePermissionsEqual, type EffectivePermissions, intersectPermissions } from '../../../client/permissions.js';
-import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
 import { requireInStore, type WrittenDecision } from '../../../operations/users/commit.js';
@@ -19,8 +18,7 @@ import { quoteIfNeeded } from '../../../util/format.js';
 import { openWorkspace, type Workspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { type CommandResult, printResult, type Summary } from '../../result.js';
-import { offerToCloseConnections } from '../open-connections.js';
+import type { CommandResult, Summary } from '../../result.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
 import { hasChanged, summaryWithoutChange } from '../resulting-access.js';
 import { parsePrefixOptions } from './permissions.js';
@@ -99,15 +97,13 @@ export async function roleGrantCommand(context: Context, given: Options<'role gr
   return verifyRole(context, given, result, 'granted');
 }
 
-export async function roleRevokeCommand(context: Context, given: Options<'role revoke'>): Promise<ExitCode> {
+export async function roleRevokeCommand(context: Context, given: Options<'role revoke'>): Promise<CommandResult> {
   const role = roleFrom(context, given);
   const result = await revokePermissions(await beginChange(context), role);
   const allowed = effectiveRolePermissions(result.after.facts.store, role.name);
   const kept = formatPermissions(intersectPermissions(rightsIn(role.permissions), allowed));
   if (kept.length > 0) context.terminal.warn(`the role keeps what was granted separately: ${kept.join(', ')}`);
-  const code = await printResult(context.terminal, given, await verifyRole(context, given, result, 'revoked'));
-  await offerToCloseConnections(context, given, result.workspace.plan);
-  return code;
+  return verifyRole(context, given, result, 'revoked');
 }
 
 export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<CommandResult> {

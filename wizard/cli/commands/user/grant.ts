@@ -1,6 +1,5 @@
 import { describeDifference, warnOfNewEndDates } from '../../../access/difference.js';
 import { resultingAccess } from '../../../access/resulting.js';
-import type { ExitCode } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { type GrantResult, grantAccess, revokeAccess } from '../../../operations/users/grant.js';
@@ -11,8 +10,7 @@ import { verificationsJson } from '../../../probes/verification.js';
 import { formatNames, quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
-import { type CommandResult, printResult, type Summary } from '../../result.js';
-import { offerToCloseConnections } from '../open-connections.js';
+import type { CommandResult, Summary } from '../../result.js';
 import { readWorkspace } from '../plan-file.js';
 import { accessFact, chooseEndDate, hasChanged, summaryWithoutChange } from '../resulting-access.js';
 import { parsePrefixOptions } from '../role/permissions.js';
@@ -82,15 +80,12 @@ export async function userGrantCommand(context: Context, given: Options<'user gr
   return reportChange(context, request, result);
 }
 
-export async function userRevokeCommand(context: Context, given: Options<'user revoke'>): Promise<ExitCode> {
+export async function userRevokeCommand(context: Context, given: Options<'user revoke'>): Promise<CommandResult> {
   const request = parseRequest(context, given, 'revoke');
   // Revoking both at once is ambiguous: which roles a prefix affects would depend on the order.
   if (request.permissions.length > 0 && request.roles.length > 0)
     throw usageError('roles and prefixes are revoked separately', 'run the command once for each');
   const workspace = await readWorkspace(context);
   context.terminal.holdMessages();
-  const result = await revokeAccess(workspace, request);
-  const code = await printResult(context.terminal, given, reportChange(context, request, result));
-  await offerToCloseConnections(context, given, result.workspace.plan, [given.name]);
-  return code;
+  return reportChange(context, request, await revokeAccess(workspace, request));
 }

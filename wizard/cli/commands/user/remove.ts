@@ -6,7 +6,7 @@ import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { withDirLedger } from '../../../dir/authority.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
-import { command, renderHint } from '../../../errors/hints.js';
+import { renderHint } from '../../../errors/hints.js';
 import { resumeAfterFailureHint } from '../../../errors/store-hints.js';
 import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
 import { certificatesSharedWithMembers, validUserCertificates } from '../../../operations/credentials/certificates.js';
@@ -30,8 +30,8 @@ import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { printSummary, type Summary } from '../../result.js';
 import { requireConfirmation } from '../confirm.js';
-import { offerToCloseConnections } from '../open-connections.js';
 import { readWorkspace } from '../plan-file.js';
+import { stillWorksAtEnd } from '../revocation.js';
 
 export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<ExitCode> {
   const { terminal, dir } = context;
@@ -42,8 +42,9 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   await review(context, given, workspace, view);
 
   terminal.holdMessages();
-  const removal = await removeUser(workspace, name);
-  const { store, complete, stillWorks, uploadFailure, leasesError } = removal;
+  const removed = await removeUser(workspace, name);
+  const removal = { ...removed, stillWorks: await stillWorksAtEnd(workspace, given, removed) };
+  const { store, complete, uploadFailure, leasesError } = removal;
   if (given.json === true) terminal.json(removalJson(name, removal));
   await reportCrlDistribution(workspace, removal);
   detailsOf(name, removal).forEach(terminal.detail);
@@ -53,10 +54,6 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   }
   if (!complete && !hadOnlyKit(workspace.plan, view, name)) terminal.warn(portalUnreachableWarning());
   const code = printSummary(terminal, describeRemoval(name, removal));
-
-  // A restart is useless if the revocation list was not uploaded. Setting `yes` suppresses the offer.
-  const asking = uploadFailure === undefined ? given : { ...given, yes: true };
-  if (stillWorks.some(isOpenConnection)) await offerToCloseConnections(context, asking, removal.plan, [name]);
   if (typeof store !== 'string') {
     const hint = resumeAfterFailureHint(store.isRunning, 'start the cluster');
     throw new WizardError('not-running', `${name} is still in the store: ${store.unreachable}`, { hint });
@@ -91,24 +88,9 @@ async function review(
     await checkUserToRemove(workspace, name);
     report.say(`${name} is not in the plan and has no valid certificate`);
   }
-  await announceRestart(workspace, name);
   const which = certificates === 1 ? 'the certificate' : `${certificates} certificates`;
   const revoking = certificates === 0 ? '' : ` and revoke ${which}`;
   await requireConfirmation(context, given, `Remove ${name}${revoking}? This can't be undone.`);
-}
-
-/** Says whether local members are restarted. `closeConnections` does that only while all of them run. */
-async function announceRestart({ plan, dir, engine, runtime, report }: Workspace, name: string): Promise<void> {
-  if (engine.closesRevokedConnections || (await runtime.driver.manager(dir)) !== 'local') return;
-  const stopped = await runtime.driver.stoppedMembers(dir);
-  if (stopped.length === plan.members.length) return;
-  const how = plan.members.length === 1 ? 'the member' : 'the members one at a time';
-  const why = `${formatNames(stopped)} ${stopped.length === 1 ? 'is' : 'are'} stopped and the quorum could be lost`;
-  report.say(
-    stopped.length === 0
-      ? `to close the open watches of ${name}, this restarts ${how}`
-      : `the watches of ${name} stay open: the members are not restarted, because ${why}`,
-  );
 }
 
 async function countRevocableCertificates(workspace: Workspace, name: string): Promise<number> {
@@ -132,7 +114,7 @@ const removalJson = (name: string, removal: UserRemoval): object => ({
   revoked: removal.revoked,
   refusedLater: removal.later,
   store: removal.store,
-  watchesEnded: removal.watchesEnded,
+  watchesEnded: typeof removal.store === 'string' && !removal.stillWorks.some(isOpenConnection),
   kit: removal.kit,
   leases: removal.leases.map(leaseJson),
   leasesUnseen: removal.leasesUnseen,
@@ -166,21 +148,18 @@ function describeRemoval(name: string, removal: UserRemoval): Summary {
   };
 }
 
-function detailsOf(name: string, { revoked, store, watchesEnded, kit }: UserRemoval): readonly string[] {
+function detailsOf(name: string, { revoked, store, kit }: UserRemoval): readonly string[] {
   return [
     ...(revoked.length === 0 ? [] : [`revoked ${revoked.join(', ')}`]),
-    ...(store === 'removed' && watchesEnded ? [`the tokens of ${name} are invalid, and watches are closed`] : []),
+    ...(store === 'removed' ? [`the tokens of ${name} are invalid`] : []),
     ...(kit === undefined ? [] : [`moved the client kit to ${kit}; you can delete it`]),
   ];
 }
 
 /** The ways in which the user may still have access. */
-function remainsOf(name: string, { store, watchesEnded, stillWorks }: UserRemoval): readonly string[] {
+function remainsOf(name: string, { stillWorks }: UserRemoval): readonly string[] {
   const works = (wanted: Credential['kind']): boolean => stillWorks.some(({ kind }) => kind === wanted);
   const notes: string[] = [];
-  // If open connections were actually observed, the user gets a warning instead of this note.
-  if (store === 'removed' && !watchesEnded && !stillWorks.some(isOpenConnection))
-    notes.push(`any open watches continue until their connection closes; to close them: ${command('restart')}`);
   if (works('password')) notes.push(`the password of ${name} works until the store is reached`);
   if (works('sign-in'))
     notes.push(

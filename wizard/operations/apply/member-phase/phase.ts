@@ -23,6 +23,8 @@ export interface ListOptions {
   readonly allowsDowngrade?: boolean;
   /** False if a new or stopped cluster is to stay that way. */
   readonly starts?: boolean;
+  /** Whether to list the restart that closes connections which earlier revocations have left open. */
+  readonly listsConnections?: boolean;
   /** The cluster's state, if the caller has already read it. Such a caller also checks the portal and upkeep itself. */
   readonly observed?: { readonly live: LiveMembers; readonly access: LiveAccess };
 }
