@@ -1,5 +1,6 @@
-import { chmod, readFile, rename } from 'node:fs/promises';
+import { chmod, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { withUsers } from '../../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { startEtcd } from '../../../support/etcd.js';
 import { temporaryFolder } from '../../../support/folders.js';
@@ -45,9 +46,14 @@ withTools.test(
     const same = await run('access', 'plan');
     t.is(same.code, 0, same.stdout + same.stderr);
     t.regex((await run('user', 'list')).stdout, /^old .* unknown$/m);
-    const early = await run('apply');
+    t.is((await run('apply', '--yes', '--set', 'pki.certDays=90')).code, 0);
+    const written = await readFile(join(dir, 'quorate.yaml'), 'utf8');
+    t.regex(await readFile(join(dir, 'applied.yaml'), 'utf8'), /certDays: 90/);
+    await writeFile(join(dir, 'quorate.yaml'), withUsers(written, [{ name: 'new', roles: [], password: false }]));
+    const early = await run('apply', '--yes');
     t.is(early.code, 1);
     t.regex(early.stderr, /quorate cert ca-import/);
+    await writeFile(join(dir, 'quorate.yaml'), written);
     t.regex((await run('cert', 'list')).stderr, /quorate cert ca-import/);
     t.is((await run('cert', 'ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'))).code, 0);
     t.is((await run('apply', '--yes')).code, 0);
