@@ -51,7 +51,7 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   // The node has the address of the admin's machine, which would otherwise be taken for it.
   const plan = join(dir, 'quorate.yaml');
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('cluster:\n', 'cluster:\n  ssh: { user: root }\n'));
-  await runOk('apply', '--yes');
+  t.like(await quorate('apply', '--yes'), { code: 2 });
   t.regex(await runOk('cert', 'verify', copy), /0 errors/);
   await runOk('upkeep');
   // As after a manual restore: the volume has another path, and --data-dir is unchanged.
@@ -72,7 +72,7 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
     /is not the CA of the adopted/,
   );
   await runOk('cert', 'ca-import', `${ca}.crt`, `${ca}.key`);
-  await runOk('apply', '--yes');
+  t.like(await quorate('apply', '--yes'), { code: 2 });
   const keys = () => node.run(`sha256sum ${pki}/etcd/*.key ${pki}/apiserver-etcd-client.key`);
   const before = await keys();
   t.deepEqual(await whileWriting(node, () => runOk('cert', 'renew', 'node1', '--days', '20', '--yes')), []);

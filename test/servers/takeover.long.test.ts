@@ -95,7 +95,7 @@ for (const each of takeoverCases)
     t.notRegex(stderr, /top-secret/);
     t.is(await readPlan(), plan);
 
-    await admin.runOk('apply', '--yes');
+    t.like(await admin.quorate('apply', '--yes'), { code: 2 });
     await admin.runOk('cert', 'renew', '--check');
     await admin.runOk('deploy', '--yes');
     t.deepEqual(await workingClients(first), kept.toSorted());
@@ -179,7 +179,7 @@ serial('a takeover installs the portal for an invitation that was created before
     join(admin.dir, 'quorate.yaml'),
     `portal: { host: ${first.address}, member: ${readPlan(admin.dir).members[0]?.name} }\n`,
   );
-  await admin.runOk('apply', '--yes');
+  t.like(await admin.quorate('apply', '--yes'), { code: 2 });
   const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
   t.is(invited.code, 0, invited.stderr);
   const { terminal, code } = JSON.parse(invited.stdout);

@@ -39,7 +39,7 @@ async function importCa(world: World): Promise<void> {
   if (report === undefined && world.hasCaKey) return;
   if (report === undefined) await runCommand(world, [...args, '--root', rootCa], { refusal: 'no' });
   world.hasCaKey = true;
-  await runCommand(world, ['apply', '--yes'], { refusal: 'no', scope: /^(user|role) root$/ });
+  await runCommand(world, ['apply', '--yes'], { refusal: 'no', codes: [2], scope: /^(user|role) root$/ });
 }
 
 /**

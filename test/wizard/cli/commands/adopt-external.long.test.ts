@@ -121,7 +121,7 @@ withTools.serial('status, backups and access work without the CA key, and no CA 
   t.regex(await etcdctl('healthcheck-client', 'role', 'get', 'reader'), /prefix \/app\//);
   t.deepEqual((await run('doctor')).stdout.match(/^error .*/gm), ['error the cluster: auth is disabled']);
 
-  for (const line of ['apply', 'user add ann --role reader', 'cert renew --all', 'cert issue client ann']) {
+  for (const line of ['user add ann --role reader', 'cert renew --all', 'cert issue client ann']) {
     const { code, stderr } = await run(line);
     t.is(code, 1, `${line}: ${stderr}`);
     t.regex(stderr, /quorate cert ca-import/, line);

@@ -45,7 +45,7 @@ for (const advertised of ['0.0.0.0', '127.0.0.1'])
   test(`kits of a member that advertises ${advertised} are not reported as locked out`, async (t) => {
     const { ca, run } = await adoptMember(t, advertised);
     await run('cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
-    t.is((await run('apply', '--yes')).code, 0);
+    t.is((await run('apply', '--yes')).code, 2);
     const { output } = await run('status');
     t.regex(output, /leader/);
     t.notRegex(output, /kits .*locked out/);

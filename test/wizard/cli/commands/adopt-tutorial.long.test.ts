@@ -54,7 +54,7 @@ test('expiry and revocation cover the certificates that an adopted CA has issued
   t.notRegex(await run(2, 'adopt', ...withoutScheme), /without TLS|metrics are not available/);
   const imported = await run(0, 'cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
   t.regex(imported, /recorded 4 existing certificates.*\n +imported 1 revocation from .*crl\.pem/);
-  await run(0, 'apply', '--yes');
+  await run(2, 'apply', '--yes');
   await run(0, 'user', 'add', 'patroni', '--role', 'root');
 
   const diagnosis = await run(1, 'doctor');

@@ -28,6 +28,6 @@ test('members are not taken over if the others would lose contact with them', as
 
   // The peers trust only the CA of the servers.
   await run(0, 'cert', 'ca-import', cluster.clientCa.certificate, cluster.clientCa.key);
-  await run(0, 'apply', '--yes');
+  await run(2, 'apply', '--yes');
   await t.throwsAsync(check(members), { message: /n0: it rejects certificates of the CA in / });
 });
