@@ -4,7 +4,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { AccessDifference } from '../../access/access-difference.js';
 import { describeRole, type HeldRole, missingEndDateWarning, type UserAccess } from '../../access/resulting.js';
 import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
 import type { WrittenDecision } from '../../operations/users/commit.js';
 import type { GrantResult } from '../../operations/users/grant.js';
 import { formatEndDate } from '../../plan/until.js';
@@ -69,15 +68,6 @@ export function printAccess({ terminal }: Context, access: UserAccess | undefine
   if (access === undefined) return;
   terminal.say(`roles of ${quoteIfNeeded(access.name)}:${access.roles.length === 0 ? ' (none)' : ''}`);
   for (const role of access.roles) terminal.say(`  ${describeRole(role)}`);
-}
-
-/** Warns if a user who is new to the plan already existed in the store, and keeps roles from there. */
-export function warnOfKeptRoles({ terminal }: Context, access: UserAccess | undefined): void {
-  const kept = access?.roles.flatMap(({ role, source }) => (source === 'store' ? role : [])) ?? [];
-  if (access === undefined || kept.length === 0) return;
-  const roles = `${kept.length === 1 ? 'role' : 'roles'} ${kept.map(quoteIfNeeded).join(', ')}`;
-  terminal.warn(`the store already had a user ${access.name}, who keeps the ${roles}`);
-  terminal.hint(`if that is not intended: ${command('user revoke', access.name, ...kept)}`);
 }
 
 /** Returns the access changes of users who existed before. A new user's access is already shown with their roles. */

@@ -278,5 +278,19 @@ export async function revokeFormerHolders(
   const held = await withDirLedger(workspace, (ledger) =>
     fresh.map(({ name }) => name).filter((name) => isHeld(ledger, name)),
   );
-  return held.length === 0 ? [] : [await revokeUsers(workspace, held, false, now)];
+  if (held[0] === undefined) return [];
+  await refuseUndeliverableRevocation(workspace, held[0]);
+  return [await revokeUsers(workspace, held, false, now)];
+}
+
+/** Members that Quorate does not update would accept the revoked certificate, so the name could not be used anyway. */
+async function refuseUndeliverableRevocation({ dir, runtime }: Workspace, name: string): Promise<void> {
+  if ((await runtime.driver.foreignMembers(dir)).length === 0 && (await runtime.driver.manager(dir)) !== 'user') return;
+  throw new WizardError(
+    'answer-refused',
+    `a valid certificate has the name ${name}, and would sign in as the new user`,
+    {
+      hint: `choose another name; or first run ${command('cert revoke', name)}, and give the members the revocation list`,
+    },
+  );
 }

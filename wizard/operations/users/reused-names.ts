@@ -1,15 +1,42 @@
 // Keeps former users from gaining the access of new users with the same names.
 
+import { resultingAccess } from '../../access/resulting.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireRevocationRecords } from '../../dir/compromised-keys.js';
+import { WizardError } from '../../errors/errors.js';
 import { usersOf } from '../../plan/plan.js';
 import { refuseReadmission } from '../../probes/readmission.js';
 import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
+import { formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { revokedCertificatesOf } from '../credentials/certificates.js';
 import { printRevokedUsers } from '../credentials/reconcile-report.js';
 import { revokeFormerHolders } from '../credentials/revoke.js';
 import { deliverRevocations } from '../deliver-certificates.js';
+import type { AccessDecision } from './decision.js';
+
+/** A first kit would also open the roles that the store's user of that name got with etcdctl, unless they are named. */
+export function refuseInheritedRoles({ state, users }: AccessDecision): void {
+  const withKit = new Set(usersOf(state.plan).flatMap(({ name, key }) => (key === 'existing' ? [] : name)));
+  for (const [name, user] of users) {
+    if (user === undefined || user.key === 'existing' || withKit.has(name) || !state.facts.store.users.has(name))
+      continue;
+    const others = resultingAccess(state.facts, name).roles.flatMap(({ role, source }) =>
+      source === 'store' && !user.roles.includes(role) ? role : [],
+    );
+    if (others.length > 0)
+      throw new WizardError(
+        'answer-refused',
+        `the store already has a user ${name}, with the roles ${formatNames(others)}`,
+        {
+          hint: [
+            { text: 'choose another name, or name these roles too with --role' },
+            { text: 'to take them away first', command: ['user', 'revoke', name, ...others] },
+          ],
+        },
+      );
+  }
+}
 
 /** Tests that the members reject the revoked certificates with these names. */
 async function requireUnusedNames(workspace: Workspace, names: readonly string[], now: Date): Promise<void> {

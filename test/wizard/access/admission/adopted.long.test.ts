@@ -32,3 +32,11 @@ test("the portal holds a leaver's name until the adopted etcd reads the revocati
   await run(0, 'user', 'approve', 'sam', '--yes');
   t.false(await leaverWrites());
 });
+
+test('an invitation is refused before it revokes a certificate that the adopted etcd would still accept', async (t) => {
+  const { run, json } = await adopted(t, { auth: 'certificate' });
+  await run(0, 'apply', '--yes');
+  await run(0, 'cert', 'issue', 'client', 'kim');
+  t.regex(await run(1, 'invite', 'kim', '--read', '/k/'), /a valid certificate has the name kim.*nothing was changed/);
+  t.notRegex(JSON.stringify(await json(0, 'cert', 'list')), /revoked/);
+});

@@ -55,10 +55,12 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
 
   await root('user', 'add', 'alex', '--no-password');
   await root('user', 'grant-role', 'alex', 'root');
-  t.regex(
-    await run('user add alex --role writer --long-lived'),
-    / root: readwrite every key; no end date.*already had a user alex, who keeps the role root/s,
-  );
+  for (const verb of [['user', 'add'], ['invite']])
+    t.regex(
+      await fails(t, cluster, ...verb, 'alex', '--role', 'writer'),
+      /already has a user alex, with the roles root/,
+    );
+  t.regex(await run('user add alex --role writer root --long-lived'), / root: readwrite every key; no end date/);
   const expiryOf = (file: string) => new X509Certificate(readFileSync(cluster.at(`users/alex/${file}`))).validTo;
   t.is(expiryOf('alex.crt'), expiryOf('ca.crt'));
   t.regex(await fails(t, cluster, 'user', 'remove', 'Alex', '--yes'), /did you mean alex\?/);

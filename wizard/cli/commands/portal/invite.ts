@@ -25,7 +25,7 @@ import { reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import { type CommandResult, printSummary } from '../../result.js';
-import { changesOfExistingUsers, warnOfKeptRoles } from '../resulting-access.js';
+import { changesOfExistingUsers } from '../resulting-access.js';
 import { withdrawInvitations } from './decisions.js';
 import { explainReach, printInvitation } from './invitation-text.js';
 import { chooseInvitees } from './invitees.js';
@@ -137,10 +137,7 @@ function checkResultingAccess(
     terminal.hint(`to do it on purpose: ${command('invite NAME --role ROLE')}, or ${command('user grant NAME ROLE')}`);
   reportDifference(terminal, changesOfExistingUsers(invitations));
   const withRoles = new Set(invitees.filter(givesAccess).map(({ name }) => name));
-  for (const each of invited.filter(({ name }) => withRoles.has(name))) {
-    warnOfNamesake(context, before, each);
-    warnOfKeptRoles(context, resultingAccess(after.facts, each.name));
-  }
+  for (const each of invited.filter(({ name }) => withRoles.has(name))) warnOfNamesake(context, before, each);
   return invited.map(({ name }) => resultingAccess(after.facts, name));
 }
 

@@ -17,7 +17,7 @@ import { formatNames } from '../../../util/format.js';
 import type { Context } from '../../command.js';
 import type { Fact } from '../../layout.js';
 import type { Summary } from '../../result.js';
-import { accessFact, changesOfExistingUsers, hasChanged, warnOfKeptRoles } from '../resulting-access.js';
+import { accessFact, changesOfExistingUsers, hasChanged } from '../resulting-access.js';
 import { formatGrantExpiry } from '../until.js';
 
 /** Returns an added user's resulting access, or undefined if the store did not respond. */
@@ -94,7 +94,6 @@ export async function summarizeAdded(
   const { added, steps } = result;
   const changes = changesOfExistingUsers(result);
   steps.forEach(terminal.detail);
-  for (const { user } of added) warnOfKeptRoles(context, accessOf(result, user.name));
   warnOfNewEndDates(terminal, changes);
   const notes = [...describeDifference(changes), ...new Set(added.flatMap((each) => notesOn(result, each)))];
   return { ...headline, facts: await factsOf(context, result), notes, verifications };
