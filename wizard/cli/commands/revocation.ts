@@ -1,6 +1,6 @@
 // What the commands that revoke certificates share.
 
-import type { ExitCode } from '../../errors/errors.js';
+import { type ExitCode, exitCodes } from '../../errors/errors.js';
 import { findRestartObstacle } from '../../operations/credentials/close-connections.js';
 import type { EndedCredentials } from '../../operations/credentials/end.js';
 import { acceptedCertificates, type Credential, isOpenConnection } from '../../operations/credentials/list.js';
@@ -54,5 +54,6 @@ export async function concludeRevocation(
   const result = await describe({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
   const code = printSummary(context.terminal, { ...result, verifications });
   if (uploadFailure !== undefined) throw uploadFailure;
-  return code;
+  const keepsPassword = ended.passwords.some(({ failure }) => failure !== undefined);
+  return code === exitCodes.done && keepsPassword ? exitCodes.pending : code;
 }

@@ -49,7 +49,9 @@ requires('etcdctl').test('a leaked password is replaced once, also if the cluste
   await runOk(t, cluster, 'user', 'add', 'pat', '--role', 'writer', '--password');
   const leaked = presentPassword();
   await runOk(t, cluster, 'down');
-  t.regex(await revoke(), /still works for pat:\n +password.*the store still has the old password of pat/s);
+  const early = await cluster.run(['cert', 'revoke', 'pat', '--reason', 'key-compromise', '--yes']);
+  t.is(early.code, 2);
+  t.regex(early.stderr, /still works for pat:\n +password.*the store still has the old password of pat/s);
   await runOk(t, cluster, 'up', '-d');
   t.false(await leaked());
   t.regex(await revoke(), /replaced the password of pat/);
