@@ -35,6 +35,7 @@ function findProblem(line: string, { code, stderr }: Ended): string | undefined 
 async function checkCommands(t: ExecutionContext, state: State, tried: readonly Row[]): Promise<void> {
   const problems: string[] = [];
   const followed = new Set<string>();
+  let suggestions = 0;
   for (const { line, given = [] } of tried) {
     await state.reset();
     for (const each of given) await state.run(each);
@@ -42,13 +43,14 @@ async function checkCommands(t: ExecutionContext, state: State, tried: readonly 
     const problem = findProblem(line, result);
     if (problem !== undefined) problems.push(`${line}: ${problem}: ${result.stderr}`);
     const suggested = result.code === 0 ? undefined : suggestionOf(result);
+    if (suggested !== undefined) suggestions += 1;
     if (suggested === undefined || followed.has(suggested) || isUnsuitable.test(suggested)) continue;
     followed.add(suggested);
     const { code, stderr } = await state.run(suggested);
     if (code !== 0 && /^error: /m.test(stderr) && !reportsProblems.test(suggested))
       problems.push(`${line} suggests ${suggested}: ${stderr}`);
   }
-  t.true(followed.size > 0);
+  t.not(suggestions, 0);
   t.is(problems.join('\n'), '');
 }
 

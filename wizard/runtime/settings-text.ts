@@ -9,3 +9,6 @@ export const stripInitialCluster = (text: string): string =>
 
 /** Removes the comments and empty lines of a unit, a settings file or a manifest. */
 export const stripComments = (text: string): string => text.replace(/^(#.*)?\n/gm, '');
+
+/** Removes a StatefulSet's template for new volumes. Kubernetes restarts no pod for it. */
+export const stripVolumeClaims = (text: string): string => text.replace(/^ {2}volumeClaimTemplates:\n( {3}.*\n)*/m, '');

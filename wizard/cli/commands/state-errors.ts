@@ -1,3 +1,4 @@
+import { connectionFailureOf } from '#cluster';
 import { missingCaError, needsCaImport } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
@@ -9,13 +10,14 @@ import type { ConnectionOptions, Context, GlobalOptions } from '../command.js';
 import { findPlan } from './plan-file.js';
 
 /** Says why a member refuses connections, with the command that starts or moves it. */
-async function explainConnectionError(error: Error, plan: Plan, dir: string): Promise<WizardError> {
+async function explainConnectionError(error: Error, plan: Plan, dir: string): Promise<Error> {
   const notRunning = (what: string, hint: string): WizardError =>
     new WizardError('not-running', what, { cause: error, hint });
   const [fault] = await runtimeFor(plan).driver.diagnose(dir, plan.members);
   if (fault?.command !== undefined) return notRunning(fault.why, fault.next);
   if (await isStopped(plan, dir))
     return notRunning(`${plan.cluster.name} is not running on this machine`, upCommandLine());
+  if (connectionFailureOf(error) !== 'refused') return error;
   return notRunning(error.message, `${command('status')} says why, and how to start the members`);
 }
 

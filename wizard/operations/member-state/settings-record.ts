@@ -10,7 +10,7 @@ import { manifestFolder, memberFiles } from '../../dir/layout.js';
 import { StateSection } from '../../dir/state.js';
 import { type Member, serviceName } from '../../plan/plan.js';
 import type { RuntimeFile } from '../../runtime/runtime-file.js';
-import { stripComments, stripInitialCluster } from '../../runtime/settings-text.js';
+import { stripComments, stripInitialCluster, stripVolumeClaims } from '../../runtime/settings-text.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 
@@ -37,7 +37,7 @@ function startFilesOf({ plan, dir, runtime: { layout } }: Workspace, member: Mem
 }
 
 const digestOf = (texts: readonly string[]): string =>
-  hash('sha256', texts.map((text) => stripComments(stripInitialCluster(text))).join(''));
+  hash('sha256', texts.map((text) => stripComments(stripVolumeClaims(stripInitialCluster(text)))).join(''));
 
 interface SettingsChange {
   readonly member: string;

@@ -54,7 +54,7 @@ test('expiry and revocation cover the certificates that an adopted CA has issued
   t.notRegex(await run(2, 'adopt', ...withoutScheme), /without TLS|metrics are not available/);
   const imported = await run(0, 'cert', 'ca-import', ca.path('ca.crt'), ca.path('ca.key'));
   t.regex(imported, /recorded 4 existing certificates.*\n +imported 1 revocation from .*crl\.pem/);
-  await run(2, 'apply', '--yes');
+  t.regex(await run(1, 'apply', '--yes'), /the revoked certificate of former still works/);
   await run(0, 'user', 'add', 'patroni', '--role', 'root');
 
   const diagnosis = await run(1, 'doctor');
@@ -90,8 +90,9 @@ test('the hint for an adopted CA near its end extends it, and existing certifica
   const { stdout } = await runHere(['doctor', '--dir', dir], 15);
   t.notRegex(stdout, /rotate-ca/);
   const [, line = 'false'] = /next: extend it with the same key.*?: (.*)/.exec(stdout) ?? [];
-  const followed = await runHint(line);
-  t.is(followed.code, 0, stdout + followed.stderr);
+  // At a terminal, the last command asks. It leaves enabling auth to the user.
+  const followed = await runHint(`${line} --yes`);
+  t.regex(followed.stderr, /wrote the files.*left to you: auth/s);
   const inHalfAYear = String(Math.round(Date.now() / 1000) + 180 * 86_400);
   const trust = ['-attime', inHalfAYear, '-CAfile', join(dir, 'ca-extended.crt')];
   await execute('openssl', ['verify', ...trust, ca.path('server.crt')]);
