@@ -44,7 +44,7 @@ function rowsOf(cluster: Cluster, snapshot: string): readonly Row[] {
     { line: 'member replace m3 --yes' },
     { line: `member add m4 ${host}:${clientPort} --yes` },
     { line: 'member remove m4 --yes' },
-    { line: 'doctor --fix', code: 2, prepare: () => rm(settingsFile(cluster, 'm1')) },
+    { line: 'doctor --fix', prepare: () => rm(settingsFile(cluster, 'm1')) },
     { line: 'cert rotate-ca --yes', code: 2 },
     { line: 'cert rotate-ca --finish --yes' },
   ];

@@ -21,6 +21,7 @@ import { releaseHeldNames } from '../credentials/verify.js';
 import { printPendingHostChanges } from '../deliver-certificates.js';
 import type { Deployment } from '../deploy/deploy.js';
 import { warnOfDropIns } from '../deploy/deploy.js';
+import { restoreRecord } from '../migrations/applied-plan.js';
 import { portalPlacementAdvice } from '../portal/placement.js';
 import { startPortalOnHost, warnOfPortalError } from '../portal/start.js';
 import { deployWithTakeover } from '../takeover/takeover.js';
@@ -67,7 +68,10 @@ export async function writeFilesToDeploy(workspace: Workspace, options: DeployPl
   if (options.dryRun === true) return workspace;
   if (revoke.length > 0) await options.reviewRevocations(revoke);
   const endsWithFiles = await needsOnlyFiles(workspace);
-  return (await applyPlan(workspace, { parts: ['files'], revoke, endsWithFiles })).workspace;
+  const written = (await applyPlan(workspace, { parts: ['files'], revoke, endsWithFiles })).workspace;
+  // If only the files of an earlier release kept DIR from getting a record, they match now.
+  await restoreRecord(written);
+  return written;
 }
 
 async function previewDeployment(workspace: Workspace, options: DeployPlanOptions): Promise<void> {

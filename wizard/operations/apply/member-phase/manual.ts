@@ -124,7 +124,8 @@ async function tasksOfServingMember(
   present: Member,
   { live, steps, depth }: MemberObservation,
 ): Promise<MemberTasks> {
-  const running = await compareRunningSettings(workspace, member, present);
+  const isAdopted = await isForeign(workspace, member);
+  const running = await compareRunningSettings(workspace, member, present, isAdopted);
   const open = listUnverified(workspace, member, running);
   const deliver = await deliveryHint(workspace, member);
   const needs = (effect: string, first = ''): MemberTasks => ({
@@ -137,7 +138,7 @@ async function tasksOfServingMember(
     (await changesSettings(workspace, member, steps)) ||
     (!running.isComplete && (await hasStartedBeforeChange(workspace.dir, member.name, running.startedAt)));
   if (move !== '' || running.differences.length > 0 || mayHaveOldSettings) return needs(needsRestart(settings), move);
-  if (await isForeign(workspace, member)) {
+  if (isAdopted) {
     const lacking = await findUncertifiedAddresses(workspace, member, present);
     return lacking.length > 0
       ? needs(`needs a certificate for ${lacking.join(', ')}`)

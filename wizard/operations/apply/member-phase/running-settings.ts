@@ -52,21 +52,24 @@ function compareQuota(planned: string | undefined, reported: number | undefined)
 /**
  * Compares a running member's settings with the plan. If the member does not report them, only the quota is compared.
  * @param present - The same member, with the address at which it currently responds.
+ * @param isAdopted - An adopted member may have settings that the plan does not name. A takeover keeps them.
  */
 export async function compareRunningSettings(
   { plan, dir, runtime, engine, signal }: Workspace,
   member: Member,
   present: Member,
+  isAdopted: boolean,
 ): Promise<RunningSettings> {
   const planned = runtime.layout.settings(member, dir);
   const tls = await rootTls(dir);
   // Pods of a StatefulSet can't be compared, because they share one list of settings with placeholders.
-  const isComparable = engine.reportsSettings && plan.cluster.run !== 'statefulset';
+  const isComparable = engine.reportsSettings && !isAdopted && plan.cluster.run !== 'statefulset';
   const reported = isComparable ? await fetchSettings(present, tls, signal) : undefined;
   if (reported !== undefined) return { differences: describeDifferentSettings(planned, reported), isComplete: true };
   const metrics = await scrapeMetrics(clientUrl(present), tls, signal);
+  const quota = planned[quotaVariable];
   return {
-    differences: compareQuota(planned[quotaVariable], metrics?.get(quotaGauge)),
+    differences: isAdopted && quota === undefined ? [] : compareQuota(quota, metrics?.get(quotaGauge)),
     isComplete: false,
     startedAt: metrics?.get('process_start_time_seconds'),
   };
