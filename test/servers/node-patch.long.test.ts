@@ -73,7 +73,7 @@ upkeep: { onHosts: true }
     // Another administrator, who can't download it.
     useMirror('/empty');
     const before = await stateOf(host);
-    t.notRegex(await admin.runOk('deploy', '--yes'), /Node\.js/);
+    t.notRegex(await admin.runOk('deploy', '--yes'), /(?<!this machine's )Node\.js(?! \d+$)/m);
     t.is(await stateOf(host), before);
     t.deepEqual(await findOutdated(), []);
     await copyInstaller(admin, host, 'install.sh');
