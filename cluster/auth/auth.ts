@@ -6,6 +6,7 @@ import type { TableSource } from '../tables.js';
 import { applyAuthOperation, rootUserName } from './changes.js';
 import { applyAccessDeclaration } from './declaration.js';
 import { AuthStore, type Role, type User } from './directory.js';
+import type { EndDateIndex } from './end-date-index.js';
 import type { SimpleTokenStore } from './tokens.js';
 
 interface Grants {
@@ -42,6 +43,10 @@ export class Auth {
   /** Whether the plan's access section was applied to this cluster. */
   get bootstrapped(): boolean {
     return this.#directory.bootstrapped;
+  }
+
+  get endDates(): Pick<EndDateIndex, 'size' | 'earliest' | 'passed'> {
+    return this.#directory.endDates;
   }
 
   user(name: string): User | undefined {

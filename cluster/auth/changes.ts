@@ -70,9 +70,8 @@ const changes: Changes = {
     checkRootMayChange(directory, role, 'deleting role "root"');
     requireRole(directory, role);
     directory.removeRole(role);
-    for (const user of directory.users()) {
-      if (user.roles.includes(role)) directory.saveUser({ ...user, roles: user.roles.filter((name) => name !== role) });
-    }
+    for (const user of directory.holdersOf(role))
+      directory.saveUser({ ...user, roles: user.roles.filter((name) => name !== role) });
     return true;
   },
   'role-grant-permission': (directory, { role, permission }) => {

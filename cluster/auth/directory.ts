@@ -12,6 +12,7 @@ import type { Permission } from '../operations/action.js';
 import type { Table, TableSource } from '../tables.js';
 import { permissionMessage, permissionOf } from '../wire/fields.js';
 import { authpb } from '../wire/generated/messages.js';
+import { EndDateIndex } from './end-date-index.js';
 
 const key = (text: string): Uint8Array => Buffer.from(text, 'utf8');
 const enabledKey = key('authEnabled');
@@ -20,6 +21,7 @@ const bootstrappedKey = key('bootstrapped');
 
 /** Users, roles and settings, in tables and in memory. Does no validation. */
 export class AuthStore {
+  readonly endDates = new EndDateIndex();
   #auth: Table;
   #userTable: Table;
   #roleTable: Table;
@@ -59,6 +61,13 @@ export class AuthStore {
     return [...this.#users.values()].sort((a, b) => compareUtf8(a.name, b.name));
   }
 
+  /** The users who have a role, in no particular order. */
+  holdersOf(role: string): readonly User[] {
+    const holders: User[] = [];
+    for (const user of this.#users.values()) if (user.roles.includes(role)) holders.push(user);
+    return holders;
+  }
+
   roles(): readonly Role[] {
     return [...this.#roles.values()].sort((a, b) => compareUtf8(a.name, b.name));
   }
@@ -76,11 +85,13 @@ export class AuthStore {
   saveRole(role: Role): void {
     this.#roleTable.put(key(role.name), encodeRole(role));
     this.#roles.set(role.name, role);
+    this.endDates.add(role.name);
   }
 
   removeRole(name: string): void {
     this.#roleTable.delete(key(name));
     this.#roles.delete(name);
+    this.endDates.remove(name);
   }
 
   setEnabled(enabled: boolean): void {
@@ -104,12 +115,14 @@ export class AuthStore {
     this.#roleTable = tables('authRoles');
     this.#users.clear();
     this.#roles.clear();
+    this.endDates.clear();
     this.#read();
   }
 
   #read(): void {
     for (const [, value] of this.#userTable.range()) remember(this.#users, decodeUser(value));
     for (const [, value] of this.#roleTable.range()) remember(this.#roles, decodeRole(value));
+    for (const name of this.#roles.keys()) this.endDates.add(name);
     this.#enabled = this.#auth.get(enabledKey)?.[0] === 1;
     this.#revision = storedRevision(this.#auth.get(revisionKey));
   }

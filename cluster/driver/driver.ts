@@ -1,7 +1,7 @@
 import type { Cancel } from '../clock.js';
 import { ClusterError, messageOf } from '../errors.js';
 import { RateLimitedLog } from '../logger.js';
-import { type Index, type MemberId, noMember } from '../numbers.js';
+import { type Index, index, type MemberId, noMember } from '../numbers.js';
 import type { Entry, Message, RaftStatus, Ready, SnapshotMetadata } from '../raft/types.js';
 import { ApplySlices } from './apply-slices.js';
 import { ProposalBacklog } from './backlog.js';
@@ -143,6 +143,23 @@ export class Driver {
   propose(proposal: Proposal): void {
     this.#backlog.add(proposal);
     this.#turns.wake();
+  }
+
+  /** The entries between the state and the end of the log. Undefined unless this member leads and can list them. */
+  unappliedEntries(): readonly Entry[] | undefined {
+    const { raft, log, machine } = this.#parts;
+    if (this.#stopped || this.#installing || raft.role !== 'leader' || raft.lastIndex !== log.lastIndex())
+      return undefined;
+    return log.entries(index(machine.appliedIndex + 1), index(raft.lastIndex + 1), Number.POSITIVE_INFINITY);
+  }
+
+  /** Appends commands at once, if this member leads. They are never queued, forwarded or repeated. */
+  append(commands: readonly Uint8Array[]): boolean {
+    const { raft } = this.#parts;
+    const { lastIndex } = raft;
+    if (commands.length > 0 && raft.role === 'leader') raft.propose(commands);
+    this.#turns.wake();
+    return raft.lastIndex > lastIndex;
   }
 
   /** Call after a linearizable read was queued. */

@@ -48,6 +48,8 @@ export interface ReplicaOptions {
   readonly disk: Disk;
   readonly network: PeerNetwork;
   readonly clock: Clock;
+  /** This machine's time in Unix milliseconds, for the end dates of grants. Default: `Date.now`. */
+  readonly wallTime?: () => number;
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly tokens: SimpleTokenStore;

@@ -13,10 +13,12 @@ import { Maintenance } from '../maintenance/index.js';
 import { Metrics } from '../metrics.js';
 import { formatHexId, type MemberId, noMember } from '../numbers.js';
 import { PendingProposals } from '../proposals.js';
+import { ClusterTime } from './cluster-time.js';
 import { Compactor } from './compactor.js';
 import { decodeIdentity } from './data/folder.js';
 import { DataIdStore, newDataId } from './data/ids.js';
 import { DataIdCheck } from './data-id-check.js';
+import { GrantExpiry } from './grant-expiry.js';
 import { KnownMembers } from './known-members.js';
 import { createLeaseServices } from './leasing.js';
 import {
@@ -57,6 +59,7 @@ export class Replica {
   readonly #options: ReplicaOptions;
   readonly #log: Log;
   readonly #lessor: Lessor;
+  readonly #expiry: GrantExpiry;
   readonly #driver: Driver;
   readonly #proposals: PendingProposals;
   readonly #isNew: boolean;
@@ -201,6 +204,10 @@ export class Replica {
     });
     this.#lessor = lessor;
     this.leaseKeeper = keeper;
+    const peers = (): MemberId[] => voters().filter((id) => id !== memberId);
+    const time = new ClusterTime({ clock, network, peers, wallTime: options.wallTime ?? Date.now });
+    const nextId = () => proposals.nextId();
+    this.#expiry = new GrantExpiry({ auth: state.auth, driver: this.#driver, time, clock, logger, nextId });
     this.bootstrapped = new Promise((resolve) => {
       this.#noteBootstrapped = resolve;
     });
@@ -310,6 +317,7 @@ export class Replica {
     this.#takesPart = true;
     this.membersChanged();
     this.#driver.start();
+    this.#expiry.start();
     if (this.#isAlone) this.#driver.campaign();
     else if (this.#isNew && !this.#options.isJoining && this.#isFirst) this.#campaignUntilThereIsALeader();
   }
@@ -331,6 +339,7 @@ export class Replica {
     this.leaseKeeper.stop(reason);
     this.#halted = true;
     this.#lessor.stop();
+    this.#expiry.stop();
     this.compactor.stop();
     this.#cancelCampaign();
     this.#removal.cancel();

@@ -34,6 +34,8 @@ export interface HostOptions {
   readonly snapshotEntries: number;
   readonly catchUpEntries: number;
   readonly limits?: { readonly windowBytes?: number; readonly maxLogBytes?: number };
+  /** How far each member's wall clock is ahead of the simulated time, by owner. */
+  readonly skewsMs?: readonly number[];
   /** Its data has no id: once lost, that is not noticed. */
   readonly isForgetful?: boolean;
   /** Called for each entry, also when it is applied again after a restart. */
@@ -66,6 +68,8 @@ export class SimulatedHost {
   applyMs = 0;
   /** How much longer each sync takes while a snapshot is being installed. */
   installMs = 0;
+  /** How much longer each sync takes. */
+  extraSyncMs = 0;
   #life: Life | undefined;
   #isStarting = false;
   #isGone = false;
@@ -214,7 +218,11 @@ export class SimulatedHost {
     const { owner, schedule, random, self } = options;
     const clock = new SimulatedClock(schedule, owner);
     const disk = new SlowDisk(this.disk.boot(), (done) =>
-      schedule.at(owner, Math.ceil(random() * options.maxSyncMs) + (this.#installing > 0 ? this.installMs : 0), done),
+      schedule.at(
+        owner,
+        Math.ceil(random() * options.maxSyncMs) + this.extraSyncMs + (this.#installing > 0 ? this.installMs : 0),
+        done,
+      ),
     );
     const dir = this.#dir;
     for (const place of [dir.store, dir.snapshots]) await mkdir(place, { recursive: true });
@@ -251,6 +259,7 @@ export class SimulatedHost {
       disk,
       network,
       clock,
+      wallTime: () => clock.now() + (options.skewsMs?.[options.owner] ?? 0),
       random,
       tokens: new SimpleTokenStore({ now: () => clock.now() }),
       logger: this.#logger(clock),

@@ -4,10 +4,10 @@
 
 import { type EffectivePermissions, noPermissions, subtractPermissions } from '../client/permissions.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
-import { toPlanExpiry } from '../plan/until.js';
-import { type DesiredAccess, existsAmong } from './desired/desired.js';
+import { parseExpiry, toPlanExpiry } from '../plan/until.js';
+import type { DesiredAccess } from './desired/desired.js';
 import { type AccessFacts, byName } from './desired/facts.js';
-import { resolveUser } from './desired/user.js';
+import { groupByUser } from './history/grants.js';
 import { effectiveRolePermissions, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
 
 /** A role that a user has. */
@@ -18,7 +18,7 @@ export interface DatedRole {
   readonly allowed: EffectivePermissions;
 }
 
-/** Users and roles together with the end dates, which the store does not have. */
+/** Users and roles together with the end dates. */
 export interface DatedAccess {
   /** All roles except root, whose permissions can't change. */
   readonly roles: ReadonlyMap<string, EffectivePermissions>;
@@ -30,14 +30,18 @@ interface Dated {
   readonly until: string | undefined;
 }
 
-/** @param datesOf - Returns a user's grants. If several are for one role, the first counts. */
+/** @param datesOf - Returns a user's grants. If several are for one role, the first counts, unless `access` has an earlier date. */
 function withEndDates(access: UsersAndRoles, datesOf: (user: string) => readonly Dated[]): DatedAccess {
   const names = [...access.roles.keys()].filter((role) => role !== rootUserAndRole);
   const roles = new Map(names.map((role) => [role, effectiveRolePermissions(access, role)]));
+  const stored = groupByUser(access.dates ?? []);
   const rolesOf = (user: string, held: readonly string[]): DatedRole[] => {
     const dates = datesOf(user);
     return held.map((role) => {
-      const until = dates.find((grant) => grant.role === role)?.until;
+      const granted = dates.find((grant) => grant.role === role)?.until;
+      const ends = (stored.get(user) ?? []).flatMap((date) => (date.role === role ? date.endsAt : []));
+      if (granted !== undefined) ends.push(parseExpiry(granted));
+      const until = ends.length === 0 ? undefined : new Date(Math.min(...ends)).toISOString();
       const allowed = roles.get(role) ?? effectiveRolePermissions(access, role);
       return { role, until: until && toPlanExpiry(until), allowed };
     });
@@ -47,17 +51,9 @@ function withEndDates(access: UsersAndRoles, datesOf: (user: string) => readonly
 
 const loggedGrants = ({ log }: AccessFacts, user: string): readonly Dated[] => log.users.get(user)?.open ?? [];
 
-/**
- * Returns the access that the store gives. The end dates are those of the history, because the portal and the hosts
- * enforce these. The plan's date counts only for a role that the history lacks.
- */
-export function accessInEffect(facts: AccessFacts): DatedAccess {
-  const exists = existsAmong(facts.store.roles);
-  return withEndDates(facts.store, (user) => [
-    ...loggedGrants(facts, user),
-    ...resolveUser(facts, user, exists).grants,
-  ]);
-}
+/** Returns the access that the store gives. A date in the history counts too, because the next update stores it. */
+export const accessInEffect = (facts: AccessFacts): DatedAccess =>
+  withEndDates(facts.store, (user) => loggedGrants(facts, user));
 
 /** Predicts what `accessInEffect` returns once the desired access is applied and recorded. */
 export function accessAfter(facts: AccessFacts, { target, users }: DesiredAccess): DatedAccess {

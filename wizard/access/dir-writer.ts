@@ -11,12 +11,12 @@ import { command } from '../errors/hints.js';
 import { type User, usersOf } from '../plan/plan.js';
 import type { Workspace } from '../workspace.js';
 import { type DirSiteOptions, openDirSite } from './dir-site.js';
-import { publishEndDatesFromDir } from './end-dates.js';
 import { recordDeletedRoles } from './ever-declared.js';
 import { unknownAuthor } from './history/events.js';
 import { openHistoryFile } from './history/file.js';
 import type { HistorySummary } from './history/log.js';
 import { unloggedPermissions } from './history/permissions.js';
+import { updateHostCopies } from './host-copies.js';
 import { readAccess } from './live.js';
 import { operatorOfDir } from './operator.js';
 import { type AccessSite, type AccessUpdate, logEvents, syncAccess } from './sync.js';
@@ -57,7 +57,7 @@ export async function openWritingSite(
       if (deleted.length > 0) await recordDeletedRoles(dir, deleted);
       // The first update records all users, without knowing who granted their existing roles.
       const { log } = hasBegun ? facts : (await syncAccess(site, { level: 'decisions' })).facts;
-      await publishEndDatesFromDir(site, workspace, log);
+      await updateHostCopies(client, workspace, log);
       const isNewCluster = hasBegun && update.facts.log.users.size === 0;
       const held = update.named?.flatMap((name) => facts.store.users.get(name) ?? []);
       const among = hasBegun && !isNewCluster ? held : undefined;

@@ -1,4 +1,4 @@
-import { ClusterError, type EtcdClient } from '#cluster';
+import { ClusterError, type EtcdClient, parseEndDateRole } from '#cluster';
 import { fromStoredPermission, type Permission } from '../client/permissions.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { listPortalUserNames } from './records/people.js';
@@ -36,11 +36,12 @@ export async function readAccess(
 ): Promise<UsersAndRoles> {
   const { auth } = client;
   const options = { signal };
-  const [roles, users, people] = await Promise.all([
+  const [names, users, people] = await Promise.all([
     auth.roleList(options),
     scope.users ?? auth.userList(options),
     listPortalUserNames(client, signal, scope.users),
   ]);
+  const roles = names.filter((name) => parseEndDateRole(name) === undefined);
   const selected = scope.roles && new Set(scope.roles);
   const permissionsOf = async (role: string): Promise<readonly Permission[]> =>
     selected?.has(role) === false ? [] : (await auth.roleGet(role, options)).map(fromStoredPermission);
@@ -53,6 +54,7 @@ export async function readAccess(
   return {
     roles: new Map(await mapConcurrent(roles, async (role) => [role, await permissionsOf(role)] as const)),
     users: granted,
+    dates: names.flatMap((name) => parseEndDateRole(name) ?? []),
     people: new Map(people.map((name) => [name, granted.get(name) ?? []])),
   };
 }

@@ -5,6 +5,7 @@ import type { EtcdClient } from '#cluster';
 import type { Permission } from '../client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { orderDateSteps } from './date-steps.js';
 import { type DesiredAccess, desiredAccess, usersWithPendingDecisions } from './desired/desired.js';
 import type { AccessFacts, SiteFacts } from './desired/facts.js';
 import type { AccessFilter } from './desired/filter.js';
@@ -211,7 +212,9 @@ async function writeToStore(
     if (record === undefined) await write(name, undefined);
     else if (!facts.store.users.has(name)) await write(name, { ...record, roles: [] });
   });
-  await takeSteps({ auth: client.auth, phases, passwordOf: async (user) => passwords?.get(user), progress, signal });
+  const options = { auth: client.auth, passwordOf: async (user: string) => passwords?.get(user), signal };
+  const { before, after } = orderDateSteps(facts.store, target);
+  await takeSteps({ ...options, phases: [...before, ...phases, ...after], progress });
   await mapConcurrent([...update.records], async ([name, record]) => record && write(name, record));
   const people = new Map([...(facts.store.people ?? [])].filter(([name]) => !update.records.has(name)));
   return { store: { ...target, people }, records: facts.records && records };

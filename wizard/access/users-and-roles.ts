@@ -1,3 +1,4 @@
+import type { EndDate } from '#cluster';
 import {
   type EffectivePermissions,
   fromPlanPermission,
@@ -15,6 +16,8 @@ export interface UsersAndRoles {
   readonly roles: ReadonlyMap<string, readonly Permission[]>;
   /** Each user's roles. */
   readonly users: ReadonlyMap<string, readonly string[]>;
+  /** The end dates that the store has. The roles that hold them are not in `roles`. */
+  readonly dates?: readonly EndDate[];
   /** The roles of the users whom the portal manages. Set only if this was read from a running cluster. */
   readonly people?: ReadonlyMap<string, readonly string[]>;
 }

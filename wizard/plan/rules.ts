@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { endDatePrefix } from '#cluster/settings';
 import { invisibleCharacters, isPeerName, parseSubtree, peerNameIn, tokenUriProblems } from '#pki';
 import type { Finding } from '../errors/finding.js';
 import { quoteValue } from '../util/format.js';
@@ -73,6 +74,8 @@ export const userNameRule: ValidationRule<string> = (value) =>
 export const roleNameRule: ValidationRule<string> = (value) => {
   const finding = lengthFinding('a role name', value, maxRoleNameLength) ?? withoutControls(value);
   if (finding !== undefined) return finding;
+  if (value.startsWith(endDatePrefix))
+    return { what: `role names that begin with ${endDatePrefix} are reserved`, hint: 'choose another name' };
   if (value !== 'root') return undefined;
   return {
     what: 'the role root is built in',

@@ -1,3 +1,4 @@
+import type { EndDate } from '#cluster';
 import { dayMs } from '#pki';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
@@ -92,6 +93,15 @@ interface Holder {
 /** When a user loses a role, as written in the plan. */
 export const grantExpiry = ({ until = {} }: Holder, role: string): string | undefined =>
   Object.hasOwn(until, role) ? until[role] : undefined;
+
+/** The end dates of these users' roles, including those that have passed. */
+export const plannedEndDates = (users: readonly (Holder & { readonly name: string })[]): readonly EndDate[] =>
+  users.flatMap((user) =>
+    [...new Set(user.roles)].flatMap((role) => {
+      const until = grantExpiry(user, role);
+      return until === undefined ? [] : { user: user.name, role, endsAt: parseExpiry(until) };
+    }),
+  );
 
 /** The roles that have not expired. */
 export const activeRoles = (user: Holder, now: Date): readonly string[] =>

@@ -3,7 +3,6 @@
 import pLimit from 'p-limit';
 import { byName } from '../access/desired/facts.js';
 import { hasEnded } from '../access/desired/user.js';
-import { publishEndDatesFromPortal } from '../access/end-dates.js';
 import { type NameClaim, summarizeHistory } from '../access/history/log.js';
 import { predatesRemoval, timeAfterRemovals } from '../access/records/revocations.js';
 import { flattenPhases } from '../access/steps.js';
@@ -65,7 +64,7 @@ export class PortalAccess {
    * @throws {@link ClusterError}
    */
   enforce(): Promise<void> {
-    const { log, history } = this.#context;
+    const { log } = this.#context;
     return this.exclusively(async () => {
       const site = await this.site(true);
       const users = await findPendingUsers(site);
@@ -76,7 +75,6 @@ export class PortalAccess {
         for (const { user } of expired) changed.delete(user);
         for (const name of changed) log('reconciled roles', { name });
       }
-      await publishEndDatesFromPortal((await this.#context.connection()).store, summarizeHistory(history.events));
     });
   }
 }

@@ -52,6 +52,7 @@ export const metricHelp = {
   etcd_debugging_auth_revision: 'The current revision of auth store.',
   quorate_audit_records_total: 'Requests written to the audit log.',
   quorate_audit_dropped_total: 'Requests that could not be written to the audit log.',
+  quorate_end_dates: 'Grants that the store will end at their end date.',
   quorate_version: "Which version of the included store is running. 1 for 'version' label with current version.",
   etcd_disk_wal_fsync_duration_seconds: 'The latency distributions of fsync called by WAL.',
   etcd_disk_wal_write_duration_seconds: 'The latency distributions of write called by WAL.',

@@ -44,6 +44,7 @@ export function serverSeries(state: ApiState): readonly Series[] {
     gauge('etcd_debugging_auth_revision', () => state.auth.revision),
     counter('quorate_audit_records_total', () => state.audit?.written ?? 0),
     counter('quorate_audit_dropped_total', () => state.audit?.dropped ?? 0),
+    gauge('quorate_end_dates', () => state.auth.endDates.size),
     gauge('quorate_version', one('version', state.version)),
   ];
 }

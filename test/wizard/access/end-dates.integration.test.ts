@@ -1,17 +1,114 @@
+// Access ends at its date without a portal, a timer or a command.
+
+import { createPrivateKey, hkdfSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import test from 'ava';
-import { enforceEndDates, publishEndDatesFromDir } from '../../../wizard/access/end-dates.js';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { endPassedGrants } from '../../../wizard/access/end-dates.js';
 import type { AccessEvent } from '../../../wizard/access/history/events.js';
 import { summarizeHistory } from '../../../wizard/access/history/log.js';
+import { importHostCopy, updateHostCopies } from '../../../wizard/access/host-copies.js';
+import { EncryptedStore } from '../../../wizard/access/records/sealed.js';
 import { memberFolder, upkeepFiles } from '../../../wizard/dir/layout.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { plannedCluster, rootClient } from '../../support/local-cluster.js';
+import { bothEngines } from '../../support/engines.js';
+import { asUser, etcdctlFor, isAllowed, runEtcdctl } from '../../support/etcdctl.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { plannedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
+import { freePort } from '../../support/ports.js';
 import { prepared } from '../../support/prepared-cluster.js';
+import { runHere, start } from '../../support/quorate.js';
+import { requires } from '../../support/required-tools.js';
+import { until, within } from '../../support/wait.js';
 import { testWorkspace } from '../../support/workspace.js';
 
-test('a host revokes a role at its end date, unless that date was lifted', async (t) => {
-  const { cluster, runOk } = await prepared(t, {});
+const { serial: test } = requires('etcd', 'etcdctl');
+
+const writes = (cluster: TestCluster, user: string, member = 0): Promise<boolean> =>
+  isAllowed(asUser(cluster, user, cluster.members[member]?.clientPort), 'put', '/app/k', 'v');
+
+const untilDenied = (cluster: TestCluster, user: string, member = 0) =>
+  until(`the end of ${user}'s access`, async () => {
+    const as = asUser(cluster, user, cluster.members[member]?.clientPort);
+    return (await runEtcdctl(as, 'put', '/app/k', 'v')).outcome === 'denied';
+  });
+
+async function datesIn(cluster: TestCluster): Promise<string[]> {
+  const roles = await etcdctlFor(asUser(cluster, 'root'))('role', 'list');
+  return roles.split('\n').filter((name) => name.startsWith('quorate-until/'));
+}
+
+for (const engine of bothEngines)
+  test(`${engine}: a grant ends although all keys were deleted, and the store has each change of a date`, async (t) => {
+    const { cluster, runOk } = await prepared(t, { engine });
+    await runOk('up -d');
+    await runOk('user add ann --role writer --until 2098-01-31');
+    t.deepEqual(await datesIn(cluster), ['quorate-until/2098-02-01T00:00:00.000Z/ann/writer']);
+    t.notRegex((await runOk('role list')) + (await runOk('access export')), /quorate-until/);
+    await runOk('access apply --prune');
+    await runOk('user grant ann writer --until 2099-01-31');
+    t.deepEqual(await datesIn(cluster), ['quorate-until/2099-02-01T00:00:00.000Z/ann/writer']);
+    await runOk('user grant ann writer --until never');
+    await runOk('user add gone --role writer --until 2098-01-31');
+    await runOk('user remove gone --yes');
+    t.deepEqual(await datesIn(cluster), []);
+
+    await runOk('user add kim --role writer --until 8s');
+    t.true(await writes(cluster, 'kim'));
+    await etcdctlFor(asUser(cluster, 'root'))('del', '--prefix', '');
+    await untilDenied(cluster, 'kim');
+    t.true(await writes(cluster, 'ann'));
+    await runOk('plan');
+    await runOk('user grant kim writer --until 1h');
+    t.true(await writes(cluster, 'kim'));
+  });
+
+test('the included store ends a watch after a leader change, and a grant in a restored snapshot', async (t) => {
+  const { cluster, runOk } = await prepared(t, { count: 3 });
   await runOk('up -d');
+  await runOk('user add kim --role writer --until 15s --password');
+  const watch = runEtcdctl({ ...asUser(cluster, 'kim', cluster.members[2]?.clientPort) }, 'watch', '/app/k');
+  const snapshot = cluster.at('../before.db');
+  await etcdctlFor(asUser(cluster, 'root'))('snapshot', 'save', snapshot);
+  const client = rootClient(t, cluster);
+  const statuses = await Promise.all(client.endpoints.map((endpoint) => client.status(endpoint)));
+  const leader = statuses.findIndex(({ leader, header }) => leader === header.memberId);
+  t.true(await writes(cluster, 'kim'));
+  await cluster.kill(`m${leader + 1}`);
+  await untilDenied(cluster, 'kim', (leader + 1) % 3);
+  if (leader === 2) await runOk('up -d');
+  t.regex((await within('the end of the watch', watch)).stderr, /permission denied/);
+  await runOk('up -d');
+
+  const password = readFileSync(cluster.at('users/kim/kim.password'), 'utf8').trim();
+  const asKim = { endpoints: [await serveSnapshot(t, snapshot)], login: `kim:${password}`, timeoutSeconds: 2 };
+  await until('a denial', async () => /permission denied/.test((await runEtcdctl(asKim, 'get', '/app/k')).stderr));
+});
+
+/** Starts a member on a snapshot without DIR, so that no command corrects the users and roles. Returns its URL. */
+async function serveSnapshot(t: ExecutionContext, snapshot: string): Promise<string> {
+  const [url, peerUrl] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
+  const member = [
+    `--data-dir=${join(temporaryFolder(t), 'data')}`,
+    '--name=alone',
+    `--initial-cluster=alone=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+  ];
+  const restored = await runHere(['snapshot', 'restore', snapshot, ...member]);
+  t.is(restored.code, 0, restored.stderr);
+  const urls = [`--listen-peer-urls=${peerUrl}`, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
+  const serving = start(['serve', ...member, ...urls]);
+  t.teardown(async () => {
+    serving.kill('SIGTERM');
+    await serving.ended;
+  });
+  return url;
+}
+
+test("a host converts the dates that 0.9.0 has stored for it, with DIR's later changes", async (t) => {
+  const { cluster, runOk } = await prepared(t, { engine: 'etcd' });
+  await runOk('up -d');
+  for (const name of ['ann', 'bob']) await runOk(`user add ${name} --role writer`);
   const client = rootClient(t, cluster);
   // Only the files of this DIR are used: they have the key of a host's upkeep.
   const files = await plannedCluster(t);
@@ -20,22 +117,27 @@ test('a host revokes a role at its end date, unless that date was lifted', async
   const { plan } = parsePlanText(readFileSync(files.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   const hostKey = readFileSync(files.at(`${memberFolder('m1')}/${upkeepFiles.key}`), 'utf8');
 
-  const publish = (until: string | undefined): Promise<void> => {
-    const at = '2026-01-01T00:00:00.000Z';
-    const grant: AccessEvent = { id: '1', at, kind: 'granted', user: 'app', role: 'writer', by: 'admin', until };
-    return publishEndDatesFromDir(
-      { client, store: undefined },
-      testWorkspace(files.dir, plan),
-      summarizeHistory([grant]),
-    );
+  const grant = (user: string, until?: string): AccessEvent => {
+    return { id: user, at: '2026-01-01T00:00:00.000Z', kind: 'granted', user, role: 'writer', by: '', until };
   };
-  const rolesAfterUpkeep = async (): Promise<readonly string[]> => {
-    await enforceEndDates(client, hostKey, new Date('2026-03-01'), AbortSignal.timeout(30_000));
-    return client.auth.userGet('app');
+  const [first, second] = ['2098-01-01T00:00:00.000Z', '2099-01-01T00:00:00.000Z'];
+  const secret = createPrivateKey(hostKey).export({ type: 'pkcs8', format: 'der' });
+  const copy = new EncryptedStore(client, Buffer.from(hkdfSync('sha256', secret, '', 'end dates', 32)));
+  const stored = ['app', 'ann', 'bob'].map((user) => grant(user, first));
+  await copy.put(`/quorate/access/end-dates/${copy.sealId}`, stored);
+  const log = summarizeHistory([grant('app'), grant('ann', first), grant('bob', second)]);
+  await updateHostCopies(client, testWorkspace(files.dir, plan), log);
+
+  const signal = AbortSignal.timeout(30_000);
+  await importHostCopy(client, hostKey, signal);
+  t.is(await etcdctlFor(asUser(cluster, 'root'))('get', '--prefix', '/quorate/access/end-dates/'), '');
+  const writersAt = async (time: string): Promise<boolean[]> => {
+    await endPassedGrants(client, new Date(time), signal);
+    return Promise.all(['app', 'ann', 'bob'].map((user) => writes(cluster, user)));
   };
-  await publish('2026-02-01T00:00:00.000Z');
-  await publish(undefined);
-  t.deepEqual(await rolesAfterUpkeep(), ['writer']);
-  await publish('2026-02-01T00:00:00.000Z');
-  t.deepEqual(await rolesAfterUpkeep(), []);
+  t.deepEqual(await writersAt('2097-12-31T23:59:59Z'), [true, true, true]);
+  t.deepEqual(await writersAt(first), [true, false, true]);
+  t.deepEqual(await writersAt('2099-01-02'), [true, false, false]);
+  t.deepEqual(await datesIn(cluster), []);
+  await runOk('apply --yes');
 });

@@ -215,7 +215,7 @@ test("a generated password is stored only in the kit, and its hash in every memb
   t.true(await compare(password, users[3].passwordHash));
 });
 
-test('the access file omits roles with an end date, because the first start may come after it', async (t) => {
+test('the access file has the roles with an end date, and their dates', async (t) => {
   const { run, dir } = session(t);
   const users = [
     { name: 'permanent', roles: ['app-writer', 'odd'] },
@@ -227,8 +227,13 @@ test('the access file omits roles with an end date, because the first start may 
   const written = JSON.parse(readFileSync(join(dir, 'members/m1/etc/quorate/initial-access.json'), 'utf8'));
   t.deepEqual(
     written.users.map(({ name, roles }: { name: string; roles: string[] }) => [name, ...roles].join(' ')),
-    ['root root', 'permanent app-writer odd', 'mixed app-writer', 'temporary', 'expired'],
+    ['root root', 'permanent app-writer odd', 'mixed app-writer odd', 'temporary root', 'expired odd'],
   );
+  t.deepEqual(written.roles.slice(-3), [
+    { name: 'quorate-until/2099-02-01T00:00:00.000Z/mixed/odd', permissions: [] },
+    { name: 'quorate-until/2099-02-01T00:00:00.000Z/temporary/root', permissions: [] },
+    { name: 'quorate-until/2029-02-01T00:00:00.000Z/expired/odd', permissions: [] },
+  ]);
 });
 
 test('a supplied password is used, and hashed again after it is edited in the kit', async (t) => {

@@ -1,5 +1,6 @@
 // A short notation for the input and output of the pure decisions about access.
 
+import { plannedEndDates } from '../../../wizard/plan/until.js';
 import assert from 'node:assert/strict';
 import test from 'ava';
 import { parse, stringify } from 'yaml';
@@ -90,6 +91,7 @@ export function stateOf(given: Given): AccessState {
       typeof each === 'string' ? permissionsIn(each).map(fromPlanPermission) : each,
     ),
     users: withChanges(applied.users, given.storedUsers, listIn),
+    dates: plannedEndDates(access.users),
     ...(given.people && { people: new Map(given.people.map((name) => [name, []])) }),
   };
   const events = (given.events ?? []).map((event) => ({ ...event, by: 'admin' }));

@@ -28,7 +28,14 @@ function listed(inEffect: Given, edited: Given, steps: readonly ApplyStep[] = []
 const rows: readonly (readonly [title: string, inEffect: Given, edited: Given, line?: string, ...diff: string[]])[] = [
   ['the same end date', granted('2031-02-01'), annHas('ops 2031-01-31')],
   ['another spelling of the end date', granted('2031-02-01'), annHas('ops 2031-02-01T01:00+01:00')],
-  ['an end date that the history lacks', annHas('ops'), annHas('ops 2031-01-31')],
+  ['an end date that only the store has', annHas('ops 2031-01-31'), annHas('ops 2031-01-31')],
+  [
+    'an end date that the store and the history lack',
+    annHas('ops'),
+    annHas('ops 2031-01-31'),
+    'user ann: keeps role ops until 2031-01-31, instead of without an end date',
+    '+ end date 2031-01-31 of role ops',
+  ],
   [
     'a deleted end date',
     granted('2031-02-01'),

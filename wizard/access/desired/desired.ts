@@ -4,8 +4,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { type NewAccessEvent, unknownAuthor } from '../history/events.js';
+import { groupByUser } from '../history/grants.js';
 import { newPortalUser, type PortalUser } from '../records/people.js';
 import type { UsersAndRoles } from '../users-and-roles.js';
+import { desiredDates, lacksEndDate } from './dates.js';
 import { type AccessFacts, allNames } from './facts.js';
 import { type AccessFilter, isExact } from './filter.js';
 import { abandonedRoles, desiredRoles } from './roles.js';
@@ -66,7 +68,8 @@ export function desiredAccess(facts: AccessFacts, filter: AccessFilter): Desired
     return user;
   });
   if (filter.level === 'restored') for (const role of abandonedRoles(facts, target)) roles.delete(role);
-  return { target: { roles, users: target }, decisions, records, users };
+  const dates = desiredDates(facts, filter, users, target);
+  return { target: { roles, users: target, dates }, decisions, records, users };
 }
 
 /**
@@ -215,13 +218,15 @@ function recordOf(user: ResolvedUser, held: readonly string[] | undefined, conte
 }
 
 /**
- * Returns the users who need a change at the level `decisions`: their record lags behind the log, or a grant has passed
- * its end date. Of `facts.store`, only the roles have to be filled in.
+ * Returns the users who need a change at the level `decisions`: their record lags behind the log, a grant has passed
+ * its end date, or the store lacks that date. Of `facts.store`, only the roles and dates have to be filled in.
  */
 export function usersWithPendingDecisions(facts: AccessFacts): readonly string[] {
   const exists = existsAmong(facts.store.roles);
+  const stored = groupByUser(facts.store.dates ?? []);
   return allNames(facts).filter((name) => {
-    const { isBehind, logged } = resolveUser(facts, name, exists);
-    return isBehind || logged.open.some((grant) => hasEnded(grant, facts.now));
+    const user = resolveUser(facts, name, exists);
+    const isOverdue = user.logged.open.some((grant) => hasEnded(grant, facts.now));
+    return user.isBehind || isOverdue || lacksEndDate(user, stored.get(name) ?? [], facts.now);
   });
 }

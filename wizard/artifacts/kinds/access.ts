@@ -3,13 +3,14 @@ import { isUtf8 } from 'node:buffer';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { endDateRole } from '#cluster';
 import { changeTimeOf, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { mergePermissionsByRange } from '../../access/steps.js';
 import { fromPlanPermission, type Permission, toStoredPermission } from '../../client/permissions.js';
 import { hashPassword, passwordMatches, readPassword } from '../../dir/passwords.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import type { DeepReadonly } from '../../plan/schema.js';
-import { grantExpiry } from '../../plan/until.js';
+import { plannedEndDates } from '../../plan/until.js';
 import { accessTypes } from '../../plan/values.js';
 import { memoizeRecent } from '../../util/cached.js';
 import { mapConcurrent } from '../../util/concurrent.js';
@@ -176,16 +177,14 @@ function initialPermission(permission: Permission) {
 /** The plan's users and roles for the first start of the included store, without password hashes. */
 export function initialAccess(plan: Plan): InitialAccess {
   return {
-    roles: plan.access.roles.map(({ name, permissions }) => ({
-      name,
-      permissions: mergePermissionsByRange(permissions.map(fromPlanPermission)).map(initialPermission),
-    })),
-    // Grants that expire are applied by `up` and `deploy`, because this file may be read after their expiry.
-    users: usersOf(plan).map((user) => ({
-      name: user.name,
-      roles: user.roles.filter((role) => grantExpiry(user, role) === undefined),
-      passwordHash: '',
-    })),
+    roles: [
+      ...plan.access.roles.map(({ name, permissions }) => ({
+        name,
+        permissions: mergePermissionsByRange(permissions.map(fromPlanPermission)).map(initialPermission),
+      })),
+      ...plannedEndDates(plan.access.users).map((date) => ({ name: endDateRole(date), permissions: [] })),
+    ],
+    users: usersOf(plan).map(({ name, roles }) => ({ name, roles, passwordHash: '' })),
     enable: true,
   };
 }

@@ -3,6 +3,7 @@
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { endDatePrefix } from '#cluster';
 import { readText } from '#pki';
 import { desiredAccess } from '../../access/desired/desired.js';
 import { readDeclaredAccess, readDeclaredAccessWith } from '../../access/ever-declared.js';
@@ -34,6 +35,9 @@ function showsEdit({ action, artifact, diff }: ApplyStep): boolean {
   if (action === 'renew' || action === 'restrict' || artifact.kind === 'folder' || artifact.kind === 'crl')
     return false;
   if (/\.(md|sh|ps1)$/.test(artifact.path)) return false;
+  // Releases up to 0.9.0 left dated roles out of the initial users. `accessDiffers` finds edits of these.
+  if (artifact.kind === 'access' && diff?.some((line) => line.startsWith('+') && line.includes(endDatePrefix)))
+    return false;
   // Kits have the path of DIR. Their addresses are in the members' files too.
   if (artifact.kind === 'file' && artifact.path.startsWith(kitsFolder)) return false;
   return diff === undefined || diff.length === 0 || !diff.filter((line) => /^[-+]/.test(line)).every(isIncidentalLine);

@@ -1,17 +1,13 @@
 import { join } from 'node:path';
 import { authorityState, isSignedBy, pathExists, privateMode, replaceFile } from '#pki';
-import { publishEndDatesFromDir } from '../../access/end-dates.js';
-import { openHistoryFile } from '../../access/history/file.js';
-import { summarizeHistory } from '../../access/history/log.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
-import { openPortalStore } from '../../access/records/synchronize.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
 import { listCertificates, readCertificates } from '../../certificates/managed.js';
 import { withRootClient } from '../../client/client.js';
 import { issuedFolder, kitFiles, pkiFolder } from '../../dir/layout.js';
 import { generatePassword } from '../../dir/passwords.js';
-import { hasHostUpkeep, type Plan, usersOf } from '../../plan/plan.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 
 // Replaces the secrets that `--new-keys` covers but apply does not. For the plan's keys, see artifacts/issuer.ts.
@@ -55,16 +51,4 @@ export async function reissueAdHocCertificates(workspace: Workspace): Promise<vo
   } finally {
     await run.close();
   }
-}
-
-/**
- * Publishes the end dates of roles again. They are encrypted for each host's key, which the rotation may have replaced.
- */
-export async function republishEndDates(workspace: Workspace): Promise<void> {
-  const { plan, dir } = workspace;
-  if (!hasHostUpkeep(plan)) return;
-  const log = summarizeHistory(await openHistoryFile(dir).read());
-  await withRootClient(plan, dir, async (client) =>
-    publishEndDatesFromDir({ client, store: await openPortalStore(client, plan, dir) }, workspace, log),
-  );
 }

@@ -1,13 +1,12 @@
-// DIR, the portal and a host's upkeep without their files and connections. Every decision and merge is the product's
-// own.
+// DIR and the portal without their files and connections. Every decision and merge is the product's own.
 
+import { orderDateSteps } from '../../../../wizard/access/date-steps.js';
 import { desiredAccess, existsAmong, usersWithPendingDecisions } from '../../../../wizard/access/desired/desired.js';
 import { type AccessFacts, byName, planFacts, type SiteFacts } from '../../../../wizard/access/desired/facts.js';
 import type { AccessFilter } from '../../../../wizard/access/desired/filter.js';
 import { observedEvents } from '../../../../wizard/access/desired/observed.js';
 import { groupRoleEvents, newestAccount } from '../../../../wizard/access/desired/sign-in.js';
 import { resolveUser } from '../../../../wizard/access/desired/user.js';
-import { endDatesIn } from '../../../../wizard/access/end-dates.js';
 import { mergeDeclared } from '../../../../wizard/access/ever-declared.js';
 import {
   type AccessHistory,
@@ -92,7 +91,8 @@ export abstract class Party {
     this.record(decisions);
     for (const [name, record] of records)
       if (record === undefined || !store.users.has(name)) write(name, record && { ...record, roles: [] });
-    for (const step of flattenPhases(orderSteps(facts.store, target))) {
+    const { before, after } = orderDateSteps(facts.store, target);
+    for (const step of flattenPhases([...before, ...orderSteps(facts.store, target), ...after])) {
       world.beforeWrite();
       world.checkStep(step, filter, this);
       store.take(step);
@@ -100,10 +100,6 @@ export abstract class Party {
     for (const [name, record] of records) write(name, record);
     const events = observedEvents(this.facts(override), recordedUsers(facts, filter, users), () => 'ada');
     this.record(observes ? events : events.filter(({ kind }) => kind === 'expired'));
-  }
-
-  publishEndDates(): void {
-    this.world.store.endDates = endDatesIn(summarizeHistory(this.history));
   }
 }
 
@@ -150,7 +146,6 @@ export class FakePortal extends Party {
     const user = resolveUser(facts, name, existsAmong(facts.store.roles));
     this.keep(person);
     this.record(groupRoleEvents(user, accountKey(person), person.roles));
-    this.publishEndDates();
     this.publish(name);
     this.sync({ level: 'exact', users: [name] });
     this.publish(name);
@@ -159,7 +154,6 @@ export class FakePortal extends Party {
   maintain(): void {
     const users = usersWithPendingDecisions(this.facts());
     if (users.length > 0) this.sync({ level: 'decisions', users }, { observes: false });
-    this.publishEndDates();
     for (const name of this.accounts.keys()) this.publish(name);
   }
 }
@@ -224,7 +218,6 @@ export class FakeDir extends Party {
   /** `syncAccessFromDir` */
   update(filter: AccessFilter, override: Partial<SiteFacts> = {}): void {
     this.sync(filter, { override });
-    this.publishEndDates();
   }
 
   /** `reconcileUsers` */
@@ -233,21 +226,4 @@ export class FakeDir extends Party {
     const override = { groupRoles: { roles: this.world.groupRoles }, redated: new Map() };
     this.update({ level: 'decisions', removals: true }, override);
   }
-}
-
-export class FakeHost extends Party {
-  protected siteFacts(): SiteFacts {
-    return {
-      plan: undefined,
-      log: summarizeHistory(this.world.store.endDates),
-      isLogCurrent: false,
-      removals: new Map(),
-    };
-  }
-
-  override facts(): AccessFacts {
-    return { ...super.facts(), records: undefined };
-  }
-
-  override record(): void {}
 }

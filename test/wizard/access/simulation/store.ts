@@ -1,4 +1,5 @@
 import assert from 'node:assert';
+import { type EndDate, endDateRole, parseEndDateRole } from '#cluster';
 import type { AccessHistory } from '../../../../wizard/access/history/events.js';
 import type { PortalUser } from '../../../../wizard/access/records/people.js';
 import { noRevocations, type Revocations } from '../../../../wizard/access/records/revocations.js';
@@ -16,7 +17,7 @@ export class FakeStore {
   records = new Map<string, PortalUser>();
   history: AccessHistory = [];
   revocations: Revocations = noRevocations;
-  endDates: AccessHistory = [];
+  dates: readonly EndDate[] = [];
 
   snapshot(): FakeStore {
     const maps = { users: new Map(this.users), roles: new Map(this.roles), records: new Map(this.records) };
@@ -25,15 +26,32 @@ export class FakeStore {
 
   /** `etcdctl del --prefix /` */
   deleteKeys(): void {
-    Object.assign(this, { records: new Map(), history: [], revocations: noRevocations, endDates: [] });
+    Object.assign(this, { records: new Map(), history: [], revocations: noRevocations });
   }
 
   read(): UsersAndRoles {
     const people = new Map([...this.records.keys()].map((name) => [name, this.users.get(name) ?? []]));
-    return { users: new Map(this.users), roles: new Map(this.roles), people };
+    return { users: new Map(this.users), roles: new Map(this.roles), people, dates: this.dates };
+  }
+
+  /** What the leader does, or a host of etcd. */
+  endGrants(now: number, check: (step: AccessStep) => void): void {
+    for (const { user, role } of this.dates.filter(({ endsAt }) => endsAt <= now)) {
+      if (!this.users.get(user)?.includes(role)) continue;
+      check({ does: 'take-role', user, role });
+      this.take({ does: 'take-role', user, role });
+    }
+    this.dates = this.dates.filter(({ endsAt }) => endsAt > now);
   }
 
   take(step: AccessStep): void {
+    const date = 'role' in step ? parseEndDateRole(step.role) : undefined;
+    if (date === undefined) return void this.#change(step);
+    const others = this.dates.filter((each) => endDateRole(each) !== endDateRole(date));
+    this.dates = step.does === 'add-role' ? [...others, date] : others;
+  }
+
+  #change(step: AccessStep): void {
     const without = (user: string, role: string) => (this.users.get(user) ?? []).filter((each) => each !== role);
     switch (step.does) {
       case 'add-user':

@@ -7,7 +7,7 @@ import type { AccessStep } from '../../../../wizard/access/steps.js';
 import type { DeclaredAccess } from '../../../../wizard/access/users-and-roles.js';
 import { Random } from '../../rollout/random.js';
 import { Model } from './model.js';
-import { FakeDir, FakeHost, FakePortal, type Party, type Surroundings } from './parties.js';
+import { FakeDir, FakePortal, type Party, type Surroundings } from './parties.js';
 import { FakeStore } from './store.js';
 
 class Killed extends Error {}
@@ -18,7 +18,6 @@ export class World implements Surroundings {
   readonly random: Random;
   readonly model = new Model();
   readonly portal: FakePortal;
-  readonly host = new FakeHost(this, 0);
   readonly seen = new Set<string>();
   readonly snapshots: FakeStore[] = [];
   readonly oldPlans: DeclaredAccess[] = [];
@@ -89,8 +88,9 @@ export class World implements Surroundings {
   }
 
   /** Checks least access, for each request to the store. */
-  checkStep(step: AccessStep, filter: AccessFilter, party: Party): void {
+  checkStep(step: AccessStep, filter: AccessFilter, party?: Party): void {
     if (!('user' in step)) return;
+    const actor = party?.constructor.name ?? 'the store';
     const { model } = this;
     const { user: name } = step;
     assert(filter.users?.includes(name) ?? true, 'a command changed a user that it was not asked to');
@@ -100,13 +100,13 @@ export class World implements Surroundings {
     if (step.does === 'give-role')
       assert(
         model.isGranted(name, step.role) || (mayBeMisled && model.everGranted.has(`${name} ${step.role}`)),
-        `${party.constructor.name} granted a role without a grant`,
+        `${actor} granted a role without a grant`,
       );
     if (step.does === 'delete-user') assert(isUnsettled || !model.users.has(name), 'a current user was deleted');
     if (step.does !== 'take-role' || isUnsettled || !model.isGranted(name, step.role)) return;
     const olderEnd = this.olderPlan?.users.find((user) => user.name === name)?.until?.[step.role];
     const isExcused = model.users.get(name)?.optional.has(step.role) || Date.parse(olderEnd ?? '') <= this.now;
-    assert(isExcused, `${party.constructor.name} revoked a role that is granted`);
+    assert(isExcused, `${actor} revoked a role that is granted`);
     model.users.get(name)?.optional.add(step.role);
   }
 

@@ -17,7 +17,8 @@ import {
   readText,
   replaceFile,
 } from '#pki';
-import { enforceEndDates } from '../../../access/end-dates.js';
+import { endPassedGrants } from '../../../access/end-dates.js';
+import { importHostCopy } from '../../../access/host-copies.js';
 import { defragmentSequentially } from '../../../client/maintenance.js';
 import { type EndpointStatus, isLeader, requestStatus, respondingMembers, serves } from '../../../client/survey.js';
 import {
@@ -65,8 +66,9 @@ async function revokeExpiredRoles(
   client: EtcdClient,
 ): Promise<void> {
   if (installation.client === undefined) return;
-  for (const step of await enforceEndDates(client, await readText(installation.client.key), now(), signal))
-    if (step.does === 'take-role') did(`revoked role ${step.role} from user ${step.user}: its end date has passed`);
+  await importHostCopy(client, await readText(installation.client.key), signal);
+  for (const { user, role } of await endPassedGrants(client, now(), signal))
+    did(`revoked role ${role} from user ${user}: its end date has passed`);
 }
 
 async function writeMetrics(
@@ -174,7 +176,7 @@ async function runStoreTasks(run: HostRun, site: HostBackupContext, voter: Voter
   const { client, status, reports } = voter;
   const leads = isLeader(voter);
   const hasLeader = status.leader !== 0n;
-  if (leads) await attempt(revokeExpiredRoles(run, client));
+  if (hasLeader) await attempt(revokeExpiredRoles(run, client));
   await attempt(backUpOnHost(site, client, status, leads ? (lastBackupTime(reports) ?? 0) : 0));
   // Without a leader, every host uploads its copy of DIR, because that may be the last copy.
   if (leads || !hasLeader) await attempt(uploadDirCopy(site, settings.dirCopy));

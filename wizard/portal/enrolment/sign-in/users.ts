@@ -4,8 +4,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { desiredAccess, existsAmong } from '../../../access/desired/desired.js';
 import { groupRoleEvents, signInAuthor } from '../../../access/desired/sign-in.js';
 import { isAfterRemoval, resolveUser } from '../../../access/desired/user.js';
-import { publishEndDatesFromPortal } from '../../../access/end-dates.js';
-import { summarizeHistory } from '../../../access/history/log.js';
 import { checkNameIsFree, nameTakenError } from '../../../access/records/names.js';
 import { accountKey, isSameIssuer, type PortalUser } from '../../../access/records/people.js';
 import { readAccessFacts, syncAccess } from '../../../access/sync.js';
@@ -81,8 +79,7 @@ export function applyRoles(context: PortalContext, person: PortalUser, reason?: 
     const { site, events, isDone, missing } = first.isDone ? first : await decide(true);
     await accounts.keep(person);
     if (!isDone) {
-      // The hosts may still have an end date for one of these roles, such as that of a former user of the name.
-      await publishEndDatesFromPortal((await context.connection()).store, summarizeHistory(await site.record(events)));
+      await site.record(events);
       // Rewrite the record first: one that was encrypted with an earlier key is unreadable, and would block the update.
       await accounts.publish(name);
       await syncAccess({ ...(await access.site(false)), authorOf: () => signInAuthor }, filter);

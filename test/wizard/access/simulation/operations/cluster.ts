@@ -119,14 +119,12 @@ export const clusterOperations: Readonly<Record<string, Operation>> = {
 
   /** One of those who enforce end dates runs. */
   enforce(world) {
-    const { dir, portal, host, random, store } = world;
-    const party = random.pick([dir, portal, host]);
+    const { dir, portal, random, store } = world;
+    const party = random.pick([dir, portal, store]);
     if (party === portal && !portal.isRunning) return false;
-    // The hosts' copy is missing after the keys were deleted, until DIR or the portal runs.
-    if (party === host && store.endDates.length === 0) return false;
     if (party === dir) dir.update({ level: 'decisions' });
     else if (party === portal) portal.maintain();
-    else host.sync({ level: 'decisions' });
+    else store.endGrants(world.now, (step) => world.checkStep(step, { level: 'decisions' }));
     world.checkStore(true);
     return true;
   },

@@ -42,7 +42,6 @@ function approve(world: World, party: Party, kind: 'approved' | 'role-approved',
     ],
     at,
   );
-  party.publishEndDates();
   world.command(() =>
     party.sync(
       { level: 'add', users: [user], roles: [role] },
