@@ -114,6 +114,7 @@ export {
   type FieldFinding,
   findPeerDomain,
   fitToConstraints,
+  isCutShort,
   type LeafRequest,
   requireValidAuthority,
 } from './policy/policy.js';

@@ -134,3 +134,45 @@ RandomizedDelaySec=600
 WantedBy=timers.target
 `,
 });
+
+interface EndDateUnits extends Pick<HostUpkeepUnits, 'prefix' | 'cluster' | 'command'> {
+  /** The assignment that selects this job, as `NAME=VALUE`. */
+  readonly environment: string;
+}
+
+/** The units, by file name, that end grants on etcd. They are separate from upkeep, whose backups can take hours. */
+export const endDateUnits = ({
+  prefix,
+  cluster,
+  command,
+  environment,
+}: EndDateUnits): Readonly<Record<string, string>> => ({
+  [`${prefix}-upkeep-dates.service`]: `${header('Revokes the roles whose end date has passed, with admin.crt and admin.key. The timer starts it.')}[Unit]
+Description=End dates of the roles in ${escapeUnitValue(cluster)}
+StartLimitIntervalSec=0
+
+[Service]
+Type=oneshot
+Environment=${environment}
+ExecStart=${command.map(quoteExecArgument).join(' ')}
+User=root
+KillSignal=SIGINT
+TimeoutStartSec=10min
+# The journal gets the revocations and errors, but no line for each start.
+SyslogLevel=notice
+LogLevelMax=notice
+ProtectSystem=strict
+ProtectHome=read-only
+${hostUpkeepRestrictions}`,
+  [`${prefix}-upkeep-dates.timer`]: `${header('Checks the end dates of roles every minute.')}[Unit]
+Description=Check of the end dates in ${escapeUnitValue(cluster)}
+
+[Timer]
+OnCalendar=minutely
+AccuracySec=1s
+RandomizedDelaySec=20
+
+[Install]
+WantedBy=timers.target
+`,
+});

@@ -50,12 +50,15 @@ export async function signLeaf(
   const { chain, ...signer } = issuer;
   const { profile: choice, commonName, days, names } = request;
   const subject = { commonName, organization: organizationOf(request), names: normalizeSubjectNames(names) };
-  const period = computeValidity(now, days, chain.certificate);
+  const whole = computeValidity(now, days, chain.certificate);
+  const { notAfter = whole.notAfter } = request;
+  const isLimited = notAfter < whole.notAfter;
+  const period = isLimited ? { notBefore: new Date(Math.min(+whole.notBefore, +notAfter)), notAfter } : whole;
   const usage = { issuedAs: profileName(choice), profile: resolveProfile(choice), ...publicKeyFields(key) };
   const { signCertificate } = await loadSigningModule();
   const pem = await signCertificate({ serial, ...subject, ...usage, ...period }, signer);
   const certified = toCertified(chain, pem);
-  if (request.endsWithCa === true) return certified;
+  if (request.endsWithCa === true || isLimited) return certified;
   return { ...certified, notes: lifetimeNotes(certified, computeValidity(now, days).notAfter) };
 }
 

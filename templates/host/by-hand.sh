@@ -30,8 +30,10 @@ boot_defect() {
 }
 
 timer_defects() {
-  boot_defect "$upkeep.timer"
-  [ ! -e "$units/$upkeep.timer" ] || systemctl is-active --quiet "$upkeep.timer" || echo "defect $units/$upkeep.timer is not active"
+  for timer in "$upkeep.timer" "$upkeep-dates.timer"; do
+    boot_defect "$timer"
+    [ ! -e "$units/$timer" ] || systemctl is-active --quiet "$timer" || echo "defect $units/$timer is not active"
+  done
 }
 
 copy_defects() {

@@ -48,9 +48,12 @@ remove_portal() {
 
 # Its backups stay.
 remove_upkeep() {
-  systemctl disable --quiet --now "$upkeep.timer" 2>/dev/null || true
-  systemctl stop "$upkeep.service" 2>/dev/null || true
-  rm -rf "$units/$upkeep".* "$etc/upkeep.json" "$etc/admin.crt" "$etc/admin.key" "/var/lib/${upkeep:?}"
+  for job in "$upkeep" "$upkeep-dates"; do
+    systemctl disable --quiet --now "$job.timer" 2>/dev/null || true
+    systemctl stop "$job.service" 2>/dev/null || true
+    rm -f "$units/$job".*
+  done
+  rm -rf "$etc/upkeep.json" "$etc/admin.crt" "$etc/admin.key" "/var/lib/${upkeep:?}"
   rm -f "/var/lib/prometheus/node-exporter/$prefix-host.prom"
   systemctl daemon-reload
 }

@@ -128,11 +128,12 @@ serial('a mistake in what new certificates get stops no backup, renewal or revoc
   t.is(read('members/m1/etc/quorate/server.key'), key);
 });
 
-serial('each permanent grant to a temporary user gets a warning, as does an end date in a few minutes', async (t) => {
+serial('a grant to a temporary user gets their date, and an end date in a few minutes gets a warning', async (t) => {
   const { run } = await setUp(t);
   t.regex((await run('user add tom --read /a/ --until 20m')).stderr, /warning: --until 20m means 20 minutes/);
-  for (const access of ['--read /b/', '--readwrite /c/'])
-    t.regex((await run(`user grant tom ${access}`)).stderr, /warning: .*has no end date/);
+  const { until } = JSON.parse((await run('user show tom --json')).stdout).grants[0];
+  for (const access of ['--read /b/', '--readwrite /c/', 'writer'])
+    t.is(Date.parse(JSON.parse((await run(`user grant tom ${access} --json`)).stdout).until), Date.parse(until));
 });
 
 serial('a line break in a prefix is named', async (t) => {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
+import { until } from '../support/wait.js';
 import { adminIn, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
@@ -63,7 +64,7 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
   t.regex((await quorate('upkeep')).stderr, /hosts: m1: .* refuses the login/);
 });
 
-onServers.test("the hosts' upkeep revokes a role at its end date, without DIR or a portal", async (t) => {
+onServers.test('the hosts of etcd revoke a role at its end date, without DIR or a portal', async (t) => {
   const booted = await bootServers(t, 1);
   const [host] = booted.servers;
   const { dir, quorate, runOk } = await adminIn(t, booted);
@@ -74,7 +75,7 @@ access: { users: [{ name: ann, roles: [root] }, { name: bob, roles: [root], unti
 upkeep: { onHosts: true }
 `;
   await writeFile(join(dir, 'quorate.yaml'), plan);
-  t.regex(await runOk('deploy', '--yes', ...programOf('etcd')), /hosts' upkeep revokes the role of bob within an hour/);
+  await runOk('deploy', '--yes', ...programOf('etcd'));
   const [timer, dropIns] = ['quorate-upkeep.timer', '/run/systemd/system/quorate-upkeep.timer.d'];
   await host.run(
     `systemctl stop ${timer}; mkdir -p ${dropIns}; printf '[Unit]\\nConditionPathExists=/none' >${dropIns}/a.conf`,
@@ -86,21 +87,29 @@ upkeep: { onHosts: true }
     t.is(await host.run(`systemctl is-active ${timer}; systemctl is-enabled ${timer}`), 'active\nenabled\n');
   }
   t.regex(await runOk('deploy'), /up to date/);
-  await host.run('systemctl stop quorate-upkeep.timer');
-  t.regex(
-    await runOk('user', 'grant', 'bob', 'root', '--until', '10s'),
-    /hosts' upkeep revokes the role of bob within an hour/,
-  );
+  await host.run('systemctl stop quorate-upkeep.timer quorate-upkeep-dates.timer');
+  await runOk('user', 'grant', 'bob', 'root', '--until', '10s');
   await runOk('user', 'grant', 'bob', 'root', '--until', '1h');
   await runOk('user', 'grant', 'ann', 'root', '--until', '10s');
+  await runOk('kv', 'del', '/', '--prefix', '--yes');
   await delay(10_000);
   t.regex((await quorate('user', 'list')).stdout, /^ann +root \(until .*, overdue\)/m);
-  await host.run('systemctl start quorate-upkeep.service');
-  t.regex(await host.run('journalctl -u quorate-upkeep'), /revoked role root from user ann: its end date has passed/);
+  await host.run('systemctl start quorate-upkeep-dates.timer');
+  const revoked = /revoked role root from user ann: its end date has passed/;
+  await until(
+    'the revocation',
+    async () => revoked.test(await host.run('journalctl -u quorate-upkeep-dates')),
+    120_000,
+  );
   const writes = async (name: string) => (await quorate('kv', 'put', '/x', '1', '--as', name)).code === 0;
   t.deepEqual([await writes('ann'), await writes('bob')], [false, true]);
   await runOk('apply', '--yes');
   t.regex((await quorate('access', 'history', '--events')).stdout, /ann +end date +role root expired/);
+  const withoutUpkeep = ['apply', '--yes', '--set', 'upkeep.onHosts=false'];
+  t.regex((await quorate(...withoutUpkeep)).stderr, /the end date of bob can't be enforced/);
+  await runOk('user', 'grant', 'bob', 'root', '--until', 'never');
+  await runOk(...withoutUpkeep);
+  t.notRegex(await host.run('ls -R /etc/systemd/system; systemctl list-timers'), /quorate-upkeep/);
 });
 
 onServers.test("the hosts' upkeep saves backups in a sandbox, which a backup command does not get", async (t) => {

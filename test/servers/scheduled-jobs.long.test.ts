@@ -7,7 +7,7 @@ import { quoteShell } from '#templates';
 import { execute } from '../support/programs.js';
 import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
-import { installQuorate, openShell } from './workstation.js';
+import { installQuorate } from './workstation.js';
 
 const withSchedulers = onServersWith('crontab', 'pkcheck');
 
@@ -187,42 +187,4 @@ withSchedulers.serial('upkeep counts as installed once systemd has run it', asyn
     await run('rm quorate/backups/*; quorate upkeep --install'),
     /installed .*\nwarning: its first run failed: backups/,
   );
-});
-
-onServersWith('tmux').serial('at a terminal, an end date comes with the offer to schedule upkeep', async (t) => {
-  const booted = await bootServers(t, 1);
-  const [machine] = booted.servers;
-  await installQuorate(booted, machine);
-  await writeFile(
-    join(machine.disk, 'home/admin/plan.yaml'),
-    `version: 1
-cluster: { name: demo }
-members: [{ name: m1, host: 127.0.0.1 }]
-access: { users: [{ name: ann, roles: [root], until: { root: 2099-01-31 } }] }
-`,
-  );
-  const shell = openShell(t, booted, machine);
-  const offer = /Schedule upkeep[^✔]*/;
-  const warning = /warning:( users:)? nothing enforces the end date/;
-  await shell.start('quorate init --answers plan.yaml');
-  await shell.reply(/and\s+start\s+it\?[^✔]*/, 'y');
-  await shell.reply(offer, 'n');
-  t.regex(await shell.ends(), warning);
-  t.regex(await shell.run('quorate user add bob --role root --until 1d --yes'), warning);
-
-  // A timer that systemd can't run does not count, and does not fail the command.
-  const dropIns = '.config/systemd/user/quorate-upkeep-demo.service.d';
-  await shell.run(`mkdir -p ${dropIns}; printf '[Unit]\\nConditionPathExists=/nowhere' >${dropIns}/a.conf`);
-  await shell.start('quorate user grant bob root --until 2d');
-  await shell.reply(offer, 'y');
-  t.regex(await shell.ends(), warning);
-  await shell.run(`rm -r ${dropIns}`);
-
-  await shell.start('quorate user grant bob root --until 3d');
-  await shell.reply(offer, 'y');
-  t.regex(await shell.ends(), /first run succeeded.*upkeep revokes the role of bob on its first run/s);
-  t.notRegex(await shell.run('quorate status'), warning);
-  await shell.run('quorate user grant bob root --until 5s && sleep 5 && systemctl --user start quorate-upkeep-demo');
-  t.regex(await shell.run('(. quorate/users/bob/bob.env && etcdctl put /a 1)', 1), /permission denied/);
-  t.regex(await shell.run('systemctl --user stop quorate-upkeep-demo.timer && quorate status'), warning);
 });

@@ -108,5 +108,5 @@ test('10,000 dates add no entry until they pass, and then end within five second
   t.is(state.appliedIndex, before);
   await cluster.pass(5_000);
   t.deepEqual(holdersAt(cluster.follower), ['permanent']);
-  t.is(state.appliedIndex, before + 20_000, 'no command is repeated');
+  t.is(state.appliedIndex - before, 20_000, 'no command is repeated');
 });

@@ -23,8 +23,8 @@ interface CompareOptions {
   /** The absolute path of DIR. */
   readonly dir: string;
   /**
-   * Whether `declared` comes from the plan in DIR. Only then are the passwords in the client kits, and are the end dates
-   * recorded.
+   * Whether `declared` comes from the plan in DIR. Only then are the passwords in the client kits, and does the history
+   * get the end dates.
    */
   readonly isOfDir: boolean;
   readonly signal: AbortSignal;

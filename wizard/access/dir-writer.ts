@@ -8,9 +8,11 @@ import { kitFiles } from '../dir/layout.js';
 import { readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { enforcerOf } from '../plan/enforcer.js';
 import { type User, usersOf } from '../plan/plan.js';
 import type { Workspace } from '../workspace.js';
 import { type DirSiteOptions, openDirSite } from './dir-site.js';
+import { endPassedGrants } from './end-dates.js';
 import { recordDeletedRoles } from './ever-declared.js';
 import { unknownAuthor } from './history/events.js';
 import { openHistoryFile } from './history/file.js';
@@ -53,6 +55,7 @@ export async function openWritingSite(
   return {
     ...site,
     async afterUpdate({ update, facts }) {
+      if (facts.store.dates?.length) await enforceEndDates(site, workspace);
       const deleted = facts.formerRoles?.filter((role) => !facts.store.roles.has(role)) ?? [];
       if (deleted.length > 0) await recordDeletedRoles(dir, deleted);
       // The first update records all users, without knowing who granted their existing roles.
@@ -64,6 +67,13 @@ export async function openWritingSite(
       await logPermissions(site, log, among, isNewCluster ? administrator : unknownAuthor);
     },
   };
+}
+
+/** Starts the process for a local etcd. Where nothing runs at an end date, it revokes the roles that are overdue. */
+async function enforceEndDates({ client, now, signal }: AccessSite, { plan, dir, runtime }: Workspace): Promise<void> {
+  const enforcer = enforcerOf(plan);
+  if (enforcer === 'certificate') await endPassedGrants(client, now, signal);
+  else if (enforcer === 'process') await runtime.driver.startEndDateProcess?.(dir);
 }
 
 /**

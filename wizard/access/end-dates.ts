@@ -45,3 +45,22 @@ export async function endPassedGrants(
   });
   return ended.flat();
 }
+
+export const describeEndedGrant = ({
+  user,
+  role,
+}: {
+  readonly user: string;
+  readonly role?: string | undefined;
+}): string => `revoked role ${role} from user ${user}: its end date has passed`;
+
+/** Deletes the end dates of users who have been deleted. */
+export async function deleteEndDates(
+  { auth }: EtcdClient,
+  users: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const options = { signal, timeoutMs };
+  const names = (await auth.roleList(options)).filter((name) => users.includes(parseEndDateRole(name)?.user ?? ''));
+  await mapConcurrent(names, (name) => auth.roleDelete(name, options).catch(unlessGone));
+}

@@ -1,10 +1,11 @@
 // Describes what a user can do according to the store. This is shown after a grant and before an approval.
 
+import { WizardError } from '../errors/errors.js';
 import { formatEndDate, noEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
 import { quoteIfNeeded } from '../util/format.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';
-import { isAfterRemoval } from './desired/user.js';
+import { hasEnded, isAfterRemoval } from './desired/user.js';
 import { formatPermissions } from './format-keys.js';
 import { type AccessSite, readAccessFacts } from './sync.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
@@ -35,8 +36,10 @@ export const rolePermissions = (store: UsersAndRoles, role: string): readonly st
  * suspended, so in that case the roles that they lost most recently are used.
  */
 function findLastEndDate(facts: AccessFacts, name: string, grants: readonly RoleReport[]): string | undefined {
-  const lost = facts.log.users.get(name)?.lastTemporary;
-  const suspended = lost !== undefined && isAfterRemoval(facts.removals.get(name), lost.from) ? [lost] : [];
+  const { open = [], lastTemporary } = facts.log.users.get(name) ?? {};
+  // The history learns only later that the store has ended a grant.
+  const lost = [...open.filter((grant) => hasEnded(grant, facts.now)), ...(lastTemporary ? [lastTemporary] : [])];
+  const suspended = lost.filter(({ from }) => isAfterRemoval(facts.removals.get(name), from));
   const dates = (grants.length > 0 ? grants : suspended).map(({ until }) => until);
   const until = dates.includes(undefined) ? undefined : dates.sort().at(-1);
   return until && toPlanExpiry(until);
@@ -57,21 +60,14 @@ export function resultingAccess(facts: AccessFacts, name: string): UserAccess {
 }
 
 /**
- * Returns the end date of the user's oldest current role. If there is one, the user was meant to be temporary, even if
- * they got permanent roles later.
+ * Returns the end date of a role that is granted without one. A user with only temporary access stays temporary.
+ * @throws {@link WizardError} `answer-refused` if that access has ended.
  */
-export function firstEndDate({ log }: AccessFacts, name: string): string | undefined {
-  const until = log.users.get(name)?.open[0]?.until;
-  return until && toPlanExpiry(until);
-}
-
-/** Returns a warning for granting a role without an end date to a temporary user. Undefined for any other user. */
-export function missingEndDateWarning({ name, endedAt, proposedUntil }: UserAccess): string | undefined {
-  const confirm = `--until ${noEndDate} confirms that it has none`;
-  if (endedAt !== undefined)
-    return `the access of ${name} ended ${formatEndDate(endedAt)}, and this role has no end date; --until DATE sets one, and ${confirm}`;
-  if (proposedUntil === undefined) return undefined;
-  return `the access of ${name} was granted until ${formatEndDate(proposedUntil)}, but this role has no end date; --until ${proposedUntil} sets it, and ${confirm}`;
+export function inheritedEndDate({ name, endedAt, proposedUntil }: UserAccess): string | undefined {
+  if (endedAt === undefined) return proposedUntil;
+  throw new WizardError('answer-refused', `the access of ${name} ended ${formatEndDate(endedAt)}`, {
+    hint: `add --until DATE, or --until ${noEndDate} for a permanent role`,
+  });
 }
 
 export interface AccessOfUsers {

@@ -6,6 +6,7 @@ import type { Permission } from '../client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { orderDateSteps } from './date-steps.js';
+import { setsEndDate } from './desired/dates.js';
 import { type DesiredAccess, desiredAccess, usersWithPendingDecisions } from './desired/desired.js';
 import type { AccessFacts, SiteFacts } from './desired/facts.js';
 import type { AccessFilter } from './desired/filter.js';
@@ -38,6 +39,8 @@ export interface AccessSite {
   read(): Promise<SiteFacts>;
   /** Throws if a step would also give access to the holder of another certificate with the same user name. */
   checkSteps?(steps: readonly AccessStep[]): Promise<void>;
+  /** Throws if nothing would enforce an end date. It is called only if the update sets one. */
+  checkEndDates?(): Promise<void>;
   /** Adds events to the access history, and returns the whole history. */
   record(events: readonly NewAccessEvent[]): Promise<AccessHistory>;
   /**
@@ -246,6 +249,7 @@ export async function applyAccessUpdate(
 ): Promise<AppliedUpdate> {
   const { facts, phases, decisions } = update;
   await site.checkSteps?.(flattenPhases(phases));
+  if (setsEndDate(facts, update.target)) await site.checkEndDates?.();
   const passwords = await site.passwordsOf?.(update);
   await onStart?.();
   const log = await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);

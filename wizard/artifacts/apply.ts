@@ -17,6 +17,7 @@ import type { Workspace } from '../workspace.js';
 import { type ArtifactChange, artifactPhases, createChange } from './artifact.js';
 import { updateBundles } from './bundles.js';
 import { desiredArtifacts } from './desired.js';
+import { refuseUnenforcedDates } from './end-dates.js';
 import { type Artifact, handlerOf } from './kinds.js';
 import { requirePeerDomainKept } from './members.js';
 import { needsCaImport } from './missing-ca.js';
@@ -160,6 +161,7 @@ async function work(
     for (const note of notes) (step.artifact.kind === 'surplus' ? detail : say)(note);
   };
   try {
+    await checkEndDates(workspace, options);
     await prepare(workspace, run, steps);
     if (steps.length > 0) beginWork();
     await recordIfNotAdopted(dir);
@@ -196,6 +198,10 @@ async function protectKeys({ plan, dir, report }: Workspace, steps: readonly App
   if (createsKeys && ignoresModes(dir)) report.say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
 }
 
+async function checkEndDates(workspace: Workspace, { scope }: ArtifactOptions): Promise<void> {
+  if (scope?.endsAccess !== true) await refuseUnenforcedDates(workspace);
+}
+
 async function checkMemberSettings(workspace: Workspace, { scope }: ArtifactOptions): Promise<void> {
   if (scope !== undefined) return;
   await requirePeerDomainKept(workspace);
@@ -210,6 +216,7 @@ export async function checkArtifacts(workspace: Workspace, options: ArtifactOpti
   const { plan, dir, now } = workspace;
   await finishCaSwap(dir);
   await checkMemberSettings(workspace, options);
+  await checkEndDates(workspace, options);
   const artifacts = await artifactsOf(plan, dir, options);
   const settled = artifacts.filter((each) => !('csrPath' in each && each.csrPath === newCsr));
   const steps = await stepsFor(settled, dir, now());

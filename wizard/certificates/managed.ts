@@ -23,7 +23,7 @@ import { issuedFolder, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors/errors.js';
 import { kitUsersOf, type Plan } from '../plan/plan.js';
 import { findProfile } from '../plan/profiles.js';
-import { isLongLivedProfile, untilCaExpires } from '../plan/validity.js';
+import { isLongLivedProfile, lastsUntilEndDate, untilCaExpires } from '../plan/validity.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { didYouMean } from '../util/nearest.js';
 import { needsRenewal, type RenewalState, standingOf } from './due.js';
@@ -99,6 +99,7 @@ function renewalStateWith(
   if (key === 'differs') return 'key-differs';
   if (key === 'absent' && artifact.kind === 'key-pair') return 'missing';
   if (certificate === undefined) return 'missing';
+  if (lastsUntilEndDate(artifact.request, certificate)) return 'current';
   const standing = standingOf('file', certificate, now);
   const hasOldCa = authority.state === 'whole' && isLeftBehind(artifact.path, certificate, authority.certificate);
   return standing === 'current' && hasOldCa ? 'due' : standing;

@@ -64,14 +64,10 @@ export function runGuarded(
     const { guardChange } = await import('../operations/guard.js');
     const { watchInstallers } = await import('./outdated-installers.js');
     const watched = reportsInstallers.test(entry.name) ? run : () => watchInstallers(context, run);
-    const change = (): Promise<ExitCode> =>
-      guardChange(context, effects, watched).catch(async (error: unknown) => {
-        if (effects.applies === undefined) await mentionPendingEdits(context, error);
-        throw error;
-      });
-    if (!isChanging || effects.dryRun || skipsEndDates.test(entry.name)) return change();
-    const options = { name: entry.name, mayAsk: given.yes !== true && given.json !== true };
-    return (await import('./end-dates.js')).watchEndDates(context, options, change);
+    return guardChange(context, effects, watched).catch(async (error: unknown) => {
+      if (effects.applies === undefined) await mentionPendingEdits(context, error);
+      throw error;
+    });
   };
   return withSshPool(poolOptions(context, given), () => trackWork(isChanging, guarded));
 }
@@ -83,19 +79,13 @@ export function runGuarded(
 const leavesRootKit =
   /^(plan|down|pull|logs|program|completion|version|join|user (renew|request)|cert (?!revoke|rotate-ca).*)$/;
 
-/**
- * Matches the commands that skip `watchEndDates` here. `init` calls it itself, except for the menu, where each task
- * reports its own dates. `upkeep` enforces them.
- */
-const skipsEndDates = /^(init|upkeep)$/;
-
 /** Matches the commands that name outdated installers in their own result. */
 const reportsInstallers = /^(init|apply)$/;
 
 type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts' | 'applies'>;
 
 /** The options that the guard honours, in any command that has them. */
-type GuardedOptions = GlobalOptions & Pick<Options<'deploy'>, 'dryRun' | 'replaceCa'> & Pick<Options<'apply'>, 'json'>;
+type GuardedOptions = GlobalOptions & Pick<Options<'deploy'>, 'dryRun' | 'replaceCa'>;
 
 const applies = (effect: ParsedCommand['changesDir'], given: GlobalOptions): boolean =>
   typeof effect === 'function' ? effect(given) : effect === true;

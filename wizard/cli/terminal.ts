@@ -275,12 +275,6 @@ export class Terminal {
     this.#nextSteps.push({ why: this.typed(why), commands: commands.map((command) => this.typed(command)) });
   }
 
-  /** Withdraws the suggestion of a command that a warning or a question has taken over. */
-  dropNextStep(command: string): void {
-    const at = this.#nextSteps.findIndex(({ commands }) => commands.includes(this.typed(command)));
-    if (at !== -1) this.#nextSteps.splice(at, 1);
-  }
-
   showNextSteps(): void {
     const steps = this.#nextSteps.splice(0);
     if (steps.length > 0) this.#write(layOutNextSteps(steps, this.#page, this.verbose));

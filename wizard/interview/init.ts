@@ -1,7 +1,6 @@
 import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { findPlan, readPlan, withEditedPlan } from '../cli/commands/plan-file.js';
-import { watchEndDates } from '../cli/end-dates.js';
 import type { ExitCode, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
@@ -34,13 +33,10 @@ export async function initCommand(context: Context, given: Options<'init'>): Pro
   if (applied === undefined) await warnOfOrphans(context);
   const isGuided = asks && file === undefined;
   if (applied !== undefined && isGuided && !hasAnswers && !dryRun) return (await import('./menu.js')).runMenu(context);
-  const setUp = async (): Promise<ExitCode> => {
-    const existing = applied && (await readPlan(await withEditedPlan(context)));
-    if (existing === undefined && (hasAnswers || isGuided))
-      return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);
-    if (existing !== undefined && hasAnswers)
-      return (await import('./new-cluster.js')).resumeSetup(context, given, existing, asks);
-    return (await import('./from-plan.js')).initFromPlan(context, given, existing, asks);
-  };
-  return dryRun ? setUp() : watchEndDates(context, { name: 'init', mayAsk: asks }, setUp);
+  const existing = applied && (await readPlan(await withEditedPlan(context)));
+  if (existing === undefined && (hasAnswers || isGuided))
+    return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);
+  if (existing !== undefined && hasAnswers)
+    return (await import('./new-cluster.js')).resumeSetup(context, given, existing, asks);
+  return (await import('./from-plan.js')).initFromPlan(context, given, existing, asks);
 }

@@ -28,6 +28,7 @@ const leafFields: Fields<Parameters<pki.Authority['recertify']>[0]> = {
   fallbackCommonName: optional,
   days: optional,
   endsWithCa: optional,
+  notAfter: optional,
 };
 
 function checkCalls(authority: pki.Authority): pki.Authority {

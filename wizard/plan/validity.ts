@@ -2,9 +2,10 @@
 
 import { type LeafRequest, maxLeafDays, type ProfileChoice } from '#pki';
 import { apiServerUser } from './applications.js';
+import { certificateLimit } from './enforcer.js';
 import { hasHostUpkeep, type Plan, type User } from './plan.js';
 
-export type PlannedValidity = Pick<LeafRequest, 'days' | 'endsWithCa'>;
+export type PlannedValidity = Pick<LeafRequest, 'days' | 'endsWithCa' | 'notAfter'>;
 
 export const untilCaExpires: PlannedValidity = { days: maxLeafDays, endsWithCa: true };
 
@@ -18,10 +19,19 @@ export const isLongLived = ({ pki }: Plan): boolean => pki.longLived === true;
 export const machineValidity = (plan: Plan, days = plan.pki.certDays): PlannedValidity =>
   isLongLived(plan) ? untilCaExpires : { days };
 
-export function userValidity(plan: Plan, { name, longLived, application }: User): PlannedValidity {
+function usualValidity(plan: Plan, { name, longLived, application }: User): PlannedValidity {
   if (longLived === undefined && (name === apiServerUser || application !== undefined)) return machineValidity(plan);
   return longLived === true ? untilCaExpires : { days: plan.pki.certDays };
 }
+
+export function userValidity(plan: Plan, user: User): PlannedValidity {
+  const notAfter = certificateLimit(plan, user);
+  return { ...usualValidity(plan, user), ...(notAfter && { notAfter }) };
+}
+
+/** Whether a certificate lasts until its user's access ends. It is then never renewed, and may have expired. */
+export const lastsUntilEndDate = ({ notAfter }: PlannedValidity, certificate: { readonly notAfter: Date }): boolean =>
+  notAfter !== undefined && certificate.notAfter >= notAfter;
 
 /**
  * Whether `cert issue` creates long-lived certificates for a profile. Gateway clients and Prometheus count as machines.

@@ -179,6 +179,8 @@ export interface MemberDriver {
   pendingChanges(dir: string): Promise<readonly PendingChange[]>;
   /** Whether a member runs with other settings than the plan's. Only for local members. */
   runsOtherSettings?(dir: string): Promise<boolean>;
+  /** Starts the process that ends grants on etcd, unless it runs. Only for local members that Quorate has started. */
+  startEndDateProcess?(dir: string): Promise<void>;
   /** Asks for confirmation to change these members now, unless the command implies it. */
   confirmChange(session: Pick<Session, 'confirm'>, members: readonly string[]): Promise<boolean>;
   /** Says where the user has to copy a new revocation list. */

@@ -3,18 +3,20 @@
 import { createPrivateKey, hkdfSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseEnv } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { endPassedGrants } from '../../../wizard/access/end-dates.js';
 import type { AccessEvent } from '../../../wizard/access/history/events.js';
 import { summarizeHistory } from '../../../wizard/access/history/log.js';
 import { importHostCopy, updateHostCopies } from '../../../wizard/access/host-copies.js';
 import { EncryptedStore } from '../../../wizard/access/records/sealed.js';
-import { memberFolder, upkeepFiles } from '../../../wizard/dir/layout.js';
+import { memberFiles, memberFolder, upkeepFiles } from '../../../wizard/dir/layout.js';
+import { findEndDateProcess } from '../../../wizard/dir/process-records.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { bothEngines } from '../../support/engines.js';
 import { asUser, etcdctlFor, isAllowed, runEtcdctl } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { plannedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
+import { isAlive, plannedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
 import { prepared } from '../../support/prepared-cluster.js';
 import { runHere, start } from '../../support/quorate.js';
@@ -53,7 +55,7 @@ for (const engine of bothEngines)
     await runOk('user remove gone --yes');
     t.deepEqual(await datesIn(cluster), []);
 
-    await runOk('user add kim --role writer --until 8s');
+    await runOk('user add kim --role writer --until 15s');
     t.true(await writes(cluster, 'kim'));
     await etcdctlFor(asUser(cluster, 'root'))('del', '--prefix', '');
     await untilDenied(cluster, 'kim');
@@ -62,6 +64,38 @@ for (const engine of bothEngines)
     await runOk('user grant kim writer --until 1h');
     t.true(await writes(cluster, 'kim'));
   });
+
+test('down stops the process that ends grants on etcd, and up starts it again', async (t) => {
+  const { cluster, runOk } = await prepared(t, { engine: 'etcd' });
+  await runOk('up -d');
+  t.is(await findEndDateProcess(cluster.dir), undefined);
+  await runOk('user add kim --role writer --until 15s');
+  const { pid = 0 } = (await findEndDateProcess(cluster.dir)) ?? {};
+  await runOk('down');
+  t.true(pid > 0 && !isAlive(pid));
+  await runOk('up -d');
+  t.true(await writes(cluster, 'kim'));
+  await untilDenied(cluster, 'kim');
+});
+
+test('a new cluster of the included store has dated roles and ends them, without a command', async (t) => {
+  const cluster = await plannedCluster(t);
+  const end = new Date(Date.now() + 15_000).toISOString();
+  cluster.writePlan((text) => text.replace('roles: [writer] }', `roles: [writer], until: { writer: ${end} } }`));
+  t.like(await cluster.run(['apply']), { code: 0 });
+  const settings = parseEnv(readFileSync(cluster.at(`${memberFolder('m1')}/${memberFiles.environment}`), 'utf8'));
+  const serving = start(['serve'], '', settings);
+  t.teardown(async () => {
+    serving.kill('SIGTERM');
+    await serving.ended;
+  });
+  await until(
+    'a write',
+    async () => (await runEtcdctl(asUser(cluster, 'app'), 'put', '/app/k', 'v')).outcome === 'allowed',
+  );
+  await untilDenied(cluster, 'app');
+  t.true(Date.now() >= Date.parse(end));
+});
 
 test('the included store ends a watch after a leader change, and a grant in a restored snapshot', async (t) => {
   const { cluster, runOk } = await prepared(t, { count: 3 });
@@ -77,7 +111,7 @@ test('the included store ends a watch after a leader change, and a grant in a re
   await cluster.kill(`m${leader + 1}`);
   await untilDenied(cluster, 'kim', (leader + 1) % 3);
   if (leader === 2) await runOk('up -d');
-  t.regex((await within('the end of the watch', watch)).stderr, /permission denied/);
+  t.regex((await within('the end of the watch', watch)).stderr, /watch is canceled by the server/);
   await runOk('up -d');
 
   const password = readFileSync(cluster.at('users/kim/kim.password'), 'utf8').trim();

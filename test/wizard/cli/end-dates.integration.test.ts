@@ -1,96 +1,165 @@
-// Every route that sets an end date says so if nothing enforces it. test/servers/scheduled-jobs.long.test.ts has the
-// offer to schedule upkeep, which needs systemd.
+// On an etcd where nothing runs at an end date, the certificate ends then, and every route refuses what it can't express.
 
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import test, { type ExecutionContext } from 'ava';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { ExecutionContext } from 'ava';
+import { openCluster } from '../../../wizard/index.js';
+import { etcdctlFor, isAllowed, kitIn } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { plannedCluster, rootClient } from '../../support/local-cluster.js';
+import { handMadeEtcd } from '../../support/hand-made-etcd.js';
+import { prepared } from '../../support/prepared-cluster.js';
+import { execute } from '../../support/programs.js';
 import { runHere } from '../../support/quorate.js';
+import { recordPlan } from '../../support/record.js';
+import { requires } from '../../support/required-tools.js';
+
+const { serial: test } = requires('etcd', 'etcdctl', 'openssl');
 
 const until = '2099-01-31';
-const entryOf = (name: string): string => `{ name: ${name}, roles: [root], until: { root: ${until} } }`;
-const assignmentOf = (name: string): string => `access.users[${name}]={ roles: [root], until: { root: ${until} } }`;
-const warningFor = (names: string): string => `nothing enforces the end date of ${names} (${until})`;
+const datedEntry = (name: string, more = ''): string =>
+  `{ name: ${name}, roles: [root], until: { root: ${until} }${more} }`;
 
-/** Runs a command that has to succeed, and returns what it says about end dates. */
-async function endDateLines(t: ExecutionContext, words: readonly string[], daysAhead = 0): Promise<string[]> {
-  const { code, stdout, stderr } = await runHere(words, daysAhead);
-  t.is(code, 0, stderr);
-  return (stdout + stderr).split('\n').filter((line) => /enforces the end date|revokes the role/.test(line));
+async function isRefused(t: ExecutionContext, words: readonly string[], reason: RegExp): Promise<void> {
+  const { code, stdout, stderr } = await runHere(words);
+  t.is(code, 1, `${words.join(' ')}: ${stdout}${stderr}`);
+  t.regex(stdout + stderr, reason);
+  t.regex(stdout + stderr, /quorate portal/);
 }
 
-async function warnsOnce(t: ExecutionContext, words: readonly string[], expected: string): Promise<void> {
-  const lines = await endDateLines(t, words);
-  t.true(lines.length === 1 && lines[0]?.includes(expected), `${words.join(' ')}: ${lines.join('\n')}`);
-}
-
-const afterStart = 'once the cluster runs, schedule upkeep: quorate upkeep --install';
-const writtenPlans: Readonly<Record<string, readonly [options: string, step: string]>> = {
-  'systemd units': ['10.0.0.1 --files-only --set upkeep.onHosts=false', afterStart],
-  'static pods': ['10.0.0.1 --files-only --engine etcd --set cluster.run=static-pod', afterStart],
-  'a StatefulSet': ['--engine etcd --set cluster.run=statefulset', afterStart],
-  'hosts with upkeep of their own': [
-    '10.0.0.1 --files-only --set upkeep.onHosts=true',
-    'once the cluster runs, apply the plan to it: quorate access apply',
-  ],
+const withoutEnforcer: Readonly<Record<string, string>> = {
+  'systemd units without upkeep': '10.0.0.1 --files-only --set upkeep.onHosts=false',
+  'static pods': '10.0.0.1 --files-only --set cluster.run=static-pod',
+  'a StatefulSet': '--set cluster.run=statefulset',
 };
 
-for (const [title, [options, step]] of Object.entries(writtenPlans))
-  test(`an end date in the plan for ${title} gets a warning from init and apply`, async (t) => {
-    const folder = temporaryFolder(t);
-    const dir = join(folder, 'first');
-    const init = ['init', ...options.split(' '), '--set', assignmentOf('ann'), '--yes', '--dir', dir];
-    const expected = `warning: ${warningFor('ann')}; ${step}`;
-    t.deepEqual(await endDateLines(t, [...init, '--dry-run']), []);
-    await warnsOnce(t, init, expected);
-    await warnsOnce(t, ['init', '--yes', '--dir', dir], expected);
-    await warnsOnce(t, ['apply', '--yes', '--dir', dir], expected);
-    await warnsOnce(t, ['init', '--answers', join(dir, 'quorate.yaml'), '--dir', join(folder, 'second')], expected);
+for (const [title, options] of Object.entries(withoutEnforcer))
+  test(`init for etcd with ${title} ends the certificate at the date, and refuses a password`, async (t) => {
+    const dir = join(temporaryFolder(t), 'dir');
+    const init = (more: string): string[] => [
+      ...`init ${options} --engine etcd --yes --dir ${dir} --set`.split(' '),
+      `access.users[ann]={ roles: [root], until: { root: ${day} }${more} }`,
+    ];
+    const day = new Date(Date.now() + 40 * 86_400_000).toISOString().slice(0, 10);
+    await isRefused(t, init(', password: true'), /a password does not expire/);
+    t.like(await runHere(init('')), { code: 0 });
+    const certificate = join(dir, 'users/ann/ann.crt');
+    const { stdout } = await execute('openssl', ['x509', '-noout', '-enddate', '-in', certificate]);
+    t.is(Date.parse(stdout.replace('notAfter=', '')), Date.parse(`${day}T23:59:59Z`));
   });
 
-test('every command that sets an end date on a running cluster warns, until upkeep is scheduled', async (t) => {
-  const cluster = await plannedCluster(t);
-  const folder = temporaryFolder(t);
-  const onDir = (line: string, ...more: string[]): string[] => [...line.split(' '), ...more, '--dir', cluster.dir];
-  const editPlan = (name: string): void =>
-    cluster.writePlan((text) => text.replace(/users:\s+\[/, `users: [${entryOf(name)}, `));
-  const warnsOf = (name: string, words: readonly string[]) =>
-    warnsOnce(t, words, `warning: ${warningFor(name)}; schedule upkeep: quorate upkeep --install`);
+/** Adopts a running etcd with the role app, and returns functions that run commands on it. */
+async function adoptedEtcd(t: ExecutionContext) {
+  const etcd = await handMadeEtcd(t, { asks: true });
+  const { folder, endpoints, asRoot, etcdctl } = etcd;
+  for (const line of [
+    'role add app',
+    'role grant-permission app --prefix readwrite /app/',
+    'user add root --no-password',
+    'user grant-role root root',
+    'auth enable',
+  ])
+    await etcdctl(...line.split(' '));
+  const dir = join(folder, 'dir');
+  const onDir = (line: string, ...more: string[]): string[] => [...line.split(' '), ...more, '--dir', dir];
+  const runOk = async (line: string, ...more: string[]): Promise<string> => {
+    const { code, stdout, stderr } = await runHere(onDir(line, ...more));
+    t.is(code, 0, `${line}: ${stdout}${stderr}`);
+    return stdout + stderr;
+  };
+  const writes = (name: string) =>
+    isAllowed({ endpoints, ...kitIn(join(dir, 'users', name), name) }, 'put', '/app/k', 'v');
+  const adopt = async (...options: string[]): Promise<void> => {
+    await runOk('adopt --endpoints', endpoints[0] ?? '', ...asRoot, ...options);
+    await runOk('cert ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'));
+  };
+  return { ...etcd, dir, onDir, runOk, writes, adopt };
+}
 
-  for (const [name, line] of Object.entries({
-    ann: 'init --yes',
-    bob: 'apply --yes',
-    cy: 'apply --live --yes',
-    dan: 'access apply',
-    eve: 'up --detach --yes',
-  })) {
-    editPlan(name);
-    await warnsOf(name, onDir(line));
-  }
-  await warnsOf('fay', onDir('apply --yes --set', assignmentOf('fay')));
-  await warnsOf('gus', onDir(`user add gus --role writer --until ${until} --json`));
-  await warnsOf('app', onDir(`user grant app root --until ${until}`));
-  const { stdout } = await runHere(['user', 'request', 'hal', '--out', folder, '--json']);
-  const request = [join(folder, 'hal.csr'), '--fingerprint', JSON.parse(stdout).spoken];
-  await warnsOf('hal', onDir(`user approve --role writer --until ${until}`, ...request));
+test('on an external etcd, access ends with the certificate, and what that cannot end is refused', async (t) => {
+  const { folder, endpoints, asRoot, etcdctl, dir, onDir, runOk, writes, adopt } = await adoptedEtcd(t);
+  await adopt('--external');
+  await runOk('apply --yes');
+  await runOk('user add old --role app');
+  await runOk('user add ann --role app --until 30d');
 
+  const [password, mixed, issued] = [/password does not expire/, /roles lasts longer/, /valid for longer/];
+  for (const [line, reason] of [
+    ['user add bob --role app --until 1d --password', password],
+    ['user passwd ann', password],
+    ['user grant old root --until 1d', mixed],
+    ['user grant ann root --until never', mixed],
+    ['user grant old app --until 1d', issued],
+    ['user grant ann app --until 1d', issued],
+  ] as const)
+    await isRefused(t, onDir(line), reason);
+  const library = await openCluster({ dir });
+  await t.throwsAsync(library.grant('old', { read: ['/x/'], until: '1d' }), { message: mixed });
+  const plan = join(dir, 'quorate.yaml');
+  const applied = readFileSync(plan, 'utf8');
+  writeFileSync(plan, applied.replace(/^( +)users:\n/m, `$&$1  - ${datedEntry('bob', ', password: true')}\n`));
+  for (const line of ['plan', 'apply --yes', 'access apply', 'bootstrap']) await isRefused(t, onDir(line), password);
+  writeFileSync(plan, applied);
   const file = join(folder, 'access.yaml');
-  writeFileSync(file, `access: { users: [${entryOf('ida')}] }`);
-  const kit = (name: string): string => cluster.at(`users/root/${name}`);
-  const endpoint = `https://127.0.0.1:${cluster.members[0]?.clientPort}`;
-  const credentials = ['--cacert', kit('ca.crt'), '--cert', kit('root.crt'), '--key', kit('root.key')];
-  const withoutDir = ['access', 'apply', '--file', file, '--endpoints', endpoint, ...credentials];
-  await warnsOnce(t, withoutDir, `warning: ${warningFor('ida')}; repeat this command after that date`);
+  writeFileSync(file, `access: { users: [${datedEntry('bob')}] }`);
+  await isRefused(t, onDir('access apply --file', file), /can't be enforced/);
+  await isRefused(
+    t,
+    ['access', 'apply', '--file', file, '--endpoints', endpoints.join(), ...asRoot],
+    /can't be enforced/,
+  );
+  t.is(await etcdctl('user', 'list'), 'ann\nold\nroot\n');
 
-  t.deepEqual(await endDateLines(t, onDir('user grant gus root --until never')), [], 'sets no end date');
-  await warnsOnce(t, onDir('status'), 'users: nothing enforces the end date of ');
+  await runOk('user add kim --role app --until 20s');
+  const endsAt = Date.now() + 20_000;
+  t.true(await writes('kim'));
+  await runOk('cert renew kim');
+  await delay(endsAt - Date.now());
+  t.false(await writes('kim'));
+  await runOk('user add next --role app');
+  t.notRegex(await etcdctl('user', 'get', 'kim'), /app/);
+  await runOk('upkeep');
+  for (const line of ['apply --yes', 'plan', 'status', 'cert renew --check'])
+    t.notRegex(await runOk(line), /^(warning|hint).*kim/m, line);
+  t.notRegex(JSON.stringify(JSON.parse((await runHere(onDir('doctor --json'))).stdout).findings), /kim/);
+  t.false(await writes('kim'));
+  for (const end of ['1h', 'never']) {
+    t.regex(await runOk(`user grant kim app --until ${end}`), /kim has a new certificate/);
+    t.true(await writes('kim'));
+  }
+  await runOk('plan');
 
-  // A run without a terminal, as from cron.
-  await runHere(onDir('upkeep'));
-  t.deepEqual(await endDateLines(t, onDir('status')), []);
-  await warnsOnce(t, onDir('user grant gus root --until 1h'), 'upkeep revokes the role of gus on its first run after');
-  t.is((await endDateLines(t, onDir('status'), 3)).length, 1, 'upkeep has stopped running');
-  await runHere(onDir('upkeep'), 1);
-  t.deepEqual(await rootClient(t, cluster).auth.userGet('gus'), ['writer']);
+  // As an earlier release has left it.
+  writeFileSync(plan, readFileSync(plan, 'utf8').replace(/name: old,/, `$& until: { app: ${until} },`));
+  await recordPlan(dir);
+  await runOk('apply --yes');
+  await runOk('user add eve --role app');
+  t.regex(await runOk('status'), /the end date of old can't be enforced/);
+});
+
+test('an end date is refused for local members that Quorate has not taken over', async (t) => {
+  const { onDir, adopt } = await adoptedEtcd(t);
+  await adopt();
+  await runHere(onDir('apply --yes'));
+  await isRefused(t, onDir('user add kim --role app --until 1d'), /Quorate does not run the members/);
+});
+
+test('the included store enforces the end dates of a file that is applied without DIR', async (t) => {
+  const { cluster, runOk } = await prepared(t, {});
+  await runOk('up -d');
+  const file = cluster.at('../access.yaml');
+  const { ca, cert, key } = kitIn(cluster.at('users/root'), 'root');
+  const endpoints = [`https://127.0.0.1:${cluster.members[0]?.clientPort}`];
+  const flags = ['--file', file, '--endpoints', endpoints.join(), '--cacert', ca, '--cert', cert, '--key', key];
+  writeFileSync(file, 'access: { users: [{ name: ida, roles: [root] }] }');
+  t.like(await runHere(['access', 'apply', ...flags]), { code: 0 });
+  writeFileSync(file, `access: { users: [${datedEntry('ida')}] }`);
+  for (const [verb, code] of [
+    ['plan', 2],
+    ['apply', 0],
+    ['plan', 0],
+  ] as const)
+    t.like(await runHere(['access', verb, ...flags]), { code }, verb);
+  await runOk('upkeep');
+  t.regex(await etcdctlFor({ endpoints, ca, cert, key })('role', 'list'), /^quorate-until\/2099-02-01T.*\/ida\/root$/m);
 });

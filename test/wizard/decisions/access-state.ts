@@ -1,6 +1,5 @@
 // A short notation for the input and output of the pure decisions about access.
 
-import { plannedEndDates } from '../../../wizard/plan/until.js';
 import assert from 'node:assert/strict';
 import test from 'ava';
 import { parse, stringify } from 'yaml';
@@ -15,6 +14,7 @@ import { dropUnstatedAccess } from '../../../wizard/operations/users/limit.js';
 import type { AccessState } from '../../../wizard/operations/users/state.js';
 import type { PlanPermission } from '../../../wizard/plan/permissions.js';
 import type { Access, Plan, PortalSettings, Role, User } from '../../../wizard/plan/plan.js';
+import { plannedEndDates } from '../../../wizard/plan/until.js';
 
 const now = new Date('2030-01-01');
 

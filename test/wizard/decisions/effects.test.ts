@@ -181,14 +181,14 @@ test.serial('a list of invitees undoes no later decision', async (t) => {
   t.deepEqual(readPlan(dir).access.users.slice(0, -1), decided);
 });
 
-test.serial('the library returns the difference, and warns as the command does', async (t) => {
+test.serial('the library returns the difference, and gives a grant the date of a temporary user', async (t) => {
   const { dir } = await startTeam(t);
-  const warnings: string[] = [];
-  const cluster = await openCluster({ dir, onWarning: (text) => warnings.push(text) });
+  const cluster = await openCluster({ dir });
   await cluster.addUser('ann', { readwrite: ['/shop/'], until: '2097-01-31' });
   const grant = () => cluster.grant('ann', { read: ['/pay/'] });
-  t.deepEqual(await grant(), { difference: [{ user: 'ann', change: 'gains', access: 'read prefix /pay/' }] });
-  t.regex(warnings.join('\n'), /granted until 2097-01-31, but this role has no end date/);
+  t.deepEqual(await grant(), {
+    difference: [{ user: 'ann', change: 'gains', access: 'read prefix /pay/', until: '2097-01-31' }],
+  });
   t.deepEqual(await grant(), { difference: [] });
 });
 

@@ -85,7 +85,6 @@ for (const [engine, isPlain] of runs)
       for (const name of ['ann', 'bob', 'carol', 'auditor', 'root'])
         t.regex(printed, new RegExp(`^  ${name} .* quorate/users/${name}$`, 'm'));
       t.regex(printed, /Connect as ann\n +\. quorate\/users\/ann\/ann\.env\n +etcdctl put \/shop\/hello world/);
-      t.regex(printed, /nothing enforces the end date of auditor/);
       // In plain mode, nothing is erased.
       t.is(printed.includes('Key prefixes'), isPlain);
       t.deepEqual(readdirSync(join(dir, 'users')).sort(), ['ann', 'auditor', 'bob', 'carol', 'root']);

@@ -116,7 +116,7 @@ test('a cluster names a wrong option without changing anything, and addUser appl
   await cluster.apply();
   const client = library.connect(await cluster.addUser('zoe', { roles: ['writer'], until: '1d' }));
   t.teardown(() => client.close());
-  t.regex(warnings.join('\n'), /nothing enforces the end date of /);
+  t.notRegex(warnings.join('\n'), /end date/);
   await client.put('/app/a', 'one');
   const read = await client.get('/app/a');
   t.is(read && (await client.delete(read)).deleted, 1, 'a key that was read is a valid range');

@@ -15,7 +15,6 @@ requires('etcdctl', 'curl', 'openssl').test(
     t.regex(await fails(t, cluster, 'invite', file), /is a file.*\nhint: quorate invite --from /);
     const { stdout, stderr } = await cluster.run(['invite', '--from', file]);
     t.regex(stderr, /warning: ignored in .*: line 1, column "Phone";/);
-    t.regex(stderr, /the portal revokes the role of con at the end date/);
     const [, , link = '', code = '', , until, lastDay] = stdout.split('\r\n')[1]?.split(',') ?? [];
     t.is(until, '2099-02-01T00:00:00.000Z');
     t.is(lastDay, '2099-01-31');

@@ -1,6 +1,6 @@
 // Decides which end dates the store should have. The functions are pure.
 
-import type { EndDate } from '#cluster';
+import { type EndDate, endDateRole } from '#cluster';
 import { groupByUser } from '../history/grants.js';
 import type { UsersAndRoles } from '../users-and-roles.js';
 import type { AccessFacts } from './facts.js';
@@ -68,3 +68,11 @@ export const lacksEndDate = ({ grants }: ResolvedUser, stored: readonly EndDate[
     const ends = stored.flatMap(({ role, endsAt }) => (role === grant.role ? endsAt : []));
     return Math.min(...ends) !== endOfGrant(grant);
   });
+
+/** Whether the target has an end date that neither the store nor the history has. */
+export function setsEndDate({ store, log }: AccessFacts, { dates = [] }: UsersAndRoles): boolean {
+  const stored = new Set(store.dates?.map(endDateRole));
+  const isLogged = ({ user, role, endsAt }: EndDate): boolean =>
+    log.users.get(user)?.open.some((grant) => grant.role === role && Date.parse(grant.until ?? '') === endsAt) === true;
+  return dates.some((date) => !stored.has(endDateRole(date)) && !isLogged(date));
+}

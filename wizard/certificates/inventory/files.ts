@@ -18,6 +18,7 @@ import { pkiFolder, portalFiles, portalFolder } from '../../dir/layout.js';
 import { serverCaFolder } from '../../dir/rotation-stage.js';
 import { command } from '../../errors/hints.js';
 import { hasCluster } from '../../plan/plan.js';
+import { lastsUntilEndDate } from '../../plan/validity.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 import { type InventoryEntry, type Observation, toEntry } from '../due.js';
@@ -138,7 +139,9 @@ export async function readFileEntries(
     const key = artifact.kind === 'key-pair' && { keyPath: artifact.keyPath };
     // On a host, the name of the portal's certificate is its whole path.
     const title = name.endsWith('/portal/server') && { title: `the ${artifact.title}` };
-    return toEntry({ ...source, ...found, ...key, ...title, ...(member && { member }) }, now());
+    const entry = toEntry({ ...source, ...found, ...key, ...title, ...(member && { member }) }, now());
+    const isFinal = found.certificate !== undefined && lastsUntilEndDate(artifact.request, found.certificate);
+    return isFinal ? { ...entry, standing: 'current' as const, dueAt: undefined } : entry;
   };
   if (managed !== undefined)
     return managed.map(({ certificate, standing, ...each }) => {

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { AccessDifference } from '../../access/access-difference.js';
-import { describeRole, type HeldRole, missingEndDateWarning, type UserAccess } from '../../access/resulting.js';
+import { describeRole, type HeldRole, inheritedEndDate, type UserAccess } from '../../access/resulting.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import type { WrittenDecision } from '../../operations/users/commit.js';
@@ -21,8 +21,8 @@ interface EndDateOptions {
 }
 
 /**
- * Returns the end date of a new role, or undefined if it is permanent. Without `--until`, a user at a terminal is
- * offered the date on which the existing access ends.
+ * Returns the end date of a new role, or undefined if it is permanent. Without `--until`, that is the date on which
+ * the existing access ends. A user at a terminal is asked first.
  * @param present - The user's current access, or undefined if the store could not be read.
  */
 export async function chooseEndDate(
@@ -31,18 +31,17 @@ export async function chooseEndDate(
   present: UserAccess | undefined,
 ): Promise<string | undefined> {
   if (until !== undefined) return parseUntilOption({ until }, { now, report: terminal });
-  const asks = terminal.interactive && yes !== true;
-  const warning = present && missingEndDateWarning(present);
-  if (present === undefined || warning === undefined) return undefined;
-  const { name, proposedUntil } = present;
-  if (asks && proposedUntil !== undefined) {
+  if (present === undefined) return undefined;
+  if (!terminal.interactive || yes === true) return inheritedEndDate(present);
+  const { name, proposedUntil, endedAt } = present;
+  if (proposedUntil !== undefined) {
     const question = `The access of ${name} was granted until ${formatEndDate(proposedUntil)}. End this role then too?`;
     return (await confirm(question)) ? proposedUntil : undefined;
   }
-  terminal.warn(warning);
-  if (asks && !(await confirmChange('Grant it permanently?')))
-    throw new WizardError('cancelled', 'cancelled: nothing was changed');
-  return undefined;
+  if (endedAt === undefined) return undefined;
+  terminal.warn(`the access of ${name} ended ${formatEndDate(endedAt)}, and this role has no end date`);
+  if (await confirmChange('Grant it permanently?')) return undefined;
+  throw new WizardError('cancelled', 'cancelled: nothing was changed');
 }
 
 export const hasChanged = ({ steps, difference }: WrittenDecision): boolean => steps.length + difference.length > 0;

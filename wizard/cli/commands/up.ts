@@ -12,6 +12,7 @@ import { stopBackgroundPortal } from '../../operations/portal/background.js';
 import { ensureRootKit } from '../../operations/root-kit.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { upCommandLine } from '../../runtime/hints.js';
+import { stopEndDateProcess } from '../../runtime/local/end-date-process.js';
 import { type StartedMember, stopMembers } from '../../runtime/local/member-process.js';
 import { describeOrphans, stopOrphans } from '../../runtime/local/orphans.js';
 import { combineSignals } from '../../util/combine-signals.js';
@@ -66,6 +67,7 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
     dir,
     started.map(({ name }) => name),
   );
+  if ((await membersWithPidFiles(dir)).length === 0) await stopEndDateProcess(dir);
   terminal.say(describeStopped(stopped));
   return exitCodes.done;
 }

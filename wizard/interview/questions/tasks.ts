@@ -175,7 +175,7 @@ export const startTask = commandTask('start the members', 'with the settings in 
 
 export const scheduleTask = commandTask(
   'schedule upkeep',
-  'backups, renewal and end dates: installs a timer here, or says what is missing',
+  'backups and renewal: installs a timer here, or says what is missing',
   ['upkeep', '--install'],
 );
 

@@ -1,4 +1,5 @@
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
+import { deleteEndDates } from '../../access/end-dates.js';
 import { deleteUser } from '../../access/reconcile.js';
 import { deletePortalUserRecord } from '../../access/records/people.js';
 import { withRootClient } from '../../client/client.js';
@@ -31,6 +32,7 @@ export async function deleteStoreUsers(workspace: Workspace, names: readonly str
       deleted.set(name, await client.auth.userGet(name, { signal, timeoutMs }));
       await deleteUser(client.auth, name, signal);
     });
+    await deleteEndDates(client, names, signal);
     return { deleted };
   };
   try {

@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path';
 import { authorityState, constraintFindings, fitToConstraints, pathExists } from '#pki';
 import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
 import type { ApplyStep } from '../../artifacts/apply.js';
+import { refuseUnenforcedDates } from '../../artifacts/end-dates.js';
 import { requestMissing } from '../../artifacts/kinds/certificate.js';
 import { checkKeyPair } from '../../artifacts/kinds/copy.js';
 import { requirePeerDomainKept } from '../../artifacts/members.js';
@@ -86,8 +87,10 @@ async function findMissingOriginals({ plan, dir }: Workspace): Promise<Change[]>
  */
 export async function findRefusedInputs(workspace: Workspace, steps: readonly ApplyStep[]): Promise<readonly Change[]> {
   const { dir } = workspace;
-  if (steps.length === 0) return [];
+  const ofDates = await refuseUnless('access.users', () => refuseUnenforcedDates(workspace));
+  if (steps.length === 0) return ofDates;
   return [
+    ...ofDates,
     ...(await refuseUnless('pki.peerDomain', () => requirePeerDomainKept(workspace))),
     ...(await findForbiddenNames(dir, steps)),
     ...(await findMissingOriginals(workspace)),

@@ -3,16 +3,15 @@
 import { open } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import * as z from 'zod';
-import { ensureFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { ensureFolder, privateMode, replaceFile } from '#pki';
 import { journalFolderIn } from '../../access/records/journal.js';
 import { isPortalRunning } from '../../access/records/synchronize.js';
 import { portalFolder, runFolder } from '../../dir/layout.js';
 import { chownTree, foreignOwner } from '../../dir/ownership.js';
-import { isOnThisMachine, mayBeAlive, type ProcessIdentity, processIdentity } from '../../dir/process-identity.js';
+import { mayBeAlive, type ProcessIdentity, processIdentity } from '../../dir/process-identity.js';
+import { readProcessRecord } from '../../dir/process-records.js';
 import { WizardError } from '../../errors/errors.js';
 import { spawnDetached, stopProcess } from '../../runtime/processes.js';
-import { parseJson } from '../../util/input.js';
 import { mainScriptPath } from '../../version.js';
 import type { Workspace } from '../../workspace.js';
 
@@ -26,17 +25,7 @@ const pollMs = 200;
 const recordPath = (dir: string): string => join(dir, runFolder, 'portal-process.json');
 export const portalLogPath = (dir: string): string => join(dir, runFolder, 'portal.out');
 
-const recordSchema = z.object({
-  pid: z.int().positive(),
-  host: z.string(),
-  started: z.string(),
-  machine: z.string().exactOptional(),
-});
-
-async function readRecord(dir: string): Promise<ProcessIdentity | undefined> {
-  const record = parseJson(recordSchema, (await readTextIfPresent(recordPath(dir))) ?? '');
-  return record !== undefined && isOnThisMachine(record) ? record : undefined;
-}
+const readRecord = (dir: string): Promise<ProcessIdentity | undefined> => readProcessRecord(recordPath(dir));
 
 export const hadBackgroundPortal = async (dir: string): Promise<boolean> => (await readRecord(dir)) !== undefined;
 

@@ -1,4 +1,5 @@
 import { withTimeout } from '#cluster';
+import { describeEndedGrant } from '../../access/end-dates.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants, isOverdue } from '../../access/history/grants.js';
 import { isUnavailable, withRootClient } from '../../client/client.js';
@@ -18,7 +19,7 @@ export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) 
         syncAccessFromDir(client, { ...workspace, signal: late }, { level: 'decisions' }, options),
       ),
     );
-    for (const { user, role } of expired) did(`revoked role ${role} from user ${user}: its end date has passed`);
+    for (const grant of expired) did(describeEndedGrant(grant));
     if (expired.length === 0) return;
     const users = expired.map(({ user }) => user);
     const open = (await observeOpenConnections(workspace, users)) ?? [];

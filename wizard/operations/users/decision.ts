@@ -24,7 +24,7 @@ import {
 } from '../../plan/edit-text.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import type { Role, User } from '../../plan/plan.js';
-import { endDatesOf, parseExpiry } from '../../plan/until.js';
+import { endDatesOf, grantExpiry, parseExpiry } from '../../plan/until.js';
 import { withoutPermissions, withoutStoredPermissions, withPermission } from './prefixes.js';
 import { type AccessState, differsFromPlan, holdersOf } from './state.js';
 
@@ -73,6 +73,16 @@ export class AccessDecision {
 
   role(name: string): Role | undefined {
     return (this.roles.has(name) ? this.roles : this.#plannedRoles).get(name);
+  }
+
+  /** Whether a role is granted with an end date. */
+  get grantsTemporarily(): boolean {
+    const isDated = (name: string, role: string): boolean =>
+      grantExpiry(this.user(name) ?? { roles: [] }, role) !== undefined;
+    return (
+      [...this.granted].some(([name, roles]) => roles.some((role) => isDated(name, role))) ||
+      this.events.some(({ until }) => until !== undefined)
+    );
   }
 
   /** Whether the role exists in the plan or in the store. */

@@ -5,7 +5,7 @@ import type { AccessFacts } from '../../access/desired/facts.js';
 import type { RoleReport } from '../../access/desired/report.js';
 import { endOf, heldRoles } from '../../access/difference.js';
 import { formatPermissionDifference, formatPermissions } from '../../access/format-keys.js';
-import { firstEndDate, missingEndDateWarning, resultingAccess } from '../../access/resulting.js';
+import { inheritedEndDate, resultingAccess } from '../../access/resulting.js';
 import { effectiveRolePermissions, effectiveUserPermissions } from '../../access/users-and-roles.js';
 import {
   type EffectivePermissions,
@@ -16,6 +16,7 @@ import {
   unionPermissions,
 } from '../../client/permissions.js';
 import type { Reporter } from '../../dir/session.js';
+import { certificateLimit } from '../../plan/enforcer.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { type Probe, probeMembers } from '../../probes/members.js';
 import { readRolesAt, userRolesProbe } from '../../probes/users.js';
@@ -28,6 +29,8 @@ import { overlap, rightsIn, withoutStoredPermissions } from './prefixes.js';
 import { type AccessState, readStateOfUsers, requireStore, requireStoreOnceStarted } from './state.js';
 
 export interface GrantResult extends WrittenDecision {
+  /** The end date of the grant, in the plan's format. */
+  readonly until?: string | undefined;
   readonly verifications: readonly Verification[];
 }
 
@@ -85,30 +88,41 @@ async function readState(workspace: Workspace, { user, permissions }: GrantReque
   return state;
 }
 
+function extendsCertificate({ before, workspace }: WrittenDecision, name: string): boolean {
+  const [earlier = Number.POSITIVE_INFINITY, later = Number.POSITIVE_INFINITY] = [before.plan, workspace.plan].map(
+    (plan) => {
+      const user = plan.access.users.find((each) => each.name === name);
+      return user && certificateLimit(plan, user)?.getTime();
+    },
+  );
+  return later > earlier;
+}
+
 /**
  * Grants roles or permissions to a user, and verifies them at every member.
- * @param isPermanent - Confirms that the grant has no end date, which suppresses the warning about that.
+ * @param isPermanent - Confirms that a request without an end date is permanent, even for a temporary user.
  * @throws {@link WizardError} `answer-refused` if the grant is refused, or `not-running` if the store does not respond.
  */
 export async function grantAccess(
   workspace: Workspace,
-  request: GrantRequest,
+  given: GrantRequest,
   isPermanent: boolean,
 ): Promise<GrantResult> {
   const { report } = workspace;
-  const { user, roles, permissions, until } = request;
-  const decision = decideGrant(await readState(workspace, request), request);
-  await requireStoreOnceStarted(workspace, decision.state);
+  const { user, roles, permissions } = given;
+  const state = await readState(workspace, given);
+  const until = given.until ?? (isPermanent ? undefined : inheritedEndDate(resultingAccess(state.facts, user)));
+  const request = { ...given, until };
+  const decision = decideGrant(state, request);
+  await requireStoreOnceStarted(workspace, state);
   const result = requireInStore(await commitDecision(workspace, decision));
-  const present = resultingAccess(result.before.facts, user);
-  const proposedUntil = present.proposedUntil ?? firstEndDate(result.after.facts, user);
-  const missingDate = missingEndDateWarning({ ...present, proposedUntil });
-  if (until === undefined && !isPermanent && missingDate !== undefined) report.warn(missingDate);
+  if (extendsCertificate(result, user))
+    report.say(`${user} has a new certificate, because the old one expires at the old end date; replace their kit`);
   warnOfIneffectiveEndDate(report, result.after, request);
   const probes = roles.length === 0 ? [] : [userRolesProbe(user, 'granted', roles)];
   if (permissions.length > 0)
     probes.push(permissionsProbe(user, 'granted', (allowed) => subtractPermissions(rightsIn(permissions), allowed)));
-  return { ...result, verifications: await probeMembers(result.workspace, probes) };
+  return { ...result, until, verifications: await probeMembers(result.workspace, probes) };
 }
 
 function warnOfMissedAccess(

@@ -57,7 +57,7 @@ async function upload(
       : host.send('upload_tools', await toolsRelease.archive(), [toolsRelease.id]));
   const chosen = new Map([...files].filter(([path]) => paths.includes(path)));
   if (chosen.size > 0) await host.send('upload_files', await packFiles(chosen), restartFor);
-  const needsCheck = (path: string): boolean => path === layout.upkeepTimer || target.facts.defects.has(path);
+  const needsCheck = (path: string): boolean => path.endsWith('.timer') || target.facts.defects.has(path);
   await requireNoDefects(target, [...chosen.keys()].filter(needsCheck));
 }
 
@@ -69,7 +69,7 @@ async function takeOver(layout: HostLayout, target: DeployTarget): Promise<void>
   const { host, files, state } = target;
   const changed = state.changes.map(({ path }) => path);
   if (changed.includes(layout.toolsLink)) await upload(layout, target, [layout.toolsLink]);
-  const services = [layout.portalUnit, layout.upkeepTimer];
+  const services = [layout.portalUnit, layout.upkeepTimer, layout.endDateTimer];
   await host.send('take_over', await packFiles(new Map([...files].filter(([path]) => !services.includes(path)))));
   await upload(
     layout,

@@ -18,6 +18,7 @@ import { command, completeStoreHint } from '../../errors/hints.js';
 import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.js';
 import type { LaunchCommand } from '../processes.js';
 import { spawnDetached, stopProcess } from '../processes.js';
+import { stopEndDateProcess } from './end-date-process.js';
 import { logPath, readExitReason } from './member-log.js';
 import { recordStart } from './start-record.js';
 
@@ -119,8 +120,12 @@ export async function stopMembers(dir: string, names: readonly string[]): Promis
 }
 
 /**
- * Stops every member that was started from DIR, also those that its plan no longer names.
+ * Stops every member that was started from DIR, also those that its plan no longer names, and the process that
+ * ends their grants.
  * @returns The names of those that ran.
  */
-export const stopAllMembers = async (dir: string): Promise<readonly string[]> =>
-  stopMembers(dir, await membersWithPidFiles(dir));
+export async function stopAllMembers(dir: string): Promise<readonly string[]> {
+  const stopped = await stopMembers(dir, await membersWithPidFiles(dir));
+  await stopEndDateProcess(dir);
+  return stopped;
+}

@@ -19,6 +19,7 @@ import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runti
 import { moveIntoDirHint } from './adopted.js';
 import { rejectIfCopyIsRunning } from './copies.js';
 import { DataFolder } from './data-folder.js';
+import { startEndDateProcess } from './end-date-process.js';
 import { refuseIgnoredSettings } from './ignored-settings.js';
 import { forgetMember, knownAddress, rememberMembers, wasMember } from './known-members.js';
 import { localDataFolder, localSettings } from './launch.js';
@@ -105,6 +106,9 @@ function driverOf(plan: Plan): MemberDriver {
         return pid === undefined ? [] : unloadedChangeScopes(plan, member, dir, pid);
       });
       return scopes.flat().includes('settings');
+    },
+    async startEndDateProcess(dir) {
+      if (!(await isAdopted(dir)) || (await startedMembers(dir)).length > 0) await startEndDateProcess(dir);
     },
     confirmChange: async () => true,
     describeCrlCopies: async () => [],

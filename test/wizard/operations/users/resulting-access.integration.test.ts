@@ -31,10 +31,9 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
   t.regex(await run('access denied'), /role grant ROLE --readwrite PREFIX/);
   t.regex((await cluster.run(['access', 'matrix'])).stdout, /^con \(con-writer2 until 2099-03-31\)$/m);
 
-  const warning = /warning: the access of con was granted until 2099-03-31, but this role has no end date/;
-  t.regex(await run('user grant con writer'), warning);
+  t.regex(await run('user grant con writer'), /con gains readwrite prefix \/app\/ until 2099-03-31/);
   await run('user revoke con writer');
-  t.notRegex(await run('user grant con writer --until never'), warning);
+  t.regex(await run('user grant con writer --until never'), /con gains readwrite prefix \/app\/$/m);
   await run('user revoke con writer con-writer2');
   const pane = openPane(t, `${process.execPath} ${main} user grant con writer --dir ${cluster.dir}`);
   await pane.shows(/until 2099-03-31\. End this role then too\?/);
@@ -48,9 +47,14 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
     t.regex((await cluster.run(line.split(' '))).stdout, /2099-03-31 18:24/, `scripts get the time from ${line}`);
   await run('user grant con writer --until 1d');
   const later = (line: string) => runHere([...line.split(' '), '--dir', cluster.dir], 2);
-  await later('apply --yes');
+  for (const command of ['user list', 'apply --yes']) {
+    await later(command);
+    const refused = await later('user grant con con-writer2');
+    t.is(refused.code, 1);
+    t.regex(refused.stderr, /the access of con ended .*\nhint: add --until DATE, or --until never/);
+  }
   t.regex((await later('user show con')).stdout, /the role writer ended \d{4}-/);
-  t.regex((await later('user grant con con-writer2')).stderr, /warning: the access of con ended .* has no end date/);
+  t.like(await later('user grant con con-writer2 --until never'), { code: 0 });
   t.regex((await later('user remove con --yes')).stderr, /leases on keys .*\n.*\/app\/leased/);
 
   await root('user', 'add', 'alex', '--no-password');
@@ -69,10 +73,6 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
   );
   await recordPlan(cluster.dir);
   t.regex(await fails(t, cluster, 'user', 'add', 'ivy', '--role', 'writer'), /ivy was invited/);
-  t.regex(
-    await run('user grant app --read /x/ --until 1d'),
-    /warning: nothing enforces the end date of app .*; start the portal, or /,
-  );
 });
 
 requires('etcd', 'etcdctl').test('the history tells who could access a key when, and who allowed it', async (t) => {

@@ -92,10 +92,7 @@ test(`${engine}: a grant ends at its date and stays ended, and the history survi
   await runOk(t, cluster, 'up', '--detach');
   const rolesOf = (user: string) => rootClient(t, cluster).auth.userGet(user);
   await runOk(t, cluster, 'user', 'add', 'ann', '--role', 'writer');
-  t.regex(
-    await runOk(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '1h'),
-    /nothing enforces the end date of ann .*: quorate upkeep --install/,
-  );
+  await runOk(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '1h');
   const restore = await snapshotOf(t, cluster);
   const { until } = await jsonOf<{ until: string }>(t, cluster, 'user', 'grant', 'ann', 'root', '--until', '8s');
   await rootClient(t, cluster).auth.userGrantRole('app', 'root');

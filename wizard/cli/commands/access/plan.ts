@@ -4,6 +4,7 @@ import { standaloneEtcdctlLine } from '#templates';
 import type { AccessDifference } from '../../../access/access-difference.js';
 import type { Compared } from '../../../access/declared.js';
 import { applyDeclaredAccess, newPasswords, planDeclaredAccess } from '../../../access/declared.js';
+import { setsEndDate } from '../../../access/desired/dates.js';
 import { type AccessFacts, declarationOnly, planFacts } from '../../../access/desired/facts.js';
 import { compareUserAccess, newPasswordOf, reportDifference } from '../../../access/difference.js';
 import { openDirSite } from '../../../access/dir-site.js';
@@ -23,7 +24,6 @@ import { warnOfOpenConnections } from '../../../operations/credentials/connectio
 import { watchAccess } from '../../../operations/credentials/observe.js';
 import { reconcileUsersAndReport, revokePrunedUsers } from '../../../operations/credentials/reconcile-report.js';
 import { verifyEndedCredentials } from '../../../operations/credentials/verify.js';
-import { warnOfEndDatesWithoutDir } from '../../../operations/timer/grant-expiry.js';
 import type { Plan } from '../../../plan/plan.js';
 import { verificationsJson } from '../../../probes/verification.js';
 import type { Workspace } from '../../../workspace.js';
@@ -35,6 +35,7 @@ import type { CommandResult } from '../../result.js';
 import { sayNewKits } from '../changes.js';
 import { readPlan, withEditedPlan } from '../plan-file.js';
 import { type Connection, parseEndpointsOption, withStore } from '../store-connection.js';
+import { requireEnforcerOfFile } from './file-dates.js';
 import { prepareAccessPart } from './part.js';
 import { formatChangeCounts, showChanges } from './show.js';
 
@@ -139,11 +140,12 @@ async function applyFile(context: Context, given: Options<'access apply'>): Prom
     if (given.json !== true) showChanges(terminal, changes);
     // The update checks its steps too, but by then users have been revoked.
     await options.site.checkSteps?.(flattenPhases(compared.update.phases));
+    if (setsEndDate(compared.update.facts, compared.update.target))
+      await requireEnforcerOfFile(context, given, workspace);
     const ofFile = declared.users.map(({ name }) => name);
     if (workspace !== undefined) await revokePrunedUsers(workspace, removedUsers(changes), ofFile);
     const { steps, after } = await applyDeclaredAccess(options, compared);
-    if (workspace === undefined) warnOfEndDatesWithoutDir(context, declared);
-    else await reconcileUsersAndReport(workspace);
+    if (workspace !== undefined) await reconcileUsersAndReport(workspace);
     const difference = compareUserAccess(compared.update.facts, await withCurrentLog(options.site, after));
     return accessResult(context, given, store, workspace, { changes, steps, difference });
   });

@@ -28,7 +28,7 @@ function parseRequest(context: Context, given: Options<'user grant' | 'user revo
   );
 }
 
-const grantJson = ({ user, until }: GrantRequest, { after, difference, verifications }: GrantResult): object => ({
+const grantJson = ({ user }: GrantRequest, { after, until, difference, verifications }: GrantResult): object => ({
   name: user,
   roles: after.facts.store.users.get(user) ?? [],
   until,

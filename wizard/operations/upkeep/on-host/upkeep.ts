@@ -14,11 +14,8 @@ import {
   publicMode,
   readCertificate,
   readClientFiles,
-  readText,
   replaceFile,
 } from '#pki';
-import { endPassedGrants } from '../../../access/end-dates.js';
-import { importHostCopy } from '../../../access/host-copies.js';
 import { defragmentSequentially } from '../../../client/maintenance.js';
 import { type EndpointStatus, isLeader, requestStatus, respondingMembers, serves } from '../../../client/survey.js';
 import {
@@ -37,6 +34,7 @@ import { compactOldHistory } from '../compact.js';
 import { failOnAlarm } from '../defragment.js';
 import { backUpOnHost, goodBackup, type HostBackupContext, newestBackupTime } from './backup.js';
 import { announceCaExpiry, checkExpiry, checkFreeSpace } from './checks.js';
+import { endGrantsOnHost } from './end-dates.js';
 import { certificatePaths, type HostInstallation, readHostAuthority, readHostCa } from './installation.js';
 
 export interface HostUpkeepJob extends Pick<Session, 'signal' | 'now'> {
@@ -59,16 +57,6 @@ async function defragment(job: HostUpkeepJob, local: EtcdClient, connect: Connec
     }
   };
   await work().finally(() => client.close());
-}
-
-async function revokeExpiredRoles(
-  { installation, now, signal, did }: HostUpkeepJob,
-  client: EtcdClient,
-): Promise<void> {
-  if (installation.client === undefined) return;
-  await importHostCopy(client, await readText(installation.client.key), signal);
-  for (const { user, role } of await endPassedGrants(client, now(), signal))
-    did(`revoked role ${role} from user ${user}: its end date has passed`);
 }
 
 async function writeMetrics(
@@ -176,7 +164,7 @@ async function runStoreTasks(run: HostRun, site: HostBackupContext, voter: Voter
   const { client, status, reports } = voter;
   const leads = isLeader(voter);
   const hasLeader = status.leader !== 0n;
-  if (hasLeader) await attempt(revokeExpiredRoles(run, client));
+  if (hasLeader) await attempt(endGrantsOnHost(run.installation, run));
   await attempt(backUpOnHost(site, client, status, leads ? (lastBackupTime(reports) ?? 0) : 0));
   // Without a leader, every host uploads its copy of DIR, because that may be the last copy.
   if (leads || !hasLeader) await attempt(uploadDirCopy(site, settings.dirCopy));

@@ -1,0 +1,47 @@
+// End dates that 0.9.0 has set are enforced after the upgrade, also while some members still run 0.9.0.
+
+import { bothEngines } from '../support/engines.js';
+import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.js';
+import { plannedCluster, rootClient } from '../support/local-cluster.js';
+import { quorate } from '../support/quorate.js';
+import { releasedMain } from '../support/released.js';
+import { requires } from '../support/required-tools.js';
+import { until } from '../support/wait.js';
+
+const { serial: test } = requires('etcd', 'etcdctl');
+
+for (const engine of bothEngines)
+  test(`${engine}: an end date of 0.9.0 is enforced after the upgrade`, async (t) => {
+    const isMixed = engine === 'included';
+    const cluster = await plannedCluster(t, { engine, count: isMixed ? 3 : 1 });
+    const released = await releasedMain('0.9.0');
+    const exits = async (code: number, line: string, program?: string): Promise<string> => {
+      const ended = await quorate([...line.split(' '), '--dir', cluster.dir], '', {}, program);
+      t.is(ended.code, code, `${line}: ${ended.stdout}${ended.stderr}`);
+      return ended.stderr;
+    };
+    const writers = (user: string) =>
+      Promise.all(
+        cluster.members.map(({ clientPort }) => isAllowed(asUser(cluster, user, clientPort), 'put', '/app/k', 'v')),
+      );
+    await exits(0, 'apply --live --yes', released);
+    await exits(0, 'user add kim --role writer --until 45s', released);
+
+    if (isMixed) await cluster.kill('m1');
+    await exits(0, 'up -d');
+    const client = rootClient(t, cluster);
+    const statuses = () => Promise.all(client.endpoints.map((endpoint) => client.status(endpoint)));
+    if (isMixed) {
+      t.regex(
+        await exits(1, 'user add ann --role writer --until 1h'),
+        /an earlier release of Quorate runs on m2 and m3/,
+      );
+      const [upgraded] = await statuses();
+      const asRoot = { ...asUser(cluster, 'root'), endpoints: client.endpoints };
+      await etcdctlFor(asRoot)('move-leader', upgraded?.header.memberId.toString(16) ?? '');
+    }
+    t.false((await writers('kim')).includes(false), 'the date is still ahead');
+    await until("the end of kim's access", async () => !(await writers('kim')).includes(true));
+    t.false((await writers('app')).includes(false));
+    t.notRegex(await exits(0, 'status'), /enforce/);
+  });

@@ -1,0 +1,93 @@
+// Where only the certificate can end a user's access, refuses the end dates that a certificate can't express.
+
+import { join } from 'node:path';
+import { authorityFiles, pathExists, stateOf } from '#pki';
+import { openHistoryFile } from '../access/history/file.js';
+import { activeGrants } from '../access/history/grants.js';
+import { readRecord } from '../dir/applied-plan.js';
+import { withDirLedgers } from '../dir/authority.js';
+import { pkiFolder } from '../dir/layout.js';
+import { readAppliedPlan } from '../dir/plan-store.js';
+import { WizardError } from '../errors/errors.js';
+import type { NextStep } from '../errors/hints.js';
+import { enforcerOf, roleEnds } from '../plan/enforcer.js';
+import type { Plan, User } from '../plan/plan.js';
+import { quoteIfNeeded } from '../util/format.js';
+
+export interface UnenforcedDate {
+  readonly user: string;
+  /** The user's first future end date, in Unix milliseconds. */
+  readonly endsAt: number;
+  readonly what: string;
+}
+
+interface Site {
+  readonly plan: Plan;
+  readonly dir: string;
+  now(): Date;
+}
+
+/** Returns when the last valid certificate of each user expires, in Unix milliseconds. */
+async function readLastExpiries({ dir, now }: Site, users: readonly User[]): Promise<readonly number[]> {
+  if (!(await pathExists(join(dir, pkiFolder, authorityFiles.ledger)))) return [];
+  return withDirLedgers({ dir }, (ledgers) =>
+    users.map(({ name }) => {
+      const entries = ledgers.flatMap((ledger) => [...ledger.select({ now: now(), subject: name })]);
+      return Math.max(
+        ...entries.flatMap((each) => (stateOf(each, now()) === 'issued' ? Date.parse(each.notAfter) : [])),
+      );
+    }),
+  );
+}
+
+function findObstacle(user: User, ends: readonly number[], lastExpiry = 0): string | undefined {
+  if (user.password) return 'a password does not expire';
+  if (user.key === 'existing') return 'Quorate has not issued their certificate';
+  if (new Set(ends).size > 1) return 'another of their roles lasts longer';
+  return lastExpiry > Math.min(...ends) ? 'they have a certificate that is valid for longer' : undefined;
+}
+
+/** Lists the users whose access would outlast an end date. */
+export async function findUnenforcedDates(site: Site): Promise<readonly UnenforcedDate[]> {
+  const { plan, now } = site;
+  if (enforcerOf(plan) !== 'certificate') return [];
+  const futureEnds = (user: User): number[] => roleEnds(user).filter((end) => end > now().getTime());
+  const users = plan.access.users.filter((user) => futureEnds(user).some(Number.isFinite));
+  const expiries = users.length === 0 ? [] : await readLastExpiries(site, users);
+  return users.flatMap((user, position) => {
+    const ends = futureEnds(user);
+    const obstacle = findObstacle(user, ends, expiries[position]);
+    if (obstacle === undefined) return [];
+    const what = `the end date of ${quoteIfNeeded(user.name)} can't be enforced: on this etcd only a certificate can end access, and ${obstacle}`;
+    return { user: user.name, endsAt: Math.min(...ends), what };
+  });
+}
+
+export const enforcerSteps = ({ cluster }: Plan): readonly NextStep[] => [
+  {
+    text: cluster.run === 'systemd' ? 'set upkeep.onHosts in the plan, or set up the portal' : 'set up the portal',
+    command: ['portal'],
+  },
+];
+
+/** Returns a test for the dates that are in effect already, as an earlier release may have left them. */
+async function readAccepted(site: Site): Promise<(date: UnenforcedDate) => boolean> {
+  const { dir } = site;
+  const { state } = await readRecord(dir);
+  if (state === 'missing' || state === 'damaged') {
+    const grants = activeGrants(await openHistoryFile(dir).read());
+    return ({ user, endsAt }) => grants.some((each) => each.user === user && Date.parse(each.until ?? '') === endsAt);
+  }
+  const plan = await readAppliedPlan(dir);
+  const applied = plan === undefined ? [] : await findUnenforcedDates({ ...site, plan });
+  return ({ what, endsAt }) => applied.some((each) => each.what === what && each.endsAt === endsAt);
+}
+
+/** @throws {@link WizardError} `answer-refused` if the plan adds an end date that nothing would enforce. */
+export async function refuseUnenforcedDates(site: Site): Promise<void> {
+  const found = await findUnenforcedDates(site);
+  if (found.length === 0) return;
+  const isAccepted = await readAccepted(site);
+  const added = found.find((date) => !isAccepted(date));
+  if (added !== undefined) throw new WizardError('answer-refused', added.what, { hint: enforcerSteps(site.plan) });
+}
