@@ -12,7 +12,9 @@ import { rootUserAndRole } from '../plan/plan.js';
 import { stringifyYaml } from '../plan/print.js';
 import { accessFileSchema, storeUserSchema } from '../plan/schema.js';
 import { readPlanSource, validateSource } from '../plan/source.js';
+import { toPlanExpiry } from '../plan/until.js';
 import { formatKey } from './format-keys.js';
+import { groupByUser } from './history/grants.js';
 import type { DeclaredAccess, UsersAndRoles } from './users-and-roles.js';
 
 interface Exported {
@@ -25,7 +27,15 @@ interface Exported {
  * Exports the users and roles of a running cluster as a declaration. It omits the built-in role root, and the users
  * whom the portal manages, whose roles come from their groups or requests.
  */
-export function toAccessDeclaration({ roles, users, people }: UsersAndRoles): Exported {
+export function toAccessDeclaration({ roles, users, people, dates = [] }: UsersAndRoles): Exported {
+  // If a role has several dates, the earliest comes last and counts.
+  const datesByUser = groupByUser(dates.toSorted((a, b) => b.endsAt - a.endsAt));
+  const untilOf = (name: string, held: readonly string[]) => {
+    const entries = (datesByUser.get(name) ?? [])
+      .filter(({ role }) => held.includes(role))
+      .map(({ role, endsAt }) => [role, toPlanExpiry(new Date(endsAt).toISOString())] as const);
+    return entries.length === 0 ? {} : { until: Object.fromEntries(entries) };
+  };
   const others = [...roles].filter(([name]) => name !== rootUserAndRole);
   const leftOut = others.flatMap(([role, permissions]) =>
     permissions
@@ -40,7 +50,7 @@ export function toAccessDeclaration({ roles, users, people }: UsersAndRoles): Ex
       })),
       users: [...users]
         .filter(([name]) => people?.has(name) !== true)
-        .map(([name, held]) => ({ name, roles: held, password: false })),
+        .map(([name, held]) => ({ name, roles: held, ...untilOf(name, held), password: false })),
     },
     leftOut,
   };
@@ -61,7 +71,7 @@ export function toPlanPermission({ access, key, end }: Permission): PlanPermissi
 /** Prints YAML for `access plan` and `access apply`, with one line for each permission and user. */
 export function printDeclaration({ roles, users }: DeclaredAccess): string {
   const document = new Document({
-    access: { roles, users: users.map(({ name, roles: held }) => ({ name, roles: held })) },
+    access: { roles, users: users.map(({ name, roles: held, until }) => ({ name, roles: held, until })) },
   });
   const list = (path: readonly unknown[]): readonly unknown[] => (document.getIn(path) as YAMLSeq).items;
   const inline = [

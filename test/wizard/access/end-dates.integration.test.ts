@@ -46,7 +46,8 @@ for (const engine of bothEngines)
     await runOk('up -d');
     await runOk('user add ann --role writer --until 2098-01-31');
     t.deepEqual(await datesIn(cluster), ['quorate-until/2098-02-01T00:00:00.000Z/ann/writer']);
-    t.notRegex((await runOk('role list')) + (await runOk('access export')), /quorate-until/);
+    t.notRegex(await runOk('role list'), /quorate-until/);
+    t.regex(await runOk('access export'), /name: ann,.* until: \{ writer: "?2098-01-31"? \}/);
     await runOk('access apply --prune');
     await runOk('user grant ann writer --until 2099-01-31');
     t.deepEqual(await datesIn(cluster), ['quorate-until/2099-02-01T00:00:00.000Z/ann/writer']);
@@ -100,7 +101,7 @@ test('a new cluster of the included store has dated roles and ends them, without
 test('the included store ends a watch after a leader change, and a grant in a restored snapshot', async (t) => {
   const { cluster, runOk } = await prepared(t, { count: 3 });
   await runOk('up -d');
-  await runOk('user add kim --role writer --until 15s --password');
+  await runOk('user add kim --role writer --until 30s --password');
   const watch = runEtcdctl({ ...asUser(cluster, 'kim', cluster.members[2]?.clientPort) }, 'watch', '/app/k');
   const snapshot = cluster.at('../before.db');
   await etcdctlFor(asUser(cluster, 'root'))('snapshot', 'save', snapshot);

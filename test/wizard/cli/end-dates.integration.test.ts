@@ -121,7 +121,7 @@ test('on an external etcd, access ends with the certificate, and what that canno
   await runOk('upkeep');
   for (const line of ['apply --yes', 'plan', 'status', 'cert renew --check'])
     t.notRegex(await runOk(line), /^(warning|hint).*kim/m, line);
-  t.notRegex(JSON.stringify(JSON.parse((await runHere(onDir('doctor --json'))).stdout).findings), /kim/);
+  t.notRegex((await runHere(onDir('doctor --json'))).stdout, /kim/);
   t.false(await writes('kim'));
   for (const end of ['1h', 'never']) {
     t.regex(await runOk(`user grant kim app --until ${end}`), /kim has a new certificate/);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { parseEndDateRole } from '#cluster';
 import { openHistoryFile } from '../../../wizard/access/history/file.js';
 import { openCluster } from '../../../wizard/library/open.js';
 import { freePort } from '../../support/ports.js';
@@ -45,7 +46,8 @@ async function startWithTeam(t: ExecutionContext, sections: object = {}) {
           .sort(),
         names,
       );
-      t.deepEqual(await root.auth.roleList(), [...names, 'root'].sort());
+      const stored = (await root.auth.roleList()).map((name) => parseEndDateRole(name)?.role ?? name);
+      t.deepEqual([...new Set(stored)].sort(), [...names, 'root'].sort());
     },
     async refused(line: string, message: RegExp): Promise<void> {
       const before = readFileSync(join(dir, 'quorate.yaml'), 'utf8');
