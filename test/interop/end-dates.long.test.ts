@@ -25,17 +25,14 @@ for (const engine of bothEngines)
         cluster.members.map(({ clientPort }) => isAllowed(asUser(cluster, user, clientPort), 'put', '/app/k', 'v')),
       );
     await exits(0, 'apply --live --yes', released);
-    await exits(0, 'user add kim --role writer --until 45s', released);
+    await exits(0, 'user add kim --role writer --until 60s', released);
 
     if (isMixed) await cluster.kill('m1');
     await exits(0, 'up -d');
     const client = rootClient(t, cluster);
     const statuses = () => Promise.all(client.endpoints.map((endpoint) => client.status(endpoint)));
     if (isMixed) {
-      t.regex(
-        await exits(1, 'user add ann --role writer --until 1h'),
-        /an earlier release of Quorate runs on m2 and m3/,
-      );
+      t.regex(await exits(1, 'user add ann --role writer --until 1h'), /an earlier release of Quorate runs on m2, m3/);
       const [upgraded] = await statuses();
       const asRoot = { ...asUser(cluster, 'root'), endpoints: client.endpoints };
       await etcdctlFor(asRoot)('move-leader', upgraded?.header.memberId.toString(16) ?? '');
