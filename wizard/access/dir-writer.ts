@@ -8,15 +8,17 @@ import { kitFiles } from '../dir/layout.js';
 import { readPassword } from '../dir/passwords.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { enforcerOf } from '../plan/enforcer.js';
 import { type User, usersOf } from '../plan/plan.js';
 import type { Workspace } from '../workspace.js';
 import { type DirSiteOptions, openDirSite } from './dir-site.js';
-import { publishEndDatesFromDir } from './end-dates.js';
+import { endPassedGrants } from './end-dates.js';
 import { recordDeletedRoles } from './ever-declared.js';
 import { unknownAuthor } from './history/events.js';
 import { openHistoryFile } from './history/file.js';
 import type { HistorySummary } from './history/log.js';
 import { unloggedPermissions } from './history/permissions.js';
+import { updateHostCopies } from './host-copies.js';
 import { readAccess } from './live.js';
 import { operatorOfDir } from './operator.js';
 import { type AccessSite, type AccessUpdate, logEvents, syncAccess } from './sync.js';
@@ -53,17 +55,25 @@ export async function openWritingSite(
   return {
     ...site,
     async afterUpdate({ update, facts }) {
+      if (facts.store.dates?.length) await enforceEndDates(site, workspace);
       const deleted = facts.formerRoles?.filter((role) => !facts.store.roles.has(role)) ?? [];
       if (deleted.length > 0) await recordDeletedRoles(dir, deleted);
       // The first update records all users, without knowing who granted their existing roles.
       const { log } = hasBegun ? facts : (await syncAccess(site, { level: 'decisions' })).facts;
-      await publishEndDatesFromDir(site, workspace, log);
+      await updateHostCopies(client, workspace, log);
       const isNewCluster = hasBegun && update.facts.log.users.size === 0;
       const held = update.named?.flatMap((name) => facts.store.users.get(name) ?? []);
       const among = hasBegun && !isNewCluster ? held : undefined;
       await logPermissions(site, log, among, isNewCluster ? administrator : unknownAuthor);
     },
   };
+}
+
+/** Starts the process for a local etcd. Where nothing runs at an end date, it revokes the roles that are overdue. */
+async function enforceEndDates({ client, now, signal }: AccessSite, { plan, dir, runtime }: Workspace): Promise<void> {
+  const enforcer = enforcerOf(plan);
+  if (enforcer === 'certificate') await endPassedGrants(client, now, signal);
+  else if (enforcer === 'process') await runtime.driver.startEndDateProcess?.(dir);
 }
 
 /**

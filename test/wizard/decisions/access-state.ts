@@ -14,6 +14,7 @@ import { dropUnstatedAccess } from '../../../wizard/operations/users/limit.js';
 import type { AccessState } from '../../../wizard/operations/users/state.js';
 import type { PlanPermission } from '../../../wizard/plan/permissions.js';
 import type { Access, Plan, PortalSettings, Role, User } from '../../../wizard/plan/plan.js';
+import { plannedEndDates } from '../../../wizard/plan/until.js';
 
 const now = new Date('2030-01-01');
 
@@ -90,6 +91,7 @@ export function stateOf(given: Given): AccessState {
       typeof each === 'string' ? permissionsIn(each).map(fromPlanPermission) : each,
     ),
     users: withChanges(applied.users, given.storedUsers, listIn),
+    dates: plannedEndDates(access.users),
     ...(given.people && { people: new Map(given.people.map((name) => [name, []])) }),
   };
   const events = (given.events ?? []).map((event) => ({ ...event, by: 'admin' }));

@@ -14,10 +14,8 @@ import {
   publicMode,
   readCertificate,
   readClientFiles,
-  readText,
   replaceFile,
 } from '#pki';
-import { enforceEndDates } from '../../../access/end-dates.js';
 import { defragmentSequentially } from '../../../client/maintenance.js';
 import { type EndpointStatus, isLeader, requestStatus, respondingMembers, serves } from '../../../client/survey.js';
 import {
@@ -36,6 +34,7 @@ import { compactOldHistory } from '../compact.js';
 import { failOnAlarm } from '../defragment.js';
 import { backUpOnHost, goodBackup, type HostBackupContext, newestBackupTime } from './backup.js';
 import { announceCaExpiry, checkExpiry, checkFreeSpace } from './checks.js';
+import { endGrantsOnHost } from './end-dates.js';
 import { certificatePaths, type HostInstallation, readHostAuthority, readHostCa } from './installation.js';
 
 export interface HostUpkeepJob extends Pick<Session, 'signal' | 'now'> {
@@ -58,15 +57,6 @@ async function defragment(job: HostUpkeepJob, local: EtcdClient, connect: Connec
     }
   };
   await work().finally(() => client.close());
-}
-
-async function revokeExpiredRoles(
-  { installation, now, signal, did }: HostUpkeepJob,
-  client: EtcdClient,
-): Promise<void> {
-  if (installation.client === undefined) return;
-  for (const step of await enforceEndDates(client, await readText(installation.client.key), now(), signal))
-    if (step.does === 'take-role') did(`revoked role ${step.role} from user ${step.user}: its end date has passed`);
 }
 
 async function writeMetrics(
@@ -174,7 +164,7 @@ async function runStoreTasks(run: HostRun, site: HostBackupContext, voter: Voter
   const { client, status, reports } = voter;
   const leads = isLeader(voter);
   const hasLeader = status.leader !== 0n;
-  if (leads) await attempt(revokeExpiredRoles(run, client));
+  if (hasLeader) await attempt(endGrantsOnHost(run.installation, run));
   await attempt(backUpOnHost(site, client, status, leads ? (lastBackupTime(reports) ?? 0) : 0));
   // Without a leader, every host uploads its copy of DIR, because that may be the last copy.
   if (leads || !hasLeader) await attempt(uploadDirCopy(site, settings.dirCopy));
