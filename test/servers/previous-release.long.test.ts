@@ -140,6 +140,8 @@ onServers.serial(`0.2.0 with a portal, timers and two administrators upgrades un
     await oldBob('pull --identity bob.txt');
     await oldBob('user remove leaver --yes');
     await runAllTimers();
+    // Bob's copy has no record of the applied plan, and the files of his release.
+    await ann('apply --yes');
     await onboard('newcomer');
     await bob('pull --identity bob.txt');
   });
