@@ -66,7 +66,7 @@ export async function findUnenforcedDates(site: Site): Promise<readonly Unenforc
 export const enforcerSteps = ({ cluster }: Plan): readonly NextStep[] => [
   {
     text: cluster.run === 'systemd' ? 'set upkeep.onHosts in the plan, or set up the portal' : 'set up the portal',
-    command: ['portal'],
+    command: ['portal', '--detach'],
   },
 ];
 

@@ -98,7 +98,12 @@ test.serial('an own role that another user was given in the store is neither edi
   await cluster.revoke('cy', { read: ['/c/'] });
   t.deepEqual(await stored('cy'), ['cy-reader2: read /d/']);
   await runHere(['user', 'remove', 'cy', '--yes', '--dir', dir]);
-  t.deepEqual(await root.auth.roleList(), ['cy-reader', 'root', 'team']);
+  t.deepEqual(await root.auth.roleList(), [
+    'cy-reader',
+    'quorate-until/2098-02-01T00:00:00.000Z/ann/team',
+    'root',
+    'team',
+  ]);
   t.deepEqual(await stored('bob'), ['cy-reader: read /c/', team]);
 });
 

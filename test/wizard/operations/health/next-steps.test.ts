@@ -77,7 +77,7 @@ const states: Record<string, readonly [state: Partial<Health>, codes: string[], 
       unenforcedEndDates: [{ user: 'ann', endsAt: 0, what: 'nothing enforces it' }],
     },
     ['end-date-unenforced', 'store-unreachable'],
-    ['start the members', 'set up the portal'],
+    ['start the members', 'start the portal'],
   ],
   'a member that could not be compared': [{ cluster: clusterWith({ isUncompared: true }) }, ['agreement-unknown'], []],
   'reports of backups that could not be read': [
