@@ -7,6 +7,7 @@ import { previewAccess } from '../access/preview.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { missingApiServerUserHint } from '../client/client.js';
 import { command, renderHint } from '../errors/hints.js';
+import { certificateLimit } from '../plan/enforcer.js';
 import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
 import { formatTimestamp, quoteIfNeeded } from '../util/format.js';
@@ -117,8 +118,11 @@ export function userCertificateFindings(
   const planned = usersOf(plan).map(({ name }) => name);
   // Invited users get certificates from the portal on demand, and the ledger is updated later.
   const invited = new Set(plan.access.users.filter(({ key }) => key === 'portal').map(({ name }) => name));
+  const ended = new Set(
+    plan.access.users.filter((user) => (certificateLimit(plan, user) ?? now) < now).map(({ name }) => name),
+  );
   const without = [...live.users.keys()].filter(
-    (user) => !certified.has(user) && !invited.has(user) && !live.people?.has(user),
+    (user) => !certified.has(user) && !invited.has(user) && !ended.has(user) && !live.people?.has(user),
   );
   // An adopted client may work without a user of that name: with a password, or while auth is disabled.
   const issued = new Set(valid.filter(({ foundAt }) => foundAt === undefined).map(({ subject }) => subject));

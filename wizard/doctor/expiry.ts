@@ -67,13 +67,17 @@ export function withExpiryFindings(
     ({ kind, standing, certificate }) =>
       kind === 'ca' && standing === 'current' && certificate !== undefined && now >= caAnnouncementTime(certificate),
   );
+  // A certificate that ends with its user's access is never due.
+  const final = new Set(
+    inventory.filter(({ standing, dueAt }) => standing === 'current' && dueAt === undefined).map(placeOf),
+  );
   const hintOf = (each: DoctorFinding): string | undefined =>
     isAboutCaExpiry(each) ? inventory.find(({ kind }) => kind === 'ca')?.next : hints.get(each.where);
   const withInventoryHint = (each: DoctorFinding): DoctorFinding =>
     isAboutExpiry(each) || isAboutCaExpiry(each) ? { ...each, hint: hintOf(each) ?? each.hint } : each;
   return [
     ...announced.map((entry) => expiryFinding({ ...entry, advisory: true }, placeOf(entry))),
-    ...found.map(withInventoryHint),
+    ...found.filter((each) => !(isAboutExpiry(each) && final.has(each.where))).map(withInventoryHint),
     ...due.filter((entry) => !reported.has(placeOf(entry))).map((entry) => expiryFinding(entry, placeOf(entry))),
     ...unknown.map((entry) => doctorInfoFinding('expiry-unknown', entry.where, describeEntry(entry))),
   ];
