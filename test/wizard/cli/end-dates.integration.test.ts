@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { openCluster } from '../../../wizard/index.js';
+import { withUserFields } from '../../../wizard/plan/edit-text.js';
 import { etcdctlFor, isAllowed, kitIn } from '../../support/etcdctl.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { handMadeEtcd } from '../../support/hand-made-etcd.js';
@@ -17,6 +18,8 @@ import { requires } from '../../support/required-tools.js';
 const { serial: test } = requires('etcd', 'etcdctl', 'openssl');
 
 const until = '2099-01-31';
+/** A last day that comes before a certificate's usual expiry. */
+const day = new Date(Date.now() + 40 * 86_400_000).toISOString().slice(0, 10);
 const datedEntry = (name: string, more = ''): string =>
   `{ name: ${name}, roles: [root], until: { root: ${until} }${more} }`;
 
@@ -40,7 +43,6 @@ for (const [title, options] of Object.entries(withoutEnforcer))
       ...`init ${options} --engine etcd --yes --dir ${dir} --set`.split(' '),
       `access.users[ann]={ roles: [root], until: { root: ${day} }${more} }`,
     ];
-    const day = new Date(Date.now() + 40 * 86_400_000).toISOString().slice(0, 10);
     await isRefused(t, init(', password: true'), /a password does not expire/);
     t.like(await runHere(init('')), { code: 0 });
     const certificate = join(dir, 'users/ann/ann.crt');
@@ -130,7 +132,7 @@ test('on an external etcd, access ends with the certificate, and what that canno
   await runOk('plan');
 
   // As an earlier release has left it.
-  writeFileSync(plan, readFileSync(plan, 'utf8').replace(/name: old,/, `$& until: { app: ${until} },`));
+  writeFileSync(plan, withUserFields(readFileSync(plan, 'utf8'), 'old', { until: { app: day } }));
   await recordPlan(dir);
   await runOk('apply --yes');
   await runOk('user add eve --role app');
