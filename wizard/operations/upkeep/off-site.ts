@@ -74,8 +74,9 @@ function run(
 ): Promise<string | undefined> {
   return new Promise((resolve) => {
     const user = owner === undefined ? {} : { uid: owner.uid, gid: owner.gid };
+    // A copy has all keys, so it is private also if upkeep is run by hand, without the umask of its unit.
     // Use a separate process group, so that a whole pipeline can be killed.
-    const child = spawn('/bin/sh', ['-c', command], {
+    const child = spawn('/bin/sh', ['-c', `umask 077; ${command}`], {
       ...user,
       cwd: dir,
       detached: true,

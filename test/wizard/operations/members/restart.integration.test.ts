@@ -83,7 +83,7 @@ for (const engine of bothEngines)
     await run('down m3', 0, 'm1 m2', /^m3 was not running\n$/);
     await run('down m2 --yes', 1, 'm1 m2', /without m3, the cluster needs m2 .*\nhint: .*quorate down m2 --force/);
     t.is(await put(), 'OK\n');
-    if (engine === 'etcd') await run('user remove app --yes', 0, 'm1 m2', /not restarted, because m3 is stopped/);
+    if (engine === 'etcd') await run('cert revoke app --yes', 2, 'm1 m2', /a restart without m3 could lose the quorum/);
     await run('down m2 --force', 0, 'm1');
     await run('down m1', 0, '');
     await run('up -d m1', 1, '', /1 of 3 members can run, but 2 are needed/);
