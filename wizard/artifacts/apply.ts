@@ -191,7 +191,7 @@ async function work(
 async function protectKeys({ plan, dir, report }: Workspace, steps: readonly ApplyStep[]): Promise<void> {
   const wasUnprotected = await protectFromGit(dir, plan);
   const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
-  const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;
+  const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir) : undefined;
   if (warning !== undefined) report.say(warning);
   if (createsKeys && ignoresModes(dir)) report.say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
 }

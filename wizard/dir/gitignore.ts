@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
+import { lstat } from 'node:fs/promises';
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { listFolder, PkiError, pathExists, publicMode, writeNewFile } from '#pki';
+import { listFolder, modeOf, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
 import * as layout from './layout.js';
@@ -57,25 +58,54 @@ function secretPaths(dir: string, plan: Plan | undefined): readonly string[] {
 /** gitignore(5) treats these characters, and trailing spaces, specially. */
 const patternOf = (path: string): string => `/${path.replace(/[\\*?[ ]/g, '\\$&')}`;
 
-function onlyOwnFiles(dir: string, plan: Plan | undefined): string {
-  const comment = '# Created by quorate. These paths contain keys, passwords and data, which do not belong in git.';
-  return [comment, ...secretPaths(dir, plan).map(patternOf), '/.*.tmp', ''].join('\n');
+const secretPatterns = (dir: string, plan: Plan | undefined): readonly string[] => [
+  ...secretPaths(dir, plan).map(patternOf),
+  '/.*.tmp',
+];
+
+const formatPatterns = (patterns: readonly string[]): string =>
+  [
+    '# Added by quorate. These paths contain keys, passwords and data, which do not belong in git.',
+    ...patterns,
+    '',
+  ].join('\n');
+
+/** Whether a line such as `!*.key` may make git track the pattern's path again. Any wildcard is assumed to match. */
+const mayNegate = (line: string, pattern: string): boolean =>
+  line.startsWith('!') && (/[*?[\\]/.test(line) || `${pattern}/`.includes(`/${line.replace(/^!\/?|\/$/g, '')}/`));
+
+/** In a .gitignore, the last line that matches a path decides. */
+function isIgnored(pattern: string, lines: readonly string[]): boolean {
+  const last = lines.findLastIndex((line) => [pattern, `${pattern}/`, '/*', '*'].includes(line));
+  return last >= 0 && !lines.slice(last).some((line) => mayNegate(line, pattern));
+}
+
+async function appendMissingPatterns(path: string, text: string, patterns: readonly string[]): Promise<boolean> {
+  const lines = text.split(/\r?\n/);
+  const missing = patterns.filter((pattern) => !isIgnored(pattern, lines));
+  // git does not follow a .gitignore that is a symbolic link, so a link is replaced with a file.
+  if (missing.length === 0 && !(await lstat(path)).isSymbolicLink()) return false;
+  const separator = text === '' || text.endsWith('\n') ? '' : '\n';
+  const added = missing.length === 0 ? '' : separator + formatPatterns(missing);
+  await replaceFile(path, text + added, (await modeOf(path)) ?? publicMode);
+  return true;
 }
 
 /**
- * Creates DIR/.gitignore, unless it exists. It ignores everything but the plan. If DIR is the root of a repository or
- * contains other files, it lists quorate's paths instead, so that the user's files stay visible to git.
- * @returns whether it was created
+ * Makes DIR/.gitignore cover the keys. A new file ignores everything but the plan. If DIR is the root of a repository
+ * or contains other files, it lists quorate's paths instead, so that the user's files stay visible to git. An existing
+ * file gets the patterns that it lacks.
+ * @returns whether the file was created or changed
  * @throws {@link PkiError} for file system errors
  */
 export async function protectFromGit(dir: string, plan?: Plan): Promise<boolean> {
   const path = join(dir, fileName);
-  if (await pathExists(path)) return false;
+  const patterns = secretPatterns(dir, plan);
+  const text = await readTextIfPresent(path);
+  if (text !== undefined) return appendMissingPatterns(path, text, patterns);
   const own = new Set([layout.planFile, ...secretPaths(dir, plan)]);
   const isShared = (await listFolder(dir)).some((name) => !own.has(name) && !isTemporary(name));
-  await writeNewFile(path, isShared ? onlyOwnFiles(dir, plan) : onlyThePlan, publicMode).catch((error: unknown) => {
-    if (!(error instanceof PkiError) || error.code !== 'file-exists') throw error;
-  });
+  await replaceFile(path, isShared ? formatPatterns(patterns) : onlyThePlan, publicMode);
   return true;
 }
 
@@ -88,19 +118,14 @@ const gitStatus = (dir: string, args: readonly string[]): Promise<unknown> =>
     ({ code }: { readonly code?: unknown }) => (typeof code === 'number' ? code : undefined),
   );
 
-/**
- * A warning if git already tracks keys, or if the user's own .gitignore, which is never changed, does not cover them.
- */
-export async function gitExposureWarning(dir: string, plan: Plan): Promise<string | undefined> {
+/** A warning if git already tracks keys, which .gitignore does not affect. */
+export async function gitExposureWarning(dir: string): Promise<string | undefined> {
   const keys = [join(layout.pkiFolder, 'ca.key'), layout.kitFiles('root').key];
   for (const key of keys) {
     const tracked = await gitStatus(dir, ['ls-files', '--error-unmatch', key]);
     if (tracked === 0)
       return `warning: git tracks keys in ${dir}, such as ${key}: remove them with git rm -r --cached, and replace them if they were pushed: ${command('cert rotate-ca --new-keys')}`;
     if (tracked !== 1) return undefined;
-    if ((await gitStatus(dir, ['check-ignore', '--quiet', key])) !== 1) continue;
-    const patterns = secretPaths(dir, plan).map(patternOf).join(' ');
-    return `warning: git does not ignore the keys in ${dir}; add these patterns to ${join(dir, fileName)}, one per line: ${patterns}`;
   }
   return undefined;
 }

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { exits } from '../../support/kit-copies.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
@@ -19,7 +19,7 @@ git.test('git adds only the plan of a DIR in a repository', async (t) => {
   const cluster = await plannedCluster(t);
   const repository = dirname(cluster.dir);
   gitIn(repository, 'init');
-  t.notRegex((await exits(t, cluster, 0, 'init', '--yes')).stderr, /git does not ignore/);
+  await exits(t, cluster, 0, 'init', '--yes');
   await exits(t, cluster, 0, 'snapshot', 'save', cluster.at('backup.db'));
   await exits(t, cluster, 2, 'cert', 'rotate-ca');
   t.deepEqual(staged(repository), ['quorate/.gitignore', 'quorate/quorate.yaml']);
@@ -42,17 +42,25 @@ git.test("the user's files stay visible to git if DIR is the root of a repositor
   t.deepEqual(staged(cluster.dir), ['.gitignore', 'docs/users/README.md', 'quorate.yaml']);
 });
 
-git.test("the user's own .gitignore is kept, with a warning until it covers the keys", async (t) => {
-  const cluster = await plannedCluster(t);
-  gitIn(cluster.dir, 'init');
-  writeFileSync(cluster.at('.gitignore'), '*.log\n');
-  const { stderr } = await exits(t, cluster, 0, 'apply');
-  t.is(readFileSync(cluster.at('.gitignore'), 'utf8'), '*.log\n');
-  const [, patterns = ''] = /^warning: git does not ignore the keys .* one per line: (.*)$/m.exec(stderr) ?? [];
-  writeFileSync(cluster.at('.gitignore'), patterns.replaceAll(' ', '\n'));
-  t.notRegex((await exits(t, cluster, 0, 'apply')).stderr, /warning: git/);
-  t.deepEqual(staged(cluster.dir), ['.gitignore', 'quorate.yaml']);
-});
+for (const [what, own, isLink] of [
+  ['other patterns, and no final line break', '*.log', false],
+  ['a negation that would include the keys', '*\n!*/\n!*.key\n!*.yaml\n!.gitignore\n', false],
+  ['a link, which git does not follow', '*.log\n', true],
+] as const)
+  git.test(`the missing patterns are appended once to the user's own .gitignore: ${what}`, async (t) => {
+    const cluster = await plannedCluster(t);
+    const path = cluster.at('.gitignore');
+    gitIn(cluster.dir, 'init');
+    writeFileSync(isLink ? cluster.at('../shared-ignore') : path, own);
+    if (isLink) symlinkSync('../shared-ignore', path);
+    writeFileSync(cluster.at('notes.log'), '');
+    await exits(t, cluster, 0, 'apply');
+    t.deepEqual(staged(cluster.dir), ['.gitignore', 'quorate.yaml']);
+    const text = readFileSync(path, 'utf8');
+    t.true(text.startsWith(own));
+    await exits(t, cluster, 0, 'apply');
+    t.is(readFileSync(path, 'utf8'), text);
+  });
 
 git.test('a DIR without .gitignore is up to date, and gets one when it is used', async (t) => {
   const cluster = await appliedCluster(t);

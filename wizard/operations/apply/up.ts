@@ -68,7 +68,7 @@ async function startMembers(
     appliesAccess: true,
   });
   warnOfAlarms(workspace, alarms);
-  const exposure = (await protectFromGit(dir, plan)) ? await gitExposureWarning(dir, plan) : undefined;
+  const exposure = (await protectFromGit(dir, plan)) ? await gitExposureWarning(dir) : undefined;
   if (exposure !== undefined) report.say(exposure);
   if (restarted.length > 0) report.say(`restarted with their present settings: ${restarted.join(', ')}`);
   for (const line of pending) report.warn(`deferred on ${line}`);
