@@ -1,15 +1,18 @@
 // The ledger: all issued certificates and reserved serials of a CA. Entries are durable before a certificate is used.
 // Several processes may open it at once.
 
+import type { KeyObject } from 'node:crypto';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { PkiError } from '../errors.js';
+import { keyIdOf } from '../x509/keys.js';
 import { toPem } from '../x509/pem.js';
 import type { RevocationReason } from '../x509/revocation-reasons.js';
 import {
   compromisedKeysStamp,
-  keyIdsOfSerials,
+  findValidForKeys,
+  keysOfSerials,
   readCompromisedKeys,
   recordCompromisedKeys,
 } from './compromised-keys.js';
@@ -190,15 +193,25 @@ export class Ledger {
   }
 
   /**
-   * Revokes certificates. The revocations are durable when this resolves. A certificate that is already revoked keeps
-   * its time and reason, but with `key-compromise` its key is still marked as compromised.
-   * @returns The serials that were not revoked before.
+   * Returns the valid certificates for these keys, whatever their subjects.
+   * @throws {@link PkiError} `ledger-damaged` if a stored certificate is unreadable.
+   * @internal
    */
-  async revoke(serials: readonly string[], reason: RevocationReason, now: Date): Promise<readonly string[]> {
-    if (reason === 'key-compromise') {
-      const earlier = serials.filter((serial) => this.revocationOf(serial) !== undefined);
-      await this.addCompromisedKeys(keyIdsOfSerials(this.#tables, earlier));
-    }
+  validForKeys(keys: readonly KeyObject[], now: Date): LedgerEntry[] {
+    return findValidForKeys(this.#tables, keys, now);
+  }
+
+  /**
+   * Revokes certificates. The revocations are durable when this resolves. A certificate that is already revoked keeps
+   * its time and reason. With `key-compromise`, the keys are marked as compromised, and all their valid certificates
+   * are revoked too.
+   * @returns The serials that were not revoked before.
+   * @throws {@link PkiError} `ledger-damaged` if the certificate of a compromised key is unreadable.
+   */
+  async revoke(named: readonly string[], reason: RevocationReason, now: Date): Promise<readonly string[]> {
+    const keys = reason === 'key-compromise' ? keysOfSerials(this.#tables, named) : [];
+    await this.addCompromisedKeys(keys.map(keyIdOf));
+    const serials = [...new Set([...named, ...this.validForKeys(keys, now).map(({ serial }) => serial)])];
     const revocation = { at: now.toISOString(), reason, by: this.#by };
     return this.#write(
       () => revokeAll(this.#tables, serials, revocation),

@@ -136,3 +136,16 @@ test(
   },
   /ca\.crt is not a CA certificate/,
 );
+
+for (const keyType of ['ecdsa-p256', 'ecdsa-p384', 'ed25519', 'rsa-2048'] as const)
+  test(`a compromised ${keyType} key loses all its certificates, under any name`, async (t) => {
+    const { authority } = await bench(t);
+    const request = { profile: 'client', commonName: 'app', names: [], days: 1, keyType, now } as const;
+    const { serial, keyPem } = await authority.issue(request);
+    const renewed = await authority.issue({ ...request, keyPem });
+    const renamed = await authority.issue({ ...request, keyPem, commonName: 'other' });
+    await authority.issue(request);
+    t.deepEqual(await authority.ledger.revoke([serial], 'superseded', now), [serial]);
+    const revoked = await authority.ledger.revoke([serial], 'key-compromise', now);
+    t.deepEqual(revoked.toSorted(), [renewed.serial, renamed.serial].toSorted());
+  });

@@ -118,8 +118,10 @@ for (const [what, der] of [
 
 test('a compromised certificate that is unreadable is reported as damage', async (t) => {
   const ledger = await openLedger(t, await createLedger(t, certificate.raw.subarray(0, 100)));
-  await ledger.revoke(['41'], 'key-compromise', day(2));
-  t.throws(() => ledger.compromisedKeys(), { code: 'ledger-damaged', message: /serial 41/ });
+  const damage = { code: 'ledger-damaged', message: /serial 41/ };
+  await t.throwsAsync(ledger.revoke(['41'], 'key-compromise', day(2)), damage);
+  await ledger.adoptRevocations(new Map([['41', { at: day(2).toISOString(), reason: 'key-compromise', by: 'ann' }]]));
+  t.throws(() => ledger.compromisedKeys(), damage);
 });
 
 test('only a compromised key is refused, with the name of its owner', (t) => {

@@ -1,7 +1,15 @@
 import assert from 'node:assert';
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Authority, haveSameKey, type Ledger, type LedgerEntry, renewRevocationList, stateOf } from '#pki';
+import {
+  type Authority,
+  haveSameKey,
+  type Ledger,
+  type LedgerEntry,
+  publicKeyOf,
+  renewRevocationList,
+  stateOf,
+} from '#pki';
 import { copyCrl } from '../artifacts/kinds/files.js';
 import { readMemberCrl } from '../artifacts/member-trust.js';
 import { digestIfPresent, digestOf } from '../artifacts/reference.js';
@@ -175,6 +183,19 @@ export function findSameKeyCertificates(
   const own = others.length === 0 ? undefined : findCertificatePem(ledgers, entry.serial);
   if (own === undefined) return [];
   return findValidWithKey(others, entry.subject, own, now);
+}
+
+/** The valid certificates of all CAs for the keys of these entries, under any name. */
+export function findCertificatesForKeys(
+  ledgers: readonly Ledger[],
+  entries: readonly LedgerEntry[],
+  now: Date,
+): readonly LedgerEntry[] {
+  const keys = entries.flatMap(({ serial }) => {
+    const pem = findCertificatePem(ledgers, serial);
+    return (pem === undefined ? undefined : publicKeyOf({ pem })) ?? [];
+  });
+  return ledgers.flatMap((ledger) => ledger.validForKeys(keys, now));
 }
 
 /** @param own - a certificate with that key, as PEM */

@@ -167,6 +167,22 @@ openssl.test('concurrent revocations both reach the CRL, and an interrupted one 
   t.is(Date.parse(next.nextUpdate) - Date.parse(next.thisUpdate), 30 * 86_400_000, 'later lists keep the validity');
 });
 
+openssl.test('key-compromise for one serial number revokes every certificate of that key', async (t) => {
+  const { cert, serialOf, listText } = await setting(t);
+  const serials = [serialOf('users/app/app.crt')];
+  for (const options of [[], ['--new-key']]) {
+    t.is((await cert('renew', 'app', ...options)).code, 0);
+    serials.push(serialOf('users/app/app.crt'));
+  }
+  const { code, stderr } = await cert('revoke', serials[0] ?? '', '--reason', 'key-compromise', '--yes');
+  t.is(code, 0, stderr);
+  t.regex(stderr, new RegExp(`^${serials[1]}, client certificate of app, expires`, 'im'));
+  t.deepEqual(
+    serials.map((serial) => listText().includes(serial)),
+    [true, true, false],
+  );
+});
+
 openssl.test(
   'a revoked certificate is renewed only by name, and after a key compromise only with --new-key',
   async (t) => {

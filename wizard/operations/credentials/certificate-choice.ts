@@ -7,7 +7,7 @@ import type { IssuedCertificate } from '../../access/records/invitations.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { resolveCertificateFiles } from '../../certificates/ca-history.js';
-import { findSameKeyCertificates, selectLedgerEntries } from '../../certificates/revoking.js';
+import { findCertificatesForKeys, findSameKeyCertificates, selectLedgerEntries } from '../../certificates/revoking.js';
 import { currentAdoptedUsers } from '../../dir/adoption.js';
 import { withDirLedgers } from '../../dir/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../dir/layout.js';
@@ -71,13 +71,16 @@ async function rethrowWithPasswordHint(error: unknown, dir: string, typed: reado
 }
 
 /**
- * Selects the certificates to revoke. During a CA rotation, a key has a certificate from each CA. Both are selected if
- * the key is compromised or belongs to the portal's CA.
+ * Selects the certificates to revoke. A compromised key loses all its certificates. Otherwise, a key has a certificate
+ * from each CA during a rotation, and both are selected only if the key belongs to the portal's CA.
  * @returns The `chosen` certificates, and the `spared` certificates for the same keys, which stay valid.
  */
 function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: RevocationReason, now: Date) {
   const named = selectLedgerEntries(ledgers, wanted, now);
-  const found = named.flatMap((entry) => findSameKeyCertificates(ledgers, entry, now));
+  const found =
+    reason === 'key-compromise'
+      ? findCertificatesForKeys(ledgers, named, now)
+      : named.flatMap((entry) => findSameKeyCertificates(ledgers, entry, now));
   const counterparts = new Map(found.map((entry) => [entry.serial, entry]));
   for (const { serial } of named) counterparts.delete(serial);
   const isIncluded = ({ profile }: LedgerEntry): boolean => reason === 'key-compromise' || profile === 'intermediate';
