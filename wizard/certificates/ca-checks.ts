@@ -22,6 +22,7 @@ import {
 import { desiredArtifacts } from '../artifacts/desired.js';
 import { implicitAltNames } from '../artifacts/members.js';
 import { tlsHandshake } from '../client/handshake.js';
+import { isAdopted } from '../dir/adoption.js';
 import { withDirLedger } from '../dir/authority.js';
 import { readKnownChains } from '../dir/authority-history.js';
 import { pkiFolder } from '../dir/layout.js';
@@ -151,22 +152,27 @@ export const hasOwnRoot = async (dir: string, { certificate, issuers }: Authorit
     : pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate));
 
 /**
- * Warns if a rotation leaves a root that was created elsewhere.
- * @param next - undefined if Quorate creates it
+ * Refuses to replace a company's CA with one that Quorate creates. The self-signed CA of an adopted cluster is that
+ * cluster's own.
+ * @throws {@link WizardError} `rotation`
  */
-export async function leavingRootWarnings(
+export async function refuseLeavingCompanyCa(dir: string, present: AuthorityChain): Promise<void> {
+  if ((await hasOwnRoot(dir, present)) || (present.issuers.length === 0 && (await isAdopted(dir)))) return;
+  const what = `the cluster would leave the root ${rootOf(present).commonName} for a self-signed CA`;
+  throw new WizardError('rotation', what, {
+    hint: `to stay below it, add --cert and --key with the next CA, or begin with ${command('cert ca-request')}; to leave it, add --self-signed`,
+  });
+}
+
+/** Warns if a supplied CA is not below the present root, and that root was created elsewhere. */
+export async function otherRootWarnings(
   dir: string,
   present: AuthorityChain,
-  next: AuthorityChain | undefined,
+  next: AuthorityChain,
 ): Promise<readonly string[]> {
   const root = rootOf(present);
-  if ((await hasOwnRoot(dir, present)) || (next !== undefined && haveSameKey(root, rootOf(next)))) return [];
-  const target = next === undefined ? 'a self-signed CA' : `another root, ${rootOf(next).commonName}`;
-  const advice =
-    next === undefined && present.issuers.length > 0
-      ? `. To stay under it, use --cert and --key, or ${command('cert ca-request')}`
-      : '';
+  if ((await hasOwnRoot(dir, present)) || haveSameKey(root, rootOf(next))) return [];
   return [
-    `the cluster leaves the root ${root.commonName} for ${target}: after --finish, clients that trust only the old root can't connect${advice}`,
+    `the cluster leaves the root ${root.commonName} for another root, ${rootOf(next).commonName}: after --finish, clients that trust only the old root can't connect`,
   ];
 }

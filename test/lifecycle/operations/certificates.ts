@@ -1,3 +1,5 @@
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { CompanyPki } from '../../support/company-pki.js';
 import { serialsToRevoke } from '../instructions.js';
 import { hasCommands, usersWhere, withUser } from '../model.js';
@@ -82,7 +84,9 @@ export const certificateOperations = {
     async run(world, args) {
       const supplied = args.includes('company')
         ? new CompanyPki(`${world.operator.dir}-company`).issue('next', { constraints: '' })
-        : [];
+        : hasCompanyCa(world.operator.dir)
+          ? ['--self-signed']
+          : [];
       world.keysBeforeRotation = await world.operator.privateKeys();
       world.clients.noteRotation();
       await world.operator.complete(
@@ -134,3 +138,7 @@ export const certificateOperations = {
     },
   },
 } satisfies Record<string, Operation>;
+
+function hasCompanyCa(dir: string): boolean {
+  return new X509Certificate(readFileSync(`${dir}/pki/ca.crt`)).issuer === 'CN=Corp-Root';
+}

@@ -1,4 +1,4 @@
-import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { readInstallation } from '../../../wizard/operations/upkeep/on-host/installation.js';
 import { CompanyPki } from '../../support/company-pki.js';
@@ -115,25 +115,30 @@ test('a rotation rejects an unsuitable CA before it changes anything, and can be
   t.regex(await rotate(1, ...first), /same key as the CA in retired/);
 });
 
-test("leaving the company's root is confirmed at a terminal, and reported otherwise", async (t) => {
+test("leaving the company's root needs --self-signed, or a confirmation for another root", async (t) => {
   const { cluster, pki, run, rotate, importCa } = await setUp(t);
   pki.issue('first');
   await importCa(0, 'first');
   await run(0, 'apply');
-  const pane = openPane(t, `${process.execPath} ${main} cert rotate-ca --dir ${cluster.dir}`);
+  for (const options of [[], ['--yes'], ['--new-keys', '--yes']])
+    t.regex(await rotate(1, ...options), /would leave the root Corp-Root .*\nhint: .*add --self-signed/);
+  const other = new CompanyPki(pki.path('other'));
+  const toOther = ['--cert', other.path('root.crt'), '--key', other.path('root.key')];
+  t.regex(await rotate(2, ...toOther, '--self-signed'), /can't be used with --cert/);
+  await run(0, 'cert', 'ca-request');
+  t.regex(await rotate(1, '--self-signed'), /was requested with cert ca-request/);
+  rmSync(cluster.at('pki-request'), { recursive: true });
+  const pane = openPane(t, `${process.execPath} ${main} cert rotate-ca ${toOther.join(' ')} --dir ${cluster.dir}`);
   await pane.shows(/leaves the root Corp-Root[\s\S]*Continue anyway\?/);
   pane.press('Enter');
   await pane.shows(/ended with 130/);
   t.false(existsSync(cluster.at('pki-next')));
-  const other = new CompanyPki(pki.path('other'));
-  t.regex(
-    await rotate(2, '--cert', other.path('root.crt'), '--key', other.path('root.key')),
-    /leaves the root Corp-Root for another root/,
-  );
+  t.regex(await rotate(2, ...toOther), /leaves the root Corp-Root for another root/);
   await rotate(0, '--finish');
-  t.regex(await rotate(2), /leaves the root Corp-Root for a self-signed CA/);
+  t.regex(await rotate(1), /would leave the root Corp-Root/);
+  t.notRegex(await rotate(2, '--self-signed'), /warning/);
   await rotate(0, '--finish');
-  t.notRegex(await rotate(2), /leaves the root/);
+  await rotate(2);
 });
 
 test('under an offline root, the hints lead through a rotation, also if the passphrase changes meanwhile', async (t) => {

@@ -20,7 +20,12 @@ import {
   requireOtherTokenKey,
   type SuppliedCa,
 } from '../../certificates/ca.js';
-import { earlyExpiryWarnings, leavingRootWarnings, requireSuccessor } from '../../certificates/ca-checks.js';
+import {
+  earlyExpiryWarnings,
+  otherRootWarnings,
+  refuseLeavingCompanyCa,
+  requireSuccessor,
+} from '../../certificates/ca-checks.js';
 import type { PassphraseSource } from '../../dir/authority.js';
 import { nextPkiFolder, requestedPkiFolder } from '../../dir/layout.js';
 import { moveWithinDir } from '../../dir/rotation-stage.js';
@@ -36,6 +41,8 @@ export interface NewAuthorityOptions {
   readonly passphrases: PassphraseSource;
   /** The new CA. If it is absent, the CA from `cert ca-request` is used, or else a CA is created. */
   readonly supplied?: SuppliedCa | undefined;
+  /** Confirms that a CA which Quorate creates replaces a company's CA. */
+  readonly selfSigned?: boolean;
   /** Replace every key and password in DIR. Applies until the rotation is finished. */
   readonly newKeys: boolean;
   /** Called once before a rotation starts, even without warnings. Throw to abort. */
@@ -54,12 +61,14 @@ export async function prepareNextCa(options: NewAuthorityOptions): Promise<Insta
   const existing = await readSigningCa(dir);
   if (supplied !== undefined) return prepareSupplied(options, supplied);
   const requested = await authorityState(join(dir, requestedPkiFolder));
+  if (options.selfSigned === true && requested.state !== 'absent') throw pendingRequest(dir);
   if (requested.state === 'whole') return prepareRequested(options, requested);
   if (requested.state !== 'absent') throw requested.error;
   const { root, ...wanted } = authorityArtifact(plan);
   if (root === 'elsewhere') throw offlineRoot();
   requireOtherTokenKey(wanted.key, existing.keyUri);
-  await confirmWarnings(await leavingRootWarnings(dir, existing, undefined));
+  if (options.selfSigned !== true) await refuseLeavingCompanyCa(dir, existing);
+  await confirmWarnings([]);
   return async () => [`created the new CA ${await createNextAuthority(options, wanted, root)}`];
 }
 
@@ -144,6 +153,13 @@ async function createNextAuthority(
   return commonName;
 }
 
+function pendingRequest(dir: string): WizardError {
+  const hint = `omit --self-signed to use that CA, or delete ${join(dir, requestedPkiFolder)} to withdraw the request`;
+  return new WizardError('rotation', 'the next CA was requested with cert ca-request, so it is not self-signed', {
+    hint,
+  });
+}
+
 function offlineRoot(): WizardError {
   const hint = `create a new one with ${command('cert ca-request')}, have it signed, and install it with ${command('cert ca-install')}`;
   return new WizardError('rotation', "the CA is signed by an offline root CA, so it can't be replaced automatically", {
@@ -156,5 +172,5 @@ async function successorWarnings(
   next: AuthorityChain,
 ): Promise<readonly string[]> {
   const present = await readSigningCa(dir);
-  return [...(await leavingRootWarnings(dir, present, next)), ...earlyExpiryWarnings(plan, present, next, now())];
+  return [...(await otherRootWarnings(dir, present, next)), ...earlyExpiryWarnings(plan, present, next, now())];
 }
