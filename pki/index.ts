@@ -18,7 +18,7 @@ export {
   authorityState,
   readRootPem,
 } from './authority/folder.js';
-export { isCreatedByQuorate, validateAuthorityChain } from './authority/foreign-authority.js';
+export { isCreatedByQuorate, validateAuthorityChain, withOwnCertificateFirst } from './authority/foreign-authority.js';
 export {
   type AuthorityCsrOptions,
   authorityNotes,
@@ -146,6 +146,7 @@ export {
   parseServedChain,
   readBundle,
   readCertificates,
+  toTrustAnchorPem,
   trustAnchorsOf,
 } from './x509/bundle.js';
 export type { Certificate } from './x509/certificate.js';
@@ -168,6 +169,7 @@ export {
 } from './x509/certificate.js';
 export { isPkcs12 } from './x509/contents.js';
 export { type CertificateRequest, maxCsrBytes, parseCertificateRequest, subjectValues } from './x509/csr.js';
+export { certificateFieldsOf } from './x509/fields.js';
 export {
   classicalKeyTypes,
   defaultKeyType,

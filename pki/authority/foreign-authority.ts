@@ -32,7 +32,7 @@ import type { SubjectName } from '../x509/names.js';
 import { policyListProblems, policyValidationProblems } from './certificate-policies.js';
 
 interface ForeignAuthority {
-  /** The signing certificate, then its issuers up to the root, in any order. */
+  /** The signing certificate, then its issuers up to the root in any order. Other certificates are ignored. */
   readonly certificates: readonly [Certificate, ...Certificate[]];
   /** The CA's key, or its public key. */
   readonly key: KeyObject;
@@ -42,13 +42,32 @@ interface ForeignAuthority {
 /** Critical extensions that both OpenSSL and Go support. Verifiers must reject others (RFC 5280 4.2). */
 const known: readonly string[] = ['2.5.29.15', '2.5.29.17', '2.5.29.19', '2.5.29.30', '2.5.29.32', '2.5.29.37'];
 
+const isValidAt = ({ notBefore, notAfter }: Certificate, now: Date): boolean => notBefore <= now && now < notAfter;
+
+/**
+ * Moves the certificate for a key to the front. If there are several, it is the valid one that expires last. If there
+ * is none, the order is kept.
+ */
+export function withOwnCertificateFirst({
+  certificates,
+  key,
+  now,
+}: ForeignAuthority): ForeignAuthority['certificates'] {
+  const [own] = certificates
+    .filter((each) => keyMatchesCertificate(key, each))
+    .sort((a, b) => +isValidAt(b, now) - +isValidAt(a, now) || +b.notAfter - +a.notAfter);
+  return own === undefined ? certificates : [own, ...certificates.filter((each) => each !== own)];
+}
+
 /**
  * Checks that a CA can be used, and returns its chain in signing order.
  * @throws {@link PkiError} `authority-refused` if it cannot. The message lists every reason.
  */
 export function validateAuthorityChain({ certificates, key, now }: ForeignAuthority): AuthorityChain {
   const [certificate, ...others] = certificates;
-  const issuers = issuersOf(certificate, others);
+  const valid = others.filter((each) => isValidAt(each, now));
+  // A chain with an invalid certificate is only built to report that certificate.
+  const issuers = issuersOf(certificate, valid) ?? issuersOf(certificate, others);
   const publicKey = publicKeyOf(certificate);
   const reasons = publicKey === undefined ? [`${nameOf(certificate)} has an unreadable key`] : keyProblems(publicKey);
   if (!keyMatchesCertificate(key, certificate)) reasons.push(`the key is not that of ${nameOf(certificate)}`);

@@ -150,7 +150,7 @@ export async function installAuthority({
   const [certificate, ...lists] = files;
   for (const { name, content, mode } of lists) await replaceFile(at(name), content, mode);
   await writeNewFile(at(certificate.name), certificate.content, certificate.mode);
-  return chainNotes(chain);
+  return authorityNotes(chain);
 }
 
 function nothingAsked(folder: string): PkiError {
@@ -192,7 +192,7 @@ async function renewAuthority(
     await ledger.close();
   }
   await replaceFile(join(folder, authorityFiles.certificate), pemOf([certificate, ...issuers]), publicMode);
-  return chainNotes(chain);
+  return authorityNotes(chain);
 }
 
 const keyOf = ({ pem }: Certificate): KeyObject => toX509Certificate(pem, 'the certificate').publicKey;
@@ -206,16 +206,7 @@ function usable(key: AuthorityKey): AuthorityKey {
 }
 
 /** What the user should know about a CA that was created elsewhere. */
-export const authorityNotes = (chain: AuthorityChain): ImportNotes => [...rootNotes(chain), ...chainNotes(chain)];
-
-const rootNotes = (chain: AuthorityChain): string[] =>
-  chain.issuers.length === 0
-    ? []
-    : [
-        `members trust ${rootOf(chain).commonName}: every CA below it, not only ${chain.certificate.commonName}, can issue a certificate for the user root`,
-      ];
-
-const chainNotes = (chain: AuthorityChain): string[] => [
+export const authorityNotes = (chain: AuthorityChain): ImportNotes => [
   ...certificatesOf(chain)
     .filter(hasNameConstraints)
     .map(({ commonName }) => `${commonName} has name constraints: certificates with other names are rejected`),

@@ -7,6 +7,7 @@ import {
   type Certificate,
   certificatesOf,
   dayMs,
+  haveSameKey,
   isSignedBy,
   publicKeyOf,
   toX509Certificate,
@@ -46,9 +47,9 @@ export function chainFindings(options: ChainOptions): Finding[] {
   const above = [...chain.intermediates, chain.authority];
   const findings = [
     ...orderFindings(options, leaf, chain.intermediates),
-    // Don't report an issuing CA as surplus even if we trust it directly, because other clients may trust only its
-    // root.
-    ...surplusFindings(options, leaf, isSignedBy(chain.authority, chain.authority) ? chain.intermediates : above),
+    // Don't report an issuing CA or those above it as surplus even if we trust it directly, because other clients may
+    // trust only its root.
+    ...surplusFindings(options, leaf, [...chain.intermediates, ...intermediatesFrom(chain.authority, rest)]),
     ...lengthFindings(above, path),
     ...constraintFindings(above, leaf, path),
   ];
@@ -65,6 +66,16 @@ export function chainFindings(options: ChainOptions): Finding[] {
     findings.push(warningFinding(path, 'outlives-authority', message, renewAuthorityHint()));
   }
   return findings;
+}
+
+/** A CA and those of `served` above it, without the root. */
+function intermediatesFrom(ca: Certificate | undefined, served: readonly Certificate[]): Certificate[] {
+  if (ca === undefined || isSignedBy(ca, ca)) return [];
+  const issuer = served.find((each) => isSignedBy(ca, each));
+  const others = served.filter((each) => each !== issuer);
+  // After a renewal, the trusted certificate and the served one differ, but have the same key.
+  const twin = served.find((each) => haveSameKey(each, ca)) ?? ca;
+  return [twin, ...intermediatesFrom(issuer, others)];
 }
 
 /**

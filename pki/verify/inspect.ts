@@ -3,7 +3,7 @@
 import type { KeyPairPaths } from '../bundles/key-pair.js';
 import { PkiError } from '../errors.js';
 import { readText } from '../files/read-files.js';
-import { buildChain, parseCertificates, readCertificateBytes } from '../x509/bundle.js';
+import { buildChain, parseCertificates, readCertificateBytes, trustAnchorComment } from '../x509/bundle.js';
 import { type Certificate, issuersOf, parseCertificate } from '../x509/certificate.js';
 import { type ChainOptions, chainFindings, leafOf } from './chain.js';
 import {
@@ -201,7 +201,11 @@ interface CertificateFile {
 async function readFile(path: string, what: 'certificate' | 'authority'): Promise<CertificateFile> {
   try {
     const bytes = await readCertificateBytes(path);
-    return { certificates: parseCertificates(bytes, path), findings: serverPemFindings(bytes, path, what) };
+    const isForEtcd = what === 'certificate' || !bytes.includes(trustAnchorComment);
+    return {
+      certificates: parseCertificates(bytes, path),
+      findings: isForEtcd ? serverPemFindings(bytes, path, what) : [],
+    };
   } catch (error) {
     if (error instanceof PkiError) return { findings: [unreadableFileFinding(error, path, what)] };
     throw error;

@@ -10,6 +10,7 @@ import {
   isSignedBy,
   keyMatchesCertificate,
   parseCertificate,
+  toX509Certificate,
 } from './certificate.js';
 import { describePemItems, type PemItem, parsePemItems } from './contents.js';
 import { keyFromPem, keyToPem } from './keys.js';
@@ -136,6 +137,17 @@ const readKey = async (path: string): Promise<KeyObject> =>
 /** The certificates that clients must trust: those that no other trusted certificate has signed. */
 export const trustAnchorsOf = ({ trusted }: Pick<Bundle, 'trusted'>): readonly Certificate[] =>
   trusted.filter((each) => !trusted.some((other) => other !== each && isSignedBy(each, other)));
+
+/** The trust settings that `openssl x509 -addtrust serverAuth -addtrust clientAuth` appends to a certificate, in DER. */
+const tlsTrustSettings = Buffer.from('3016301406082b0601050507030106082b06010505070302', 'hex');
+
+/** Precedes each marked CA. A file with this line is not checked for the form that etcd needs. */
+export const trustAnchorComment = "# For Quorate's included store. etcd and etcdctl can't read this form.\n";
+
+/** Marks a CA as trusted for TLS. OpenSSL then ends chains there, even if it is not a root. Go can't read this form. */
+export const toTrustAnchorPem = ({ pem }: Pick<Certificate, 'pem'>): string =>
+  trustAnchorComment +
+  toPem('TRUSTED CERTIFICATE', Buffer.concat([toX509Certificate(pem, 'the CA').raw, tlsTrustSettings]));
 
 function refused(reasons: readonly string[], paths: BundlePaths): PkiError {
   const hint = `use files that were issued together (--key, --ca); ${command('cert verify')} checks them`;

@@ -278,19 +278,22 @@ export const pemOf = (certificates: readonly Certificate[]): string => certifica
 export const isRoot = (certificate: Certificate): boolean => isSignedBy(certificate, certificate);
 
 /**
- * Finds the issuers of a certificate among `others`, following signatures rather than the order of the file.
+ * Finds the issuers of a certificate among `others`, following signatures rather than the order of the file. A file may
+ * have several certificates of one CA, such as a cross-signed root. The shortest chain is chosen, and then the
+ * certificates that expire last.
  * @returns The issuers with the root last, an empty list for a root, or undefined if an issuer is missing.
  */
 export function issuersOf(
   certificate: Certificate,
   others: readonly Certificate[],
 ): readonly Certificate[] | undefined {
-  const way: Certificate[] = [];
-  for (let at = certificate; !isRoot(at); ) {
-    const issuer = others.find((each) => each.isAuthority && !way.includes(each) && isSignedBy(at, each));
-    if (issuer === undefined) return undefined;
-    way.push(issuer);
-    at = issuer;
+  const unused = new Set(others.filter(({ isAuthority }) => isAuthority).sort((a, b) => +b.notAfter - +a.notAfter));
+  const ways: (readonly Certificate[])[] = [[]];
+  // The loop also visits the chains that it adds, so the search is breadth-first.
+  for (const way of ways) {
+    const last = way.at(-1) ?? certificate;
+    if (isRoot(last)) return way;
+    for (const issuer of unused) if (isSignedBy(last, issuer) && unused.delete(issuer)) ways.push([...way, issuer]);
   }
-  return way;
+  return undefined;
 }

@@ -35,7 +35,7 @@ describe() {
     $1 == "ETCD_NAME" {print "owner-member", $2; engine = engine == "" ? "etcd" : engine}
     $1 == "ETCD_INITIAL_ACCESS_FILE" {engine = "included"}
     END {if (engine != "") print "owner-engine", engine}'
-  [ ! -r "$1" ] || awk '/^-----BEGIN/ {body = ""; next} /^-----END/ {print "owner-ca", body; next} {body = body $1}' "$1"
+  [ ! -r "$1" ] || awk '/^# pki.trustedCas/ {exit} /^-----BEGIN/ {body = ""; next} /^-----END/ {print "owner-ca", body; next} {body = body $1}' "$1"
   [ ! -r "$2" ] || echo "owner-crl $(one_line_base64 "$2")"
   [ ! -e "$3" ] || { echo "owner-record $3"; sed 's/^/record-/' "$3"; echo; }
 }

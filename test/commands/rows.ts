@@ -146,6 +146,7 @@ export const withoutRow: Readonly<Record<string, readonly string[]>> = {
     'deploy --allow-downgrade',
     'apply --allow-downgrade',
   ],
+  'it only lifts a refusal': ['cert rotate-ca --self-signed'],
   'it ends the cluster': ['deploy --remove', 'deploy --data'],
   'it only reports': ['cert renew --check', 'cert rotate-ca --status'],
   'it only changes the restored data': [

@@ -24,6 +24,7 @@ import { readPkiState } from './reference.js';
 import { ArtifactRunContext } from './run-context.js';
 import { artifactsInScope, type FileScope } from './scope.js';
 import { findSurplusArtifacts } from './surplus.js';
+import { memberTrustOf, readMemberTrust } from './trusted-cas.js';
 
 /** One change that apply makes. */
 export interface ApplyStep extends ArtifactChange {
@@ -39,6 +40,8 @@ export interface ArtifactOptions {
   readonly keepSurplus?: boolean;
   /** Keeps the client kits and the portal that the plan no longer has. */
   readonly keepUserFiles?: boolean;
+  /** Makes members stop trusting the roots of `readInheritedRoots`. Set only once that change has been listed. */
+  readonly dropsRoots?: boolean | undefined;
   /** Called once all checks have passed, before the first file is written. */
   readonly beforeWriting?: () => Promise<void>;
   /** Prints where an unneeded file was moved; by default, the reporter's `say` does. */
@@ -54,20 +57,33 @@ interface Outstanding {
 }
 
 /** Plans what apply would do, without changing anything. */
-export async function computePendingChanges(plan: Plan, dir: string, now: Date): Promise<Outstanding> {
-  const artifacts = await artifactsOf(plan, dir);
+export async function computePendingChanges(
+  plan: Plan,
+  dir: string,
+  now: Date,
+  options: Pick<ArtifactOptions, 'dropsRoots'> = {},
+): Promise<Outstanding> {
+  const artifacts = await artifactsOf(plan, dir, options);
   const steps = await stepsFor(artifacts, dir, now);
   return { steps, kept: artifacts.length - steps.length };
 }
 
-export const computePendingSteps = async (plan: Plan, dir: string, now: Date): Promise<readonly ApplyStep[]> =>
-  (await computePendingChanges(plan, dir, now)).steps;
+export const computePendingSteps = async (
+  ...args: Parameters<typeof computePendingChanges>
+): Promise<readonly ApplyStep[]> => (await computePendingChanges(...args)).steps;
 
-async function artifactsOf(plan: Plan, dir: string, { keepSurplus, keepUserFiles, scope }: ArtifactOptions = {}) {
+async function artifactsOf(
+  plan: Plan,
+  dir: string,
+  { keepSurplus, keepUserFiles, scope, dropsRoots }: ArtifactOptions,
+) {
   if (await needsCaImport(plan, dir)) return [];
   const selected = scope && (await artifactsInScope(plan, dir, scope));
   if (selected !== undefined) return selected;
-  const desired = desiredArtifacts(plan, dir);
+  const member = dropsRoots ? memberTrustOf(plan) : await readMemberTrust(plan, dir);
+  const desired = desiredArtifacts(plan, dir).map((each) =>
+    each.kind === 'trust' && each.member !== undefined ? { ...each, member } : each,
+  );
   return keepSurplus ? desired : [...desired, ...(await findSurplusArtifacts(plan, dir, desired, keepUserFiles))];
 }
 

@@ -89,7 +89,7 @@ export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
   return [
     { kind: 'folder', path: kitFolder(user.name), mode: privateFolderMode },
     ...(user.password ? [{ kind: 'password', path: files.password, user: user.name } as const] : []),
-    { kind: 'trust', path: files.ca, withServerCas: true },
+    { kind: 'trust', path: files.ca },
     ...kitCredentials(plan, user),
     {
       kind: 'file',

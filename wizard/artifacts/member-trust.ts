@@ -1,15 +1,14 @@
 import { join } from 'node:path';
-import { authorityFiles, isRoot, PkiError, pemOf, readBytes, readCertificates } from '#pki';
+import { authorityFiles, PkiError, readBytes } from '#pki';
 import { maxCrlBytes, pkiFolder } from '../dir/layout.js';
-import { outgoingCaFolders, trustedCaFolders } from '../dir/rotation-stage.js';
+import { outgoingCaFolders } from '../dir/rotation-stage.js';
 import { enginesByName } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import type { EngineName } from '../plan/plan.js';
 
 // The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs.
 // etcd reads one list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store
-// applies a list only to certificates of the CA that signed it, so it needs every list, in PEM, and the certificates to
-// verify them.
+// applies a list only to certificates of the CA that signed it, so it needs every list, in PEM.
 
 /**
  * The content of a member's revocation file.
@@ -32,15 +31,4 @@ async function readList(path: string): Promise<Buffer> {
     const hint = `${command('cert crl --renew')} creates it again`;
     throw new PkiError(error.code, error.message, { ...error.details, hint, cause: error });
   }
-}
-
-/**
- * The intermediate CAs that sign revocation lists during a rotation, in PEM. At other times a member has the only one
- * in its chain.
- */
-export async function readCrlSigners(dir: string): Promise<string> {
-  const folders = await trustedCaFolders(dir);
-  if (folders.length === 1) return '';
-  const chains = folders.map((folder) => readCertificates(join(dir, folder, authorityFiles.certificate)));
-  return pemOf((await Promise.all(chains)).flat().filter((certificate) => !isRoot(certificate)));
 }

@@ -75,7 +75,7 @@ export function portalArtifacts(plan: Plan): Artifact[] {
   } as const;
   return [
     { kind: 'folder', path: folder, mode: privateFolderMode },
-    { kind: 'trust', path: at('ca'), withServerCas: true },
+    { kind: 'trust', path: at('ca') },
     {
       kind: 'client-authority',
       path: at('authority'),

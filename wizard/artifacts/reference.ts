@@ -1,6 +1,15 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { type AuthorityState, authorityState, modeOf, PkiError, readBytes, readRevocationList } from '#pki';
+import {
+  type AuthorityChain,
+  type AuthorityState,
+  authorityState,
+  modeOf,
+  PkiError,
+  readBytes,
+  readRevocationList,
+} from '#pki';
+import { readChains } from '../dir/authority-history.js';
 import { crlFileName, maxCrlBytes, pkiFolder } from '../dir/layout.js';
 import {
   outgoingCaFolders,
@@ -8,9 +17,10 @@ import {
   readTrustBundle,
   rotationReplacesKeys,
   serverCaFolder,
+  trustedCaFolders,
 } from '../dir/rotation-stage.js';
 import type { EngineName } from '../plan/plan.js';
-import { readCrlSigners, readMemberCrl } from './member-trust.js';
+import { readMemberCrl } from './member-trust.js';
 
 /** What artifacts are compared with, beside the plan. */
 export interface PkiState {
@@ -22,12 +32,12 @@ export interface PkiState {
   readonly replacesKeys: boolean;
   /** Whether a replaced CA is still trusted. */
   readonly hasOutgoingCa: boolean;
-  /** The trusted root certificates in PEM; undefined without a complete CA. */
+  /** The root certificates that clients trust, in PEM; undefined without a complete CA. */
   readonly trust: string | undefined;
   /** Additional CA certificates with which clients verify the members of an adopted cluster, in PEM. */
   readonly serverCas: string;
-  /** Additional CA certificates with which the included store verifies revocation lists, in PEM. */
-  readonly listSigners: string;
+  /** The cluster's trusted CAs with their issuers. */
+  readonly chains: readonly AuthorityChain[];
   /** SHA-256 of the members' revocation file; undefined if there is no list. */
   readonly crl: Readonly<Record<EngineName, string | undefined>>;
   /** Serial numbers on the revocation lists. */
@@ -53,7 +63,7 @@ export async function readPkiState(dir: string, now: Date): Promise<PkiState> {
     hasOutgoingCa: folders.length > 1,
     trust,
     serverCas: trust === undefined ? '' : await readAdoptedServerCas(dir, trust),
-    listSigners: isWhole ? await readCrlSigners(dir) : '',
+    chains: await readChains(dir, await trustedCaFolders(dir)),
     crl: { etcd: await crlDigest(dir, 'etcd'), included: await crlDigest(dir, 'included') },
     revokedSerials: new Set(serials.flatMap((each) => [...each])),
   };

@@ -7,6 +7,7 @@ import {
   authorityFiles,
   authorityPublicKey,
   authorityState,
+  type Certificate,
   changePassphrase,
   createAuthority,
   createAuthorityCsr,
@@ -21,6 +22,7 @@ import {
   pathExists,
   readText,
   validateAuthorityChain,
+  withOwnCertificateFirst,
 } from '#pki';
 import { authorityArtifact } from '../artifacts/desired.js';
 import { isAdopted, recordIfNotAdopted } from '../dir/adoption.js';
@@ -196,6 +198,7 @@ export function requireOtherTokenKey(uri: string | undefined, present: string | 
 }
 
 interface InstalledCa {
+  readonly certificate: Certificate;
   readonly folder: string;
   /** Whether it waits for a rotation. */
   readonly isSuccessor: boolean;
@@ -207,13 +210,14 @@ interface InstalledCa {
  */
 export const installCa = (
   session: CaSession,
-  certificates: SuppliedCa['certificates'],
+  given: SuppliedCa['certificates'],
   { plan, confirmWarnings }: CaChecks,
 ): Promise<InstalledCa> =>
   changeCa(session, async (signingFolder) => {
     const { dir, passphrases } = session;
     const now = session.now();
     const signing = await authorityState(signingFolder);
+    const certificates = await withAwaitedCertificateFirst(dir, given, now);
     const isRenewal = signing.state === 'whole' && haveSameKey(signing.certificate, certificates[0]);
     const isSuccessor = !isRenewal && (await pathExists(join(dir, requestedPkiFolder)));
     const folder = isSuccessor ? join(dir, requestedPkiFolder) : signingFolder;
@@ -224,8 +228,25 @@ export const installCa = (
       else await confirmWarnings(findPlanConflicts(await fitNewPlan(dir, plan, chain), dir, chain));
     }
     const notes = await passphrases.open((passphrase) => installAuthority({ folder, certificates, passphrase, now }));
-    return { folder, isSuccessor, notes: isSuccessor ? notes : [...notes, ...(await adaptPlanFile(dir, plan))] };
+    return {
+      certificate: certificates[0],
+      folder,
+      isSuccessor,
+      notes: isSuccessor ? notes : [...notes, ...(await adaptPlanFile(dir, plan))],
+    };
   });
+
+/** Moves the certificate for a requested key to the front, or else the one for the key of the present CA. */
+async function withAwaitedCertificateFirst(dir: string, given: SuppliedCa['certificates'], now: Date) {
+  let certificates = given;
+  for (const folder of [join(dir, pkiFolder), join(dir, requestedPkiFolder)]) {
+    const found = await authorityState(folder);
+    if (found.state !== 'whole' && found.state !== 'waiting') continue;
+    const key = found.state === 'whole' ? createPublicKey(found.certificate.pem) : await readRequestedKey(folder);
+    certificates = withOwnCertificateFirst({ certificates, key, now });
+  }
+  return certificates;
+}
 
 async function readRequestedKey(folder: string): Promise<KeyObject> {
   const path = join(folder, authorityFiles.request);

@@ -40,7 +40,7 @@ const defaultTimeoutMs = 5000;
 const maxChainLength = 32;
 
 /** Accepts weak algorithms and any CA, so that the connection succeeds and they can be reported. */
-const optionsOf = ({ endpoint, credentials, version }: ConnectionAttempt): ConnectionOptions => ({
+export const optionsOf = ({ endpoint, credentials, version }: ConnectionAttempt): ConnectionOptions => ({
   ...endpoint,
   ...credentials,
   ...(version === undefined ? {} : { minVersion: version, maxVersion: version }),
@@ -51,7 +51,7 @@ const optionsOf = ({ endpoint, credentials, version }: ConnectionAttempt): Conne
 });
 
 /** A timeout is a result of the attempt, but an abort rejects. */
-async function runAttempt<Result>(
+export async function runAttempt<Result>(
   { signal, timeoutMs = defaultTimeoutMs }: ConnectionAttempt,
   work: (late: AbortSignal) => Promise<Result>,
 ): Promise<Result> {

@@ -6,10 +6,14 @@ import { join } from 'node:path';
 import {
   type AuthorityChain,
   authorityFiles,
+  haveSameKey,
+  issuersOf,
+  type Ledger,
   parseCertificate,
   pathExists,
   readCertificates,
   readRevocationList,
+  toTrustAnchorPem,
 } from '#pki';
 import { withDirLedger } from './authority.js';
 import { knownCaFolders } from './rotation-stage.js';
@@ -97,4 +101,41 @@ export async function readKnownChains(dir: string): Promise<readonly (AuthorityC
     const [certificate, ...issuers] = chain.map((der) => parseCertificate(Buffer.from(der, 'base64'), folder));
     return certificate === undefined ? [] : [{ folder, certificate, issuers }];
   });
+}
+
+/** The chains of the CAs in these folders. It skips those that are missing or unreadable, which other checks report. */
+export async function readChains(dir: string, folders: readonly string[]): Promise<readonly AuthorityChain[]> {
+  const read = async (folder: string): Promise<AuthorityChain[]> => {
+    const [certificate, ...others] = await readCertificates(join(dir, folder, authorityFiles.certificate));
+    return [{ certificate, issuers: issuersOf(certificate, others) ?? others }];
+  };
+  return (await Promise.all(folders.map((folder) => read(folder).catch(() => [])))).flat();
+}
+
+/** A CA of DIR, as a host's report shows it. */
+export interface OwnedAuthority extends KnownAuthority {
+  /** Each form in which a member's CA file may have this CA: the base64 text of a PEM block. */
+  readonly anchors: readonly string[];
+}
+
+/** All certificates for the key of an intermediate CA. A host keeps the earlier one until it gets the renewed one. */
+async function readRenewals(dir: string, { folder, chain: [own = '', ...issuers] }: KnownAuthority): Promise<string[]> {
+  if (issuers.length === 0) return [];
+  const { pem } = parseCertificate(Buffer.from(own, 'base64'), folder);
+  const read = (ledger: Ledger): string[] =>
+    [...ledger.select({ now: new Date(), profiles: ['intermediate'] })]
+      .flatMap(({ serial }) => ledger.certificateOf(serial) ?? [])
+      .filter((other) => haveSameKey({ pem }, { pem: other }));
+  // The ledger of a retired CA may have been deleted.
+  return [pem, ...(await withDirLedger({ dir }, read, folder).catch(() => []))];
+}
+
+export async function readOwnedAuthorities(dir: string): Promise<readonly OwnedAuthority[]> {
+  const owned: OwnedAuthority[] = [];
+  for (const known of await knownAuthorities(dir)) {
+    const blocks = (await readRenewals(dir, known)).flatMap((pem) => [pem, toTrustAnchorPem({ pem })]);
+    const bodies = blocks.map((block) => block.replace(/^[#-].*|\s/gm, ''));
+    owned.push({ ...known, anchors: [...new Set([known.root, ...bodies])] });
+  }
+  return owned;
 }

@@ -1,21 +1,24 @@
 // Checks the cluster of DIR's plan.
 
 import { join } from 'node:path';
-import { type LedgerLookup, PkiError, pathExists } from '#pki';
+import { authorityFiles, type LedgerLookup, PkiError, pathExists, readCertificates } from '#pki';
 import { observeAccess } from '../access/dir-site.js';
 import { importCaHint, needsCaImport } from '../artifacts/missing-ca.js';
+import { listedCas, memberTrustOf } from '../artifacts/trusted-cas.js';
 import { verifyDir, withOptionalLedger } from '../certificates/verify/dir.js';
 import { memberTlsEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
 import { endpointText } from '../certificates/verify/live.js';
 import type { VerificationResult } from '../certificates/verify/verify.js';
 import { withRootClient } from '../client/client.js';
 import { rootTls } from '../client/versions.js';
+import { adminFiles } from '../dir/admin-files.js';
 import { withDirLedger } from '../dir/authority.js';
 import { kitFiles, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors/errors.js';
 import type { SkippedCheck } from '../errors/skipped.js';
 import { peerEndpoint, rootUserAndRole } from '../plan/plan.js';
 import { isStopped } from '../runtime/runtimes.js';
+import { mapConcurrent } from '../util/concurrent.js';
 import type { Workspace } from '../workspace.js';
 import { accessDriftFindings, userCertificateFindings } from './access.js';
 import { unusablePrefixFindings } from './applications.js';
@@ -43,6 +46,7 @@ import { keyTypeFindings } from './key-type.js';
 import { examineLive, type OfAccess } from './live.js';
 import { withIntendedRevocations } from './revoked.js';
 import { servedFindings } from './served.js';
+import { sharedRootFindings } from './shared-root.js';
 import { unneededCertificateFindings } from './unneeded.js';
 
 /**
@@ -148,7 +152,26 @@ async function servedOf(workspace: Workspace, register: LedgerLookup | undefined
       .filter(({ where }) => plan.members.length > 1 || !isPeerPort(where))
       .map((each) => (isPeerPort(each.where) ? withoutPeerChain(each) : each)),
   ];
-  return servedFindings(results, plan.members, (await driver.manager(dir)) !== 'user');
+  return [
+    ...servedFindings(results, plan.members, (await driver.manager(dir)) !== 'user'),
+    ...(await foreignTrustFindings(workspace, foreign)),
+  ];
+}
+
+/** The other members trust what their files in DIR say, and those are compared with the plan. */
+async function foreignTrustFindings(
+  { plan, dir, signal }: Workspace,
+  names: readonly string[],
+): Promise<DoctorFinding[]> {
+  if (names.length === 0) return [];
+  const files = [join(pkiFolder, authorityFiles.certificate), (await adminFiles(dir)).ca];
+  const known = (await mapConcurrent(files, (file) => readCertificates(join(dir, file)).catch(() => []))).flat();
+  const cas = { known, listed: listedCas(memberTrustOf(plan)) };
+  const members = plan.members.filter(({ name }) => names.includes(name));
+  const found = await mapConcurrent(members, ({ host, clientPort: port }) =>
+    sharedRootFindings({ host, port }, cas, signal),
+  );
+  return found.flat();
 }
 
 /** Members may use a separate peer CA, as in k3s. */

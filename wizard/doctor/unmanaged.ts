@@ -1,7 +1,7 @@
 // Checks a cluster that has no plan in DIR.
 
 import type { EtcdClient } from '#cluster';
-import { type ClientFilePaths, inspectCertificate, parseCertificate } from '#pki';
+import { type ClientFilePaths, inspectCertificate, parseCertificate, readCertificates } from '#pki';
 import { readAccess } from '../access/live.js';
 import { parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
 import type { TlsCredentials } from '../client/pages.js';
@@ -21,6 +21,7 @@ import {
 } from './finding.js';
 import { gatewayFindings } from './gateway.js';
 import { type DoctorContext, examineLive } from './live.js';
+import { sharedRootFindings } from './shared-root.js';
 
 interface Foreign {
   readonly client: EtcdClient;
@@ -62,6 +63,10 @@ export async function examineUnmanagedCluster(
   const ofGateways = await mapConcurrent(connected, (url) =>
     gatewayFindings(url, tls, applicationName(cert), around.signal),
   );
+  const known = caPath === undefined ? [] : await readCertificates(caPath).catch(() => []);
+  const ofTrust = await mapConcurrent(connected.flatMap(parseEndpoints), (endpoint) =>
+    sharedRootFindings(endpoint, { known }, around.signal),
+  );
   const unchecked = caPath === undefined ? withTls.map(notChecked) : [];
   const isTlsPort = (url: string): boolean =>
     ofLive.some(({ code, where }) => code === 'handshake-failed' && where === url);
@@ -74,6 +79,7 @@ export async function examineUnmanagedCluster(
       ofRequests: ofLive,
     }).map(withoutPlanHint),
     ...ofGateways.flat(),
+    ...ofTrust.flat(),
     ...(caPath === undefined ? [] : await caFileFindings(caPath)),
   ]);
 }

@@ -46,6 +46,8 @@ export interface Engine {
   readonly closesRevokedConnections: boolean;
   /** Whether it verifies who signed a revocation list, and so needs the list of each CA. */
   readonly verifiesCrls: boolean;
+  /** Whether it trusts an intermediate CA only in OpenSSL's form, as a `TRUSTED CERTIFICATE`. */
+  readonly needsMarkedAnchors: boolean;
   /** Whether a new cluster starts with the plan's users, and with auth enabled. */
   readonly readsInitialAccess: boolean;
   /** Whether members remember the requests that they have rejected. */

@@ -31,6 +31,7 @@ export const etcdEngine: Engine = {
   reloadsCa: false,
   closesRevokedConnections: false,
   verifiesCrls: false,
+  needsMarkedAnchors: false,
   readsInitialAccess: false,
   reportsQuorateVersion: false,
   reportsSettings: false,

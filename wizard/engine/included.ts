@@ -28,6 +28,7 @@ export const includedEngine: Engine = {
   reloadsCa: true,
   closesRevokedConnections: true,
   verifiesCrls: true,
+  needsMarkedAnchors: true,
   readsInitialAccess: true,
   reportsQuorateVersion: true,
   reportsSettings: true,

@@ -12,7 +12,7 @@ import { rolePresets } from './presets.js';
 
 // Checks that involve several users or roles, or several settings of the CA.
 
-export const authorityChecks: readonly PlanCheck[] = [lifetimes, rootName, sharedRoot, tokenKeys, kubernetesGroup];
+export const authorityChecks: readonly PlanCheck[] = [lifetimes, rootName, tokenKeys, kubernetesGroup];
 
 /** The checks of users and roles. They apply to plans, and to the files of `access apply`. */
 export const accessChecks: readonly PlanCheck[] = [
@@ -247,19 +247,6 @@ function rootName({ clusterName, pki }: PlanParts): PlanFinding[] {
   if (clusterName.length <= maxRootedNameLength) return [];
   const what = `with pki.authority: intermediate a cluster name has at most ${maxRootedNameLength} characters, this one has ${clusterName.length}`;
   return [errorFinding(['cluster', 'name'], what, 'shorten it, or set pki.authority to root')];
-}
-
-/** Members trust the root CA, and with it every CA that it signs. */
-function sharedRoot({ pki }: PlanParts): PlanFinding[] {
-  if (pki?.authority !== 'offline-root') return [];
-  const what = 'the root CA must not sign any other CA, which could issue a certificate for the user root';
-  return [
-    warningFinding(
-      ['pki', 'authority'],
-      what,
-      'set pki.authority to intermediate for a root CA that only this cluster uses',
-    ),
-  ];
 }
 
 /** Refuses settings that don't work with a key on a token. */

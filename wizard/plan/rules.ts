@@ -1,5 +1,13 @@
 import { isIP } from 'node:net';
-import { invisibleCharacters, isPeerName, parseSubtree, peerNameIn, tokenUriProblems } from '#pki';
+import {
+  invisibleCharacters,
+  isPeerName,
+  PkiError,
+  parseCertificates,
+  parseSubtree,
+  peerNameIn,
+  tokenUriProblems,
+} from '#pki';
 import type { Finding } from '../errors/finding.js';
 import { quoteValue } from '../util/format.js';
 import { isUnspecified, isUnusableAddress, isWildcardName } from './address.js';
@@ -167,6 +175,20 @@ export const peerDomainRule: ValidationRule<string> = (value) =>
   parseSubtree(peerNameIn(value))?.value === peerNameIn(value)
     ? undefined
     : { what: `${quoteValue(value)} is not a domain in lower case`, hint: 'example: corp.example' };
+
+/** The plan has the certificates themselves, so that a change of trust is always an edit that can be reviewed. */
+export const caCertificatesRule: ValidationRule<string> = (value) => {
+  const hint = 'write "- |", and below it the indented lines of the CA certificate in PEM';
+  if (value.includes('PRIVATE KEY')) return { what: 'contains a private key, which does not belong in the plan', hint };
+  if (!value.includes('-----BEGIN ')) return { what: 'is not a certificate in PEM', hint };
+  try {
+    const leaf = parseCertificates(Buffer.from(value), 'the entry').find(({ isAuthority }) => !isAuthority);
+    return leaf && { what: `${quoteValue(leaf.commonName)} is not a CA`, hint: 'use the certificate of its issuer' };
+  } catch (error) {
+    if (!(error instanceof PkiError)) throw error;
+    return { what: error.message, hint };
+  }
+};
 
 export const pkcs11UriRule: ValidationRule<string> = (value) => {
   const reasons = tokenUriProblems(value);

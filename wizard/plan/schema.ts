@@ -16,6 +16,7 @@ import { type PlanPermission, validateKeyRange } from './permissions.js';
 import { podSchema } from './pod-schema.js';
 import { portalSchema } from './portal-schema.js';
 import {
+  caCertificatesRule,
   certificateDaysRule,
   certifiedNameRule,
   clusterNameRule,
@@ -249,6 +250,8 @@ export const pkiSchema = z.strictObject({
   nameConstraints: z.union([z.boolean(), z.array(stringWithRule(nameConstraintRule))]).exactOptional(),
   /** For etcd under a CA with name constraints: a permitted domain, appended to the name that identifies peers. */
   peerDomain: stringWithRule(peerDomainRule).exactOptional(),
+  /** Further CAs whose certificates members accept, in PEM. */
+  trustedCas: z.array(stringWithRule(caCertificatesRule)).exactOptional(),
   profiles: z.array(profileSchema).default([]),
 });
 

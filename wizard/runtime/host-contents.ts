@@ -149,9 +149,11 @@ function dataLinkLines(plan: Plan, { dataLink, dataFolder }: HostLayout): readon
   ];
 }
 
-function healthCommand({ members }: Plan, { etc }: HostLayout): string {
-  const [port, ...others] = new Set(members.map(({ clientPort }) => clientPort));
-  const { ca, serverCertificate, serverKey } = memberFiles;
+function healthCommand(plan: Plan, { etc }: HostLayout): string {
+  const [port, ...others] = new Set(plan.members.map(({ clientPort }) => clientPort));
+  const { serverCertificate, serverKey } = memberFiles;
+  // etcdctl can't read a CA file with a `TRUSTED CERTIFICATE`, so it verifies the member by the member's own chain.
+  const ca = engineFor(plan).needsMarkedAnchors ? serverCertificate : memberFiles.ca;
   return (
     `etcdctl --endpoints https://127.0.0.1:${others.length === 0 ? port : 'PORT'} --cacert ${etc}/${ca} \\\n` +
     `  --cert ${etc}/${serverCertificate} --key ${etc}/${serverKey} endpoint health`

@@ -4,6 +4,7 @@ import type { Cluster } from '../cluster.js';
 import { add, type Edit, remove, rename, set } from '../edit.js';
 import { firstPortal } from '../portal-client.js';
 import { readerOf } from '../rows/access.js';
+import { otherCas } from '../rows/certificates.js';
 import { initialStatefulSet, statefulSetRows } from '../rows/statefulset.js';
 
 const setEach = (section: string, values: Readonly<Record<string, Parameters<typeof set>[1]>>): Edit[] =>
@@ -83,6 +84,7 @@ const ofCertificates: readonly Edit[] = [
     organization: 'Acme',
     nameConstraints: ['corp.example'],
     peerDomain: 'corp.example',
+    trustedCas: [otherCas[0]],
   }),
   ...setEach('pki.profiles[job]', {
     usages: ['serverAuth'],

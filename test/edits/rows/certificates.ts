@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { rootCertificates } from 'node:tls';
 import type { Cluster } from '../cluster.js';
 import { add, type Edit, remove, rename, reorder, set } from '../edit.js';
-import { daysLeft, keyTypeOf, newKit, request, servedCertificate } from '../observe.js';
-import type { InEffect, Round, Topic } from '../row.js';
+import { daysLeft, handshake, keyTypeOf, newKit, request, servedCertificate } from '../observe.js';
+import type { InEffect, Round, Row, Topic } from '../row.js';
 
 /**
  * @param words - of `cert issue`
@@ -142,12 +143,40 @@ const otherPeerDomain: Round = {
   })),
 };
 
+/** Any CAs will do, because members announce the CAs that they accept. */
+export const otherCas = rootCertificates
+  .filter((pem) => /^CN=[\w ]+$/m.test(new X509Certificate(pem).subject))
+  .slice(0, 5);
+const [kept = '', removed = '', renamed = '', added = '', last = ''] = otherCas;
+
+const announces = (pem: string, expected: boolean) => (cluster: Cluster) =>
+  cluster.atEveryMember(async ({ host, clientPort }) => {
+    const [, name = ''] = /^CN=(.*)/m.exec(new X509Certificate(pem).subject) ?? [];
+    assert.equal((await handshake(cluster, `${host}:${clientPort}`, '-tls1_2')).includes(name), expected);
+  });
+
+/** etcd reads its CAs only when it starts. */
+const changesTrust = (edit: Edit, check: NonNullable<InEffect['check']>): Row[] => [
+  { edits: [edit], only: 'etcd', outcome: 'after a restart', restarts: 'all', check },
+  { edits: [edit], only: 'included', outcome: 'in effect', check },
+];
+
+const trustedCas: Round = {
+  rows: [
+    { edits: [reorder('pki.trustedCas')], outcome: 'in effect', keeps: announces(kept, true) },
+    ...changesTrust(remove('pki.trustedCas', removed), announces(removed, false)),
+    ...changesTrust(rename('pki.trustedCas', renamed, added), announces(added, true)),
+    ...changesTrust(add('pki.trustedCas', last), announces(last, true)),
+  ],
+};
+
 export const certificatesTopic: Topic = {
   title: 'certificates and profiles',
   initial: [
     ...['removed', 'before', 'a', 'c', 'd'].map((name) => add('pki.profiles', profile(name))),
     add('pki.profiles', profile('b', { usages: ['serverAuth', 'clientAuth'], names: ['dns', 'ip'] })),
     add('pki.profiles', profile('e', { names: ['uri'] })),
+    set('pki.trustedCas', [kept, removed, renamed]),
   ],
-  rounds: [profiles, keyTypes, longLived, peerDomain, otherPeerDomain],
+  rounds: [profiles, keyTypes, longLived, trustedCas, peerDomain, otherPeerDomain],
 };

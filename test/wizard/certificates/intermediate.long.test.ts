@@ -22,8 +22,7 @@ requires('etcd', 'etcdctl').serial(
     t.is(up.code, 0, up.stderr);
     const line = `. '${cluster.at('users/app/app.env')}' && etcdctl put /app/x 1 && etcdctl get /app/x`;
     t.is(execFileSync('sh', ['-c', line], { encoding: 'utf8' }), 'OK\n/app/x\n1\n');
-    const countIn = (path: string): number =>
-      readFileSync(cluster.at(path), 'utf8').split('BEGIN CERTIFICATE').length - 1;
+    const countIn = (path: string): number => readFileSync(cluster.at(path), 'utf8').split('-----BEGIN ').length - 1;
     t.deepEqual(['users/app/ca.crt', 'members/m1/etc/quorate/ca.crt'].map(countIn), [1, 1]);
     t.deepEqual(['users/app/app.crt', 'members/m1/etc/quorate/peer.crt'].map(countIn), [2, 2]);
     const status = await cluster.run(['status', '--json']);

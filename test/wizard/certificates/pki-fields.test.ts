@@ -23,7 +23,7 @@ interface Case {
   readonly expected: Readonly<Record<string, RegExp | number>>;
 }
 
-const cases: Readonly<Record<Exclude<keyof typeof pkiSchema.shape, 'key'>, Case>> = {
+const cases: Readonly<Record<Exclude<keyof typeof pkiSchema.shape, 'key' | 'trustedCas'>, Case>> = {
   keyType: {
     pki: { keyType: 'ed25519' },
     expected: { [ca]: /ED25519/, [server]: /Key Algorithm: ED25519/, [client]: /Key Algorithm: ED25519/ },
@@ -56,9 +56,9 @@ function daysIn(text: string): number {
   return Math.round((to - from) / dayMs);
 }
 
-// `key` says where the CA's key is kept, and has its own tests with a token.
+// `key` says where the CA's key is kept, and has its own tests with a token. `trustedCas` affects no certificate.
 test('every field of pki has a case', (t) => {
-  t.deepEqual([...Object.keys(cases), 'key'].sort(), Object.keys(pkiSchema.shape).sort());
+  t.deepEqual([...Object.keys(cases), 'key', 'trustedCas'].sort(), Object.keys(pkiSchema.shape).sort());
 });
 
 for (const [field, { pki, engine = 'included', command, expected }] of Object.entries(cases))

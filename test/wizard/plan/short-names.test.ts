@@ -21,7 +21,7 @@ cluster.pod.readinessProbe cluster.ssh cluster.ssh.jump cluster.kubernetes clust
 cluster.kubernetes.context cluster.kubernetes.storage cluster.kubernetes.storageClass
 cluster.kubernetes.imagePullSecrets cluster.kubernetes.nodeSelector cluster.kubernetes.tolerations
 cluster.kubernetes.runAsUser cluster.kubeadm cluster.kubeadm.manifests pki.authority pki.caDays pki.intermediateDays
-pki.certDays pki.nameConstraints pki.peerDomain pki.profiles access.users upkeep.onHosts upkeep.backups
+pki.certDays pki.nameConstraints pki.peerDomain pki.trustedCas pki.profiles access.users upkeep.onHosts upkeep.backups
 upkeep.backups.keep upkeep.backups.everyHours upkeep.backups.command upkeep.backups.encrypt upkeep.backups.hostFolder
 upkeep.keepHistory portal.url portal.graceDays portal.certificate portal.member portal.requests.contact portal.signIn
 portal.signIn.formerIssuers portal.signIn.clientId portal.signIn.secretFile portal.signIn.clientAuth

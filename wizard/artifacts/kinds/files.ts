@@ -9,14 +9,16 @@ import {
   setMode,
   writeNewFile,
 } from '#pki';
+import { readChains } from '../../dir/authority-history.js';
 import { requireReadableCrls } from '../../dir/compromised-keys.js';
 import { generatePassword } from '../../dir/passwords.js';
-import { readAdoptedServerCas } from '../../dir/rotation-stage.js';
+import { readAdoptedServerCas, trustedCaFolders } from '../../dir/rotation-stage.js';
 import type { EngineName } from '../../plan/plan.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
-import { readCrlSigners, readMemberCrl } from '../member-trust.js';
+import { readMemberCrl } from '../member-trust.js';
 import { digestIfPresent } from '../reference.js';
 import { textDiff } from '../text-diff.js';
+import { formatMemberCas, type MemberTrust } from '../trusted-cas.js';
 
 export interface At {
   readonly path: string;
@@ -74,10 +76,8 @@ export const passwordKind: ArtifactKind<At & { readonly kind: 'password'; readon
 
 export interface TrustArtifact extends At {
   readonly kind: 'trust';
-  /** For members of the included store, which verify revocation lists. */
-  readonly withListSigners?: boolean;
-  /** For clients, which verify the members with it. */
-  readonly withServerCas?: boolean;
+  /** Set for a member's file. Any other is for clients, which verify the members with it. */
+  readonly member?: MemberTrust;
 }
 
 /** A copy of the CA certificates that are trusted. */
@@ -87,22 +87,26 @@ export const trustBundleKind: ArtifactKind<TrustArtifact, string> = {
   title: () => 'CA certificate',
   modes: ({ path }) => [{ path, mode: publicMode }],
   observe: (dir, { path }) => readTextIfPresent(join(dir, path)),
-  compare: ({ withListSigners, withServerCas }, existing, { trust: roots, listSigners, serverCas }) => {
-    const wanted = roots && roots + (withListSigners ? listSigners : '') + (withServerCas ? serverCas : '');
+  compare: ({ member }, existing, { trust: roots, chains, serverCas }) => {
+    const wanted = roots && (member === undefined ? roots + serverCas : formatMemberCas(chains, member));
     if (existing === wanted) return undefined;
     return { action: 'replace', because: 'content differs from the plan', diff: diffOf(existing, wanted) };
   },
-  make: async (run, { path, withListSigners, withServerCas }) => {
+  make: async (run, { path, member }) => {
+    const { dir } = run;
+    // This also fails if one of the CAs is unreadable.
     const roots = await run.trust();
-    const signers = withListSigners === true ? await readCrlSigners(run.dir) : '';
-    const serverCas = withServerCas === true ? await readAdoptedServerCas(run.dir, roots) : '';
-    await replaceFile(join(run.dir, path), roots + signers + serverCas, publicMode);
+    const content =
+      member === undefined
+        ? roots + (await readAdoptedServerCas(dir, roots))
+        : formatMemberCas(await readChains(dir, await trustedCaFolders(dir)), member);
+    await replaceFile(join(dir, path), content, publicMode);
   },
 };
 
 /** No diff is shown between certificates, because PEM is not readable. */
 const diffOf = (existing: string, wanted: string | undefined): readonly string[] =>
-  wanted === undefined || existing.startsWith('-----BEGIN CERTIFICATE') ? [] : textDiff(existing, wanted);
+  wanted === undefined || /^-----BEGIN (TRUSTED )?CERTIFICATE/m.test(existing) ? [] : textDiff(existing, wanted);
 
 /** A copy of the revocation list. */
 export const crlKind: ArtifactKind<At & { readonly kind: 'crl'; readonly engine: EngineName }, string> = {

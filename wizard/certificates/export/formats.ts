@@ -100,11 +100,17 @@ const kubeadmPaths = {
 } as const;
 export type KubeadmUse = keyof typeof kubeadmPaths;
 
-/** @throws {@link WizardError} `key-elsewhere` */
-export function kubeadmFiles(bundles: Readonly<Record<KubeadmUse, Bundle>>): ExportedFile[] {
+/**
+ * @param trusted - The CAs that the member trusts.
+ * @throws {@link WizardError} `key-elsewhere`
+ */
+export function kubeadmFiles(
+  bundles: Readonly<Record<KubeadmUse, Bundle>>,
+  trusted: Bundle['trusted'],
+): ExportedFile[] {
   const uses = Object.keys(kubeadmPaths) as KubeadmUse[];
   return [
-    { name: 'etcd/ca.crt', content: pemOf(bundles.server.trusted), secret: false },
+    { name: 'etcd/ca.crt', content: pemOf(trusted), secret: false },
     ...uses.flatMap((use) => [
       { name: `${kubeadmPaths[use]}.key`, content: withKey(bundles[use], 'kubeadm').keyPem, secret: true },
       { name: `${kubeadmPaths[use]}.crt`, content: fullchain(bundles[use]), secret: false },

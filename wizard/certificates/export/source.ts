@@ -11,7 +11,9 @@ import {
   pathExists,
   profiles,
   readBundle,
+  readCertificates,
 } from '#pki';
+import { caFileForClients } from '../../artifacts/trusted-cas.js';
 import { issuedFolder, pkiFolder } from '../../dir/layout.js';
 import { trustBundlePath } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors/errors.js';
@@ -58,7 +60,7 @@ export async function sourceWithKeyAndCa(
   const found = others.ca ?? inventory.authorityOf(file)?.path ?? (await beside('ca.crt', 'ca.pem'));
   // During a rotation, DIR trusts more than its signing CA.
   const isOwn = others.ca === undefined && found === join(dir, pkiFolder, authorityFiles.certificate);
-  const ca = found === undefined || isOwn ? await trustBundlePath(dir) : found;
+  const ca = others.ca ?? (await (found === undefined || isOwn ? trustBundlePath(dir) : caFileForClients(found, dir)));
   return { name, paths: { certificate, ca: resolve(ca), key: key === undefined ? undefined : resolve(key) } };
 }
 
@@ -107,7 +109,8 @@ export async function resolveSourceByName(
     if (issued === undefined) throw unknown(what, plan);
     return resolveSourceByPath(issued, dir, others);
   }
-  const { certificate, ca } = found;
+  const { certificate } = found;
+  const ca = await caFileForClients(found.ca, dir);
   const key = others.key ?? found.key;
   return {
     name: what.replace('/', '-'),
@@ -144,17 +147,18 @@ export async function kubeadmExport(what: string, plan: Plan, dir: string): Prom
   const planned = plannedCertificates(plan, dir);
   const [server, peer] = planned.filter(({ use, commonName }) => use !== 'client' && commonName === what);
   if (server === undefined || peer === undefined) throw noMember(what, plan);
+  const ca = await caFileForClients(server.ca, dir);
   const paths: Readonly<Record<KubeadmUse, BundlePaths>> = {
-    server,
-    peer,
-    'healthcheck-client': issuedPaths('healthcheck-client', dir, server.ca),
-    'apiserver-etcd-client': issuedPaths('apiserver-etcd-client', dir, server.ca),
+    server: { ...server, ca },
+    peer: { ...peer, ca },
+    'healthcheck-client': issuedPaths('healthcheck-client', dir, ca),
+    'apiserver-etcd-client': issuedPaths('apiserver-etcd-client', dir, ca),
   };
   await refuseMissing(paths);
   const read = await Promise.all(
     Object.entries(paths).map(async ([use, each]) => [use, await readBundle(each)] as const),
   );
-  return kubeadmFiles(Object.fromEntries(read) as Record<KubeadmUse, Bundle>);
+  return kubeadmFiles(Object.fromEntries(read) as Record<KubeadmUse, Bundle>, await readCertificates(server.ca));
 }
 
 async function refuseMissing(paths: Readonly<Record<KubeadmUse, BundlePaths>>): Promise<void> {

@@ -5,13 +5,15 @@ import {
   inspectAuthority,
   inspectCertificate,
   inspectCrl,
-  isRoot,
   type LedgerLookup,
   type ParsedCrl,
   type PkiError,
   readCertificates,
+  rootOf,
 } from '#pki';
-import { pkiFolder } from '../../dir/layout.js';
+import { anchorOf, caFileForClients, readMemberTrust } from '../../artifacts/trusted-cas.js';
+import { readChains } from '../../dir/authority-history.js';
+import { membersFolder, pkiFolder } from '../../dir/layout.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
 import type { Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
@@ -44,13 +46,13 @@ export interface RevocationSources {
 export const verifyCertificates = (
   subjects: readonly VerifyTarget[],
   known: RevocationSources,
-  { now }: VerifyOptions,
+  { dir, now }: VerifyOptions,
 ): Promise<VerificationResult[]> =>
-  mapConcurrent(subjects, async (subject) => ({
-    title: subject.title,
-    where: subject.certificate,
-    findings: addFixCommands(await inspectCertificate({ ...subject, ...known, now }), subject),
-  }));
+  mapConcurrent(subjects, async (subject) => {
+    const ca = await caFileForClients(subject.ca, dir);
+    const findings = await inspectCertificate({ ...subject, ...known, ca, now });
+    return { title: subject.title, where: subject.certificate, findings: addFixCommands(findings, subject) };
+  });
 
 /** Checks CA certificates, and the file mode of their key. */
 export async function verifyAuthority(
@@ -104,18 +106,19 @@ export async function verifyCrls(
 
 /** Finds copies of the CA certificates that are incomplete. */
 export async function verifyTrustBundles(plan: Plan, { dir }: VerifyOptions): Promise<VerificationResult[]> {
-  const ca = authorityPaths(dir).certificate;
-  // Only root certificates are trusted; servers present the intermediates.
-  const own = (await readCertificates(ca).catch(() => [])).filter(isRoot);
+  const [chain] = await readChains(dir, [pkiFolder]);
+  if (chain === undefined) return [];
+  // Clients trust the root, and members the cluster's own CA.
+  const ofMembers = anchorOf(chain, await readMemberTrust(plan, dir));
+  const expectedIn = (path: string) => (path.startsWith(join(dir, membersFolder, '/')) ? ofMembers : rootOf(chain));
   const copies = await mapConcurrent(trustBundlePaths(plan, dir), async (path) => ({
     path,
     held: await readCertificates(path).catch(() => undefined),
   }));
   return copies.flatMap(({ path, held }) => {
     // The check of the certificate in the same folder reports unreadable files.
-    const missing = held === undefined ? [] : own.filter((each) => !held.some(({ pem }) => pem === each.pem));
-    if (missing.length === 0) return [];
-    const message = `missing CA certificate: ${missing.map(({ commonName }) => commonName).join(', ')}`;
+    if (held === undefined || held.some(({ pem }) => pem === expectedIn(path).pem)) return [];
+    const message = `missing CA certificate: ${expectedIn(path).commonName}`;
     const finding = { code: 'trust-differs', severity: 'error', message, path } as const;
     return [{ title: 'copy of the CA certificate', where: path, findings: [{ ...finding, ...fixCommand(['apply']) }] }];
   });

@@ -18,6 +18,7 @@ import { observeLiveMembers } from '../member-state/live.js';
 import type { Change } from './change.js';
 import { automaticChange } from './change.js';
 import { findRefusedEdits, throwRefusals } from './refusals.js';
+import { listEditedTrust } from './trust.js';
 
 /**
  * Returns the names in the member's server certificate that the plan no longer has. If DIR lacks that certificate, only
@@ -84,6 +85,9 @@ export async function findKitLockouts(workspace: Workspace, live: LiveMembers): 
 export async function reviewEdits(workspace: Workspace): Promise<void> {
   throwRefusals(await findRefusedEdits(workspace));
   if (!(await hasRun(workspace))) return;
-  const lockouts = await findKitLockouts(workspace, await observeLiveMembers(workspace));
+  const lockouts = [
+    ...(await findKitLockouts(workspace, await observeLiveMembers(workspace))),
+    ...(await listEditedTrust(workspace)),
+  ];
   for (const { warning = '' } of lockouts) workspace.report.warnOnce(warning);
 }

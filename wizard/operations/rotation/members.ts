@@ -71,7 +71,7 @@ export async function waitForReload(
 
 /**
  * Restarts etcd members to close connections that were opened with the old CA, or tells the user to. etcd checks
- * revocations only for new connections, and a new CA under the same root causes no other restart.
+ * revocations only for new connections, and only a change of its CA file causes another restart.
  */
 export async function closeOldConnections(workspace: Workspace): Promise<void> {
   const { dir, runtime, report, engine } = workspace;

@@ -1,5 +1,5 @@
-// Members trust a root CA, and therefore also every intermediate CA that a rotation has replaced. The new CA's
-// revocation list has to name those replaced CAs.
+// Members may trust the root, for example because `pki.trustedCas` lists it. They would then accept every intermediate
+// CA that a rotation has replaced, so the new CA's revocation list names those.
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';

@@ -8,8 +8,10 @@ import type { SecureContextOptions } from 'node:tls';
 import { connect, createServer } from 'node:tls';
 import { withTimeout } from '#cluster';
 import { authorityFiles, privateMode } from '#pki';
+import { formatMemberCas, memberTrustOf } from '../../artifacts/trusted-cas.js';
+import { readChains } from '../../dir/authority-history.js';
 import { nextPkiFolder } from '../../dir/layout.js';
-import { readTrustBundle } from '../../dir/rotation-stage.js';
+import { trustedCaFolders } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors/errors.js';
 import { manualPath } from '../../version.js';
 import type { Workspace } from '../../workspace.js';
@@ -41,6 +43,8 @@ export async function requireLoadableCa(workspace: Workspace): Promise<void> {
   const { plan, dir, now, signal } = workspace;
   const { defaultTlsProtocol, readTlsPair } = await import('#cluster/server');
   const probe = await issueProbeCertificate(workspace, nextPkiFolder, now(), plan.members[0]?.host);
+  // The test runs in Node.js, so it needs the file of the included store.
+  const trust = { ...memberTrustOf(plan), engine: 'included' } as const;
   const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
   const write = async (name: string, content: string): Promise<string> => {
     await writeFile(join(folder, name), content, { mode: privateMode });
@@ -50,7 +54,7 @@ export async function requireLoadableCa(workspace: Workspace): Promise<void> {
     const files = {
       cert: await write('server.crt', probe.cert),
       key: await write('server.key', probe.key),
-      ca: await write('ca.crt', await readTrustBundle(dir)),
+      ca: await write('ca.crt', formatMemberCas(await readChains(dir, await trustedCaFolders(dir)), trust)),
       crl: join(dir, nextPkiFolder, authorityFiles.crlDer),
     };
     const { options } = readTlsPair(files, defaultTlsProtocol);

@@ -1,6 +1,7 @@
 // The first deployment of an adopted cluster. It moves the members' settings and revocations into DIR.
 
 import { rootOf } from '#pki';
+import { anchorOf, listedCas, readMemberTrust } from '../../artifacts/trusted-cas.js';
 import { readSigningCa } from '../../certificates/ca.js';
 import { importRevocations, recordFoundCertificates } from '../../certificates/ca-history.js';
 import { unlockCa, withDirLedger } from '../../dir/authority.js';
@@ -50,7 +51,7 @@ async function readOldMembers(workspace: Workspace, { members, release = {} }: D
   );
 }
 
-async function readNewTrust({ dir }: Workspace, imported: OldMember['revocations']): Promise<NewTrust> {
+async function readNewTrust({ plan, dir }: Workspace, imported: OldMember['revocations']): Promise<NewTrust> {
   const revoked = await withDirLedger({ dir }, (ledger) =>
     [...ledger.revocations().keys(), ...imported.keys()].map((serial) => {
       const subject = ledger.find(serial)?.subject;
@@ -58,7 +59,10 @@ async function readNewTrust({ dir }: Workspace, imported: OldMember['revocations
     }),
   );
   const ca = await readSigningCa(dir);
-  return { root: rootOf(ca), signer: ca.certificate, revoked: new Map(revoked) };
+  const trust = await readMemberTrust(plan, dir);
+  const anchor = anchorOf(ca, trust);
+  const anchors = [anchor, ...(anchor === ca.certificate ? ca.issuers : [])] as const;
+  return { root: rootOf(ca), anchors, listed: listedCas(trust), signer: ca.certificate, revoked: new Map(revoked) };
 }
 
 function reportAccount(report: Reporter, { member: { name }, outcomes }: Account): void {

@@ -1,8 +1,9 @@
 // Compares which clients a member accepts before and after its takeover. Pure.
 
 import type { Certificate } from '#pki';
-import { haveSameKey, isSignedBy } from '#pki';
+import { isSignedBy } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
+import { hasKeyOf } from '../../artifacts/trusted-cas.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import type { OldMember } from './old-member.js';
@@ -11,6 +12,10 @@ import { isEnabled, valueOfFlag } from './old-settings.js';
 /** What members trust after the takeover. */
 export interface NewTrust {
   readonly root: Certificate;
+  /** The certificate by which members trust the cluster's CA, followed by the CAs above it. */
+  readonly anchors: readonly [Certificate, ...Certificate[]];
+  /** The CAs in `pki.trustedCas`. */
+  readonly listed: readonly Certificate[];
   /** The CA that signs the members' new certificates. */
   readonly signer: Certificate;
   /** A description of each revoked certificate, by serial number. */
@@ -20,16 +25,16 @@ export interface NewTrust {
 /**
  * Finds reasons to refuse a takeover: it would admit clients that the member now rejects, or break the rolling restart.
  */
-export function findTrustObstacles(plan: Plan, old: OldMember, { root, revoked }: NewTrust): Finding[] {
+export function findTrustObstacles(plan: Plan, old: OldMember, { anchors, revoked }: NewTrust): Finding[] {
   const findings: Finding[] = [];
   if (valueOfFlag(old.settings, 'client-cert-allowed-hostname') !== undefined)
     findings.push({
       what: 'a takeover would admit the clients that --client-cert-allowed-hostname rejects',
       hint: 'restrict them with users and roles instead, and restart etcd without that flag',
     });
-  if (old.trusted?.some((each) => haveSameKey(each, root)) === false)
+  if (old.trusted?.some((each) => hasKeyOf(anchors, each)) === false)
     findings.push({
-      what: `a takeover would admit all clients of ${root.commonName}, which is not in its --trusted-ca-file`,
+      what: `a takeover would admit all clients of ${anchors[0].commonName}, which is not in its --trusted-ca-file`,
       hint: 'if that is intended, append that CA to the file',
     });
   if (plan.members.length > 1 && old.peer !== undefined && revoked.has(old.peer.serial))
@@ -52,9 +57,10 @@ export function describeTrustChanges(plan: Plan, member: Member, old: OldMember,
   const ignoresNames = trusted.length > 0 && !isEnabled(valueOfFlag(settings, 'client-cert-auth'));
   return [
     ...trusted
-      .filter((each) => !haveSameKey(each, trust.root))
+      .filter((each) => !hasKeyOf([trust.anchors[0], ...trust.listed], each))
       .map(
-        ({ commonName }) => `will no longer have the CA ${commonName} in its trusted CAs, which its clients may need`,
+        ({ commonName }) =>
+          `will no longer have the CA ${commonName} in its trusted CAs, which its clients may need; pki.trustedCas keeps it`,
       ),
     ...(server === undefined || isSignedBy(server, trust.signer)
       ? []

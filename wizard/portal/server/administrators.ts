@@ -1,17 +1,28 @@
 import pLimit from 'p-limit';
-import { isSignedBy, parseCertificate } from '#pki';
+import { type Certificate, isCreatedByQuorate, isSignedBy, parseCertificate, parseCertificates } from '#pki';
 import { adminLinkMinutes, redeemAdminLink } from '../../access/records/admin-links.js';
 import { recordKeyId } from '../../access/records/sealed.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { hashTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { certificateRejectedError, EnrolmentError } from '../errors.js';
+import type { PortalFiles } from '../files.js';
 import { readUserPermissions } from '../issuing.js';
 import { type Caller, isIssuedByPortal } from '../renewal.js';
 import { Sessions } from '../sessions.js';
 
 export const sessionLifetimeMs = 3_600_000;
 const maxSessions = 100;
+
+/**
+ * The CAs that may have signed an administrator's certificate: the one above the portal's CA and, during a rotation, a
+ * root that Quorate has created. TLS accepts more, namely every CA below the roots that clients trust.
+ */
+function clusterCasOf({ authority, trust }: PortalFiles): readonly Certificate[] {
+  if (authority.issuers.length > 0) return authority.issuers.slice(0, 1);
+  const roots = parseCertificates(Buffer.from(trust), 'the trusted CAs');
+  return roots.filter((ca) => isSignedBy(authority.certificate, ca) || isCreatedByQuorate(ca));
+}
 
 /** Who may use the administration pages: a user with the role root, or the holder of a link from DIR. */
 export class AdminAuthenticator {
@@ -37,14 +48,12 @@ export class AdminAuthenticator {
     if (register.isRevoked(serial) || (await records.revoked()).includes(serial))
       throw certificateRejectedError(`the certificate ${serial} of ${name} was revoked`);
     const client = parseCertificate(certificate.raw, 'the client');
-    const [clusterCa] = files.authority.issuers;
     if (client.issuer === files.authority.certificate.commonName) {
       if (!isIssuedByPortal(files, certificate))
         throw certificateRejectedError("an earlier key of the portal's CA signed it");
       await register.validRecord(name, serial);
-    } else if (clusterCa !== undefined && !isSignedBy(client, clusterCa)) {
-      // TLS accepts every CA below the root, including one that a rotation has replaced.
-      throw certificateRejectedError(`the certificate of ${name} is not from ${clusterCa.commonName}`);
+    } else if (!clusterCasOf(files).some((ca) => isSignedBy(client, ca))) {
+      throw certificateRejectedError(`the certificate of ${name} is not from ${files.authority.certificate.issuer}`);
     }
     if (!(await readUserPermissions(this.#context, name, certificateRejectedError)).isRoot)
       throw new EnrolmentError(

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   type CrlSummary,
-  knownAuthorities,
   readCrlSummary,
+  readOwnedAuthorities,
   serialsNotRevokedInDir,
 } from '../../dir/authority-history.js';
 import { crlFileName } from '../../dir/layout.js';
@@ -101,7 +101,7 @@ export async function detectConflicts<Host extends InspectedHost>(
 ): Promise<readonly WithConflict<Host>[]> {
   if (hosts.every(({ installation }) => installation === undefined))
     return hosts.map((host) => ({ ...host, conflict: undefined }));
-  const [known, { generations }] = await Promise.all([knownAuthorities(dir), currentLineage(plan, dir)]);
+  const [known, { generations }] = await Promise.all([readOwnedAuthorities(dir), currentLineage(plan, dir)]);
   const conflictOn = async ({ member, installation: found }: Host): Promise<Conflict | undefined> => {
     if (found === undefined || (found.state === 'archived' && !isRemoval)) return undefined;
     const list = await readInstalledCrl(found);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { replaceFile } from '#pki';
 import { installerText } from '#templates';
-import { knownAuthorities, revokedSerials } from '../../dir/authority-history.js';
+import { readOwnedAuthorities, revokedSerials } from '../../dir/authority-history.js';
 import { memberFiles } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
 import type { Release, ReleaseOptions } from '../../packaging/release.js';
@@ -82,7 +82,7 @@ async function renderOwnerRequirements(
   member: Member,
   { plan, dir, layout, lineage }: InstallerOptions,
 ): Promise<string> {
-  const known = await knownAuthorities(dir);
+  const known = await readOwnedAuthorities(dir);
   const revoked = [...(await revokedSerials(dir, known))];
   const requirements = ownerRequirements(plan, member, { known, revoked, generations: lineage.generations });
   return renderRequirements(requirements.flatMap((each) => forInstaller(each, member, layout)));

@@ -1,7 +1,7 @@
 // Pure rules for who owns a host: its member must be this plan's, trust a CA of DIR, and not come from a newer copy of
 // DIR. `deploy` and the installers check these before the other requirements, and also before a removal.
 
-import type { KnownAuthority } from '../../dir/authority-history.js';
+import type { OwnedAuthority } from '../../dir/authority-history.js';
 import { nextPkiFolder, oldPkiFolder, pkiFolder } from '../../dir/layout.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
@@ -23,7 +23,7 @@ export interface OwnerRequirement extends HostRequirement {
 }
 
 export interface DirHistory {
-  readonly known: readonly KnownAuthority[];
+  readonly known: readonly OwnedAuthority[];
   readonly generations: readonly string[];
   /** The serial numbers that DIR has revoked. Those that are not in the host's revocation list may be omitted. */
   readonly revoked: readonly string[];
@@ -60,10 +60,10 @@ function sameEngine({ cluster }: Plan, when: readonly Condition[]): OwnerRequire
 }
 
 function sameAuthority(plan: Plan, { known, generations }: DirHistory): OwnerRequirement[] {
-  const roots = known.map(({ root }) => root);
-  const isForeign = [has('owner-ca'), not(among('owner-ca', roots))];
+  const own = known.flatMap(({ anchors }) => anchors);
+  const isForeign = [has('owner-ca'), not(among('owner-ca', own))];
   // If the record is still ours, the CA file was only overwritten: deploying another DIR would change the record too.
-  const hasOwnRecord = [equals('record-ca', authorityDigest(roots[0])), among('record-generation', generations)];
+  const hasOwnRecord = [equals('record-ca', authorityDigest(known[0]?.root)), among('record-generation', generations)];
   const what = 'the host trusts another CA';
   return [
     ...sameEngine(plan, isForeign),
@@ -77,13 +77,12 @@ function sameAuthority(plan: Plan, { known, generations }: DirHistory): OwnerReq
  * record.
  */
 function noLaterRotation({ known }: DirHistory): OwnerRequirement[] {
-  const rootIn = (folder: string): string | undefined => known.find((each) => each.folder === folder)?.root;
-  const folders = rootIn(nextPkiFolder) === undefined ? [oldPkiFolder, pkiFolder] : [pkiFolder, nextPkiFolder];
-  const [older, newer] = folders.map(rootIn);
-  const certificates = known.flatMap(({ chain }) => chain);
+  const anchorsIn = (folder: string) => known.find((each) => each.folder === folder)?.anchors;
+  const folders = anchorsIn(nextPkiFolder) === undefined ? [oldPkiFolder, pkiFolder] : [pkiFolder, nextPkiFolder];
+  const [older, newer] = folders.map(anchorsIn);
+  const certificates = known.flatMap(({ chain, anchors }) => [...new Set([...chain, ...anchors])]);
   const signs = [[outside('owner-ca', certificates)]];
-  if (older !== undefined && newer !== undefined)
-    signs.push([equals('owner-ca', newer), not(equals('owner-ca', older))]);
+  if (older !== undefined && newer !== undefined) signs.push([among('owner-ca', newer), not(among('owner-ca', older))]);
   return signs.map((sign) =>
     rule('newer-copy', [not(has('owner-record')), ...sign], 'it has a later stage of a CA rotation'),
   );

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { MemberInfo } from '#cluster';
-import { authorityState, type Certificate, isSignedBy, readCertificates, readText, rootOf } from '#pki';
+import { authorityState, type Certificate, isSignedBy, readCertificates, readText } from '#pki';
+import { anchorOf, listedCas, readMemberTrust } from '../../artifacts/trusted-cas.js';
 import { withRootClient } from '../../client/client.js';
 import { type Credentials, requestHealth, tlsHandshake } from '../../client/handshake.js';
 import { listEntryOf } from '../../client/member-match.js';
@@ -9,7 +10,7 @@ import { adoptedMembers } from '../../dir/adoption.js';
 import { pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { hasPeerNetwork, type Member, peerEndpoint, peerUrl } from '../../plan/plan.js';
+import { hasPeerNetwork, type Member, type Plan, peerEndpoint, peerUrl } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { HostContext } from './host.js';
 import type { DeployTarget } from './inspection.js';
@@ -39,7 +40,7 @@ export async function checkTakeOver(
   if (foreign.length === 0) return;
   const live = await withRootClient(plan, dir, (client) => client.memberList({ signal }));
   const found = await mapConcurrent(foreign, async ({ member }) => {
-    const finding = await peerFinding(live, member, dir, signal);
+    const finding = await peerFinding({ plan, dir, signal }, live, member);
     return finding === undefined ? [] : [`  ${member.name}: ${finding}`];
   });
   if (found.flat().length > 0) {
@@ -59,12 +60,16 @@ export async function checkTakeOver(
  * it uses the adopted client certificate if DIR's CA issued that. Otherwise no credentials are returned, and the
  * request is left to the second check.
  */
-async function readPeerProbe(dir: string): Promise<{ cas: readonly Certificate[]; credentials?: Credentials }> {
+async function readPeerProbe(
+  plan: Plan,
+  dir: string,
+): Promise<{ cas: readonly Certificate[]; credentials?: Credentials }> {
   const { ca, certificate, key } = await adminFiles(dir);
   const signer = await authorityState(join(dir, pkiFolder));
   const trusted = await readCertificates(join(dir, ca));
   if (signer.state !== 'whole') return { cas: trusted };
-  const cas = [rootOf(signer), ...trusted];
+  const trust = await readMemberTrust(plan, dir);
+  const cas = [anchorOf(signer, trust), ...listedCas(trust)];
   if (certificate === undefined || key === undefined) return { cas };
   const cert = await readText(join(dir, certificate));
   if ((await usesAdoptedFiles(dir)) && !isSignedBy({ pem: cert }, signer.certificate)) return { cas };
@@ -72,10 +77,9 @@ async function readPeerProbe(dir: string): Promise<{ cas: readonly Certificate[]
 }
 
 async function peerFinding(
+  { plan, dir, signal }: Pick<HostContext, 'plan' | 'dir' | 'signal'>,
   live: readonly MemberInfo[],
   member: Member,
-  dir: string,
-  signal: AbortSignal,
 ): Promise<string | undefined> {
   const known = listEntryOf(live, member);
   const [url] = known?.peerUrls ?? [];
@@ -85,15 +89,14 @@ async function peerFinding(
   if (url.startsWith('http:')) return `the other members connect to it without TLS, at ${url}`;
   if (url !== peerUrl(member)) return `the other members know it as ${url}, the plan as ${peerUrl(member)}`;
   const endpoint = peerEndpoint(member);
-  const { cas, credentials } = await readPeerProbe(dir);
+  const { cas, credentials } = await readPeerProbe(plan, dir);
   const { chain } = await tlsHandshake({ endpoint, signal });
   if (chain.length === 0 && hasPeerNetwork(member))
     return `this machine can't reach ${url} to check its peer certificate, not even through SSH`;
-  if (!chain.some((each) => cas.some((ca) => isSignedBy({ pem: each.toString() }, ca))))
-    return `its peer certificate was not issued by the CA in ${dir}`;
-  if (credentials === undefined) return undefined;
   // Probe with a client certificate, which has no addresses. etcd would accept a member's certificate only from that
   // member's addresses.
-  const { error } = await requestHealth({ endpoint, credentials, signal });
-  return error === undefined ? undefined : `it rejects certificates of the CA in ${dir}: ${error.message}`;
+  const error = credentials && (await requestHealth({ endpoint, credentials, signal })).error;
+  if (error !== undefined) return `it rejects certificates of the CA in ${dir}: ${error.message}`;
+  const isTrusted = chain.some((each) => cas.some((ca) => isSignedBy({ pem: each.toString() }, ca)));
+  return isTrusted ? undefined : `its peer certificate was not issued by the CA in ${dir}, or by one in pki.trustedCas`;
 }

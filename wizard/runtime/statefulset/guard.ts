@@ -2,7 +2,8 @@
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { parseCertificates, pathExists } from '#pki';
+import { pathExists } from '#pki';
+import { ownCasIn } from '../../artifacts/trusted-cas.js';
 import { crlFileName, memberFiles, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { namespaceOf } from '../../plan/namespace.js';
@@ -28,7 +29,7 @@ export async function requireOwnSecret(plan: Plan, dir: string, signal?: AbortSi
   const [member] = plan.members;
   if (ca === undefined || member === undefined) return failure;
   const secret = `the Secret ${namespaceOf(plan)}/${name}`;
-  const authorities = parseCertificates(ca, secret).map(({ pem }) => new X509Certificate(pem).raw.toString('base64'));
+  const authorities = ownCasIn(ca.toString()).map(({ pem }) => new X509Certificate(pem).raw.toString('base64'));
   const installation = {
     state: 'installed',
     cluster: name,

@@ -22,7 +22,6 @@ openssl.test('with an offline root, apply writes a CSR, and continues once the c
   const init = await quorate(['init', '--answers', '-', '--yes', '--dir', dir], answers, words);
   t.is(init.code, 1);
   t.regex(init.stderr, waits);
-  t.regex(init.stderr, /the root CA must not sign any other CA, .* the user root/);
   const key = readFileSync(join(dir, 'pki/ca.key'), 'utf8');
   t.regex(key, /BEGIN ENCRYPTED/);
   const planned = await run('plan');

@@ -17,8 +17,20 @@ const plan = samplePlan('etcd', 'systemd', 1);
 /** In the middle of a rotation. */
 const history: DirHistory = {
   known: [
-    { folder: pkiFolder, root: 'OLD+', chain: ['OLD+'], list: { issuer: 'aa', number: 9, serials: new Set() } },
-    { folder: nextPkiFolder, root: 'NEW+', chain: ['NEW+'], list: undefined },
+    {
+      folder: pkiFolder,
+      root: 'OLD+',
+      chain: ['OLD+'],
+      anchors: ['OLD+'],
+      list: { issuer: 'aa', number: 9, serials: new Set() },
+    },
+    {
+      folder: nextPkiFolder,
+      root: 'ROOT+',
+      chain: ['NEW+', 'ROOT+'],
+      anchors: ['ROOT+', 'NEW+', 'EARLIER+'],
+      list: undefined,
+    },
   ],
   generations: ['g1', 'g2'],
   revoked: ['0abc', '1e3'],
@@ -44,6 +56,8 @@ const unrecorded: Facts = { 'owner-record': [], 'record-generation': [] };
 const cases: readonly (readonly [title: string, facts: Facts, kind?: OwnerRequirement['kind']])[] = [
   ['its own member', {}],
   ['no record', unrecorded],
+  ['the root of its intermediate CA', { ...unrecorded, 'owner-ca': ['OLD+', 'ROOT+'] }],
+  ['its intermediate CA from before a renewal', { 'owner-ca': 'EARLIER+' }],
   ['only a record', { 'owner-state': 'reserved', 'owner-ca': [], 'owner-revoked': [] }],
   ['the data of its removed member', { 'owner-state': 'removed', 'owner-run': [] }],
   ['another member', { 'owner-member': 'm10' }, 'other-member'],

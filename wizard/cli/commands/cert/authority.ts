@@ -78,8 +78,13 @@ export async function caRequestCommand(context: Context): Promise<CommandResult>
 export async function caInstallCommand(context: Context, given: Options<'cert ca-install'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const certificates = await readChain(given.certificate, given);
-  const { folder, isSuccessor, notes } = await installCa(context, certificates, await checksOf(context, given));
-  const [{ commonName, issuer, notAfter }] = certificates;
+  const {
+    certificate: installed,
+    folder,
+    isSuccessor,
+    notes,
+  } = await installCa(context, certificates, await checksOf(context, given));
+  const { commonName, issuer, notAfter } = installed;
   const setUp = (await pathExists(join(dir, planFile))) ? 'apply' : 'init';
   const next = isSuccessor ? 'cert rotate-ca' : setUp;
   const headline = `installed ${commonName}, which was signed by ${issuer} and expires ${notAfter.toISOString()}`;

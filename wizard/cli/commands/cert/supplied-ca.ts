@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path';
 import {
+  authorityPublicKey,
   isPkcs12,
   isTokenUri,
   openAuthorityKey,
@@ -10,6 +11,7 @@ import {
   passphraseProblems,
   readCertificates,
   readWholeFile,
+  withOwnCertificateFirst,
 } from '#pki';
 import type { ConfirmWarnings, SuppliedCa } from '../../../certificates/ca.js';
 import { WizardError } from '../../../errors/errors.js';
@@ -36,7 +38,7 @@ export interface OpenedCa extends SuppliedCa {
 }
 
 /**
- * Reads and decrypts a CA's certificates and key.
+ * Reads and decrypts a CA's certificates and key. The certificate for that key comes first.
  * @param file - A file with PEM certificates, or a PKCS#12 file.
  * @throws {@link PkiError} if a file can't be read or decrypted.
  */
@@ -47,7 +49,8 @@ export async function readSuppliedCa(
 ): Promise<OpenedCa> {
   const roots = await readRoots(given);
   const { certificates, ...opened } = await withPassword(context, given, await readFiles(resolve(file), given.key));
-  return { ...opened, certificates: [...certificates, ...roots] };
+  const ordered = withOwnCertificateFirst({ certificates, key: authorityPublicKey(opened.key), now: context.now() });
+  return { ...opened, certificates: [...ordered, ...roots] };
 }
 
 type Decrypt = (password?: string) => Promise<SuppliedCa>;

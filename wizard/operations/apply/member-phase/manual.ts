@@ -13,6 +13,7 @@ import { urlHost } from '../../../plan/address.js';
 import type { Member } from '../../../plan/plan.js';
 import { isFilesOnly, peerUrl } from '../../../plan/plan.js';
 import { isAccepted, probeRevocations } from '../../../probes/revocations.js';
+import { trustsOtherCas } from '../../../probes/trusted-cas.js';
 import { unverified, type Verification } from '../../../probes/verification.js';
 import { mapConcurrent } from '../../../util/concurrent.js';
 import type { Workspace } from '../../../workspace.js';
@@ -130,6 +131,8 @@ async function tasksOfServingMember(
   if (move !== '' || running.differences.length > 0 || mayHaveOldSettings) return needs(needsRestart(settings), move);
   if (stepsOfMember(steps, member.name).length > 0 || (await servesOtherCertificate(workspace, present)))
     return needs('needs its new files');
+  if (depth === 'full' && (await trustsOtherCas(workspace, present)))
+    return needs(workspace.engine.reloadsCa ? 'needs its new files' : needsRestart(['its trusted CAs']));
   if (depth === 'full' && (await acceptsRevoked(workspace, present))) return needs('needs the new revocation list');
   return { changes: [], unverified: open };
 }

@@ -22,6 +22,7 @@ const preconditions = (): readonly (readonly [path: RegExp, effect: string, hint
 /** The fields that affect access indirectly. */
 const effects: readonly (readonly [path: RegExp, effect: string])[] = [
   [/^pki\.longLived$/, "decides whether the machines' certificates last as long as the CA"],
+  [/^pki\.trustedCas/, 'changes which CAs can issue a certificate for any user, including root'],
   [/^portal\.(days|graceDays)$/, "changes how long the portal's kits keep their access"],
   [/^portal\.signIn\.(checkMinutes|maxDays)$/, 'changes how long a sign-in keeps its access'],
   [/^portal\.signIn\./, 'can change which accounts sign in, and as which users'],

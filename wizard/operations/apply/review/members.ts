@@ -3,7 +3,9 @@
 import { relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parseAllDocuments } from 'yaml';
+import { listedCas, memberTrustOf } from '../../../artifacts/trusted-cas.js';
 import { memberTree } from '../../../dir/layout.js';
+import { engineFor } from '../../../engine/engines.js';
 import { entryPath } from '../../../plan/differences.js';
 import { clientUrl, type Member, type Plan, peerUrl, plannedEtcdVersion, quorumSize } from '../../../plan/plan.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
@@ -89,9 +91,16 @@ function describeRestarts({ members }: Plan, names: readonly string[]): string {
   return names.length > 1 ? `${restarts}, one at a time` : restarts;
 }
 
+/** etcd reads its CA file only when it starts. */
+function findTrustCauses(base: Plan, plan: Plan): readonly Cause[] {
+  const [before, after] = [base, plan].map((each) => listedCas(memberTrustOf(each)).map(({ pem }) => pem));
+  if (engineFor(plan).reloadsCa || isDeepStrictEqual(before, after)) return [];
+  return base.members.map(({ name }) => ({ member: name, subject: 'trusted CAs', was: 'are changed', fields: [] }));
+}
+
 /** Lists each setting that changes, with the members that restart for it. */
 export function listRestarts(base: Plan, plan: Plan): readonly ListedChange[] {
-  const causes = plan.members.flatMap((member) => findCauses(base, plan, member));
+  const causes = [...plan.members.flatMap((member) => findCauses(base, plan, member)), ...findTrustCauses(base, plan)];
   const keyOf = ({ subject, was }: Cause): string => `${subject}\n${was}`;
   return [...new Map(causes.map((cause) => [keyOf(cause), cause]))].map(([key, { subject, was }]) => {
     const alike = causes.filter((cause) => keyOf(cause) === key);
