@@ -6,6 +6,7 @@ import { requireRevocationRecords } from '../dir/compromised-keys.js';
 import { gitExposureWarning, protectFromGit } from '../dir/gitignore.js';
 import { takeLock } from '../dir/lock.js';
 import { finishCaSwap } from '../dir/rotation-stage.js';
+import { memberTrustOf, readMemberTrust } from '../dir/trusted-cas.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
 import { beginWork } from '../errors/work.js';
 import type { Plan } from '../plan/plan.js';
@@ -24,7 +25,6 @@ import { readPkiState } from './reference.js';
 import { ArtifactRunContext } from './run-context.js';
 import { artifactsInScope, type FileScope } from './scope.js';
 import { findSurplusArtifacts } from './surplus.js';
-import { memberTrustOf, readMemberTrust } from './trusted-cas.js';
 
 /** One change that apply makes. */
 export interface ApplyStep extends ArtifactChange {

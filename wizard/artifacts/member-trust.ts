@@ -1,7 +1,17 @@
 import { join } from 'node:path';
-import { authorityFiles, PkiError, readBytes } from '#pki';
+import {
+  type AuthorityChain,
+  authorityFiles,
+  type Certificate,
+  certificatesOf,
+  isRoot,
+  PkiError,
+  readBytes,
+  toTrustAnchorPem,
+} from '#pki';
 import { maxCrlBytes, pkiFolder } from '../dir/layout.js';
 import { outgoingCaFolders } from '../dir/rotation-stage.js';
+import { anchorOf, isKept, listedCas, listedMarker, type MemberTrust } from '../dir/trusted-cas.js';
 import { enginesByName } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import type { EngineName } from '../plan/plan.js';
@@ -31,4 +41,21 @@ async function readList(path: string): Promise<Buffer> {
     const hint = `${command('cert crl --renew')} creates it again`;
     throw new PkiError(error.code, error.message, { ...error.details, hint, cause: error });
   }
+}
+
+/**
+ * Returns the content of a member's CA file. Pure.
+ * @param chains - The cluster's trusted CAs: several during a rotation.
+ */
+export function formatMemberCas(chains: readonly AuthorityChain[], trust: MemberTrust): string {
+  const { verifiesCrls, needsMarkedAnchors } = enginesByName[trust.engine];
+  const format = (cas: readonly Certificate[]): string =>
+    [...new Set(cas.map((ca) => (needsMarkedAnchors && !isRoot(ca) ? toTrustAnchorPem(ca) : ca.pem)))].join('');
+  // A member's own chain has only one of the CAs that sign revocation lists during a rotation.
+  const belowKeptRoots = verifiesCrls && chains.length > 1 ? chains.filter((chain) => isKept(chain, trust)) : [];
+  const listSigners = belowKeptRoots.flatMap(certificatesOf).flatMap((ca) => (isRoot(ca) ? [] : ca.pem));
+  const listed = format(listedCas(trust));
+  return [format(chains.map((chain) => anchorOf(chain, trust))), ...listSigners, listed && listedMarker, listed].join(
+    '',
+  );
 }

@@ -13,12 +13,12 @@ import { readChains } from '../../dir/authority-history.js';
 import { requireReadableCrls } from '../../dir/compromised-keys.js';
 import { generatePassword } from '../../dir/passwords.js';
 import { readAdoptedServerCas, trustedCaFolders } from '../../dir/rotation-stage.js';
+import type { MemberTrust } from '../../dir/trusted-cas.js';
 import type { EngineName } from '../../plan/plan.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
-import { readMemberCrl } from '../member-trust.js';
+import { formatMemberCas, readMemberCrl } from '../member-trust.js';
 import { digestIfPresent } from '../reference.js';
 import { textDiff } from '../text-diff.js';
-import { formatMemberCas, type MemberTrust } from '../trusted-cas.js';
 
 export interface At {
   readonly path: string;

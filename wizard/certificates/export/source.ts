@@ -13,9 +13,9 @@ import {
   readBundle,
   readCertificates,
 } from '#pki';
-import { caFileForClients } from '../../artifacts/trusted-cas.js';
 import { issuedFolder, pkiFolder } from '../../dir/layout.js';
 import { trustBundlePath } from '../../dir/rotation-stage.js';
+import { caFileForClients } from '../../dir/trusted-cas.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';

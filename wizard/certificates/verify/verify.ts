@@ -11,9 +11,9 @@ import {
   readCertificates,
   rootOf,
 } from '#pki';
-import { anchorOf, caFileForClients, readMemberTrust } from '../../artifacts/trusted-cas.js';
 import { readChains } from '../../dir/authority-history.js';
 import { membersFolder, pkiFolder } from '../../dir/layout.js';
+import { anchorOf, caFileForClients, readMemberTrust } from '../../dir/trusted-cas.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
 import type { Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';

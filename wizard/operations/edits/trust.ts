@@ -1,7 +1,7 @@
 // Finds the CAs that members stop trusting when the plan is applied.
 
 import { type Certificate, isRoot } from '#pki';
-import { hasKeyOf, listedCas, memberTrustOf, readInheritedRoots, readWrittenCas } from '../../artifacts/trusted-cas.js';
+import { hasKeyOf, listedCas, memberTrustOf, readInheritedRoots, readWrittenCas } from '../../dir/trusted-cas.js';
 import { escapeInvisible, formatNames } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { automaticChange, type Change } from './change.js';

@@ -1,13 +1,13 @@
 // The first deployment of an adopted cluster. It moves the members' settings and revocations into DIR.
 
 import { rootOf } from '#pki';
-import { anchorOf, listedCas, readMemberTrust } from '../../artifacts/trusted-cas.js';
 import { readSigningCa } from '../../certificates/ca.js';
 import { importRevocations, recordFoundCertificates } from '../../certificates/ca-history.js';
 import { unlockCa, withDirLedger } from '../../dir/authority.js';
 import type { PlanEdit } from '../../dir/plan-draft.js';
 import { previewPlanEdit } from '../../dir/plan-draft.js';
 import type { Reporter } from '../../dir/session.js';
+import { anchorOf, listedCas, readMemberTrust } from '../../dir/trusted-cas.js';
 import { beginWork } from '../../errors/work.js';
 import { withCipherSuites, withClusterDirectives, withMemberSettings } from '../../plan/edit-text.js';
 import type { Plan } from '../../plan/plan.js';

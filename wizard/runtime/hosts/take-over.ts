@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import type { MemberInfo } from '#cluster';
 import { authorityState, type Certificate, isSignedBy, readCertificates, readText } from '#pki';
-import { anchorOf, listedCas, readMemberTrust } from '../../artifacts/trusted-cas.js';
 import { withRootClient } from '../../client/client.js';
 import { type Credentials, requestHealth, tlsHandshake } from '../../client/handshake.js';
 import { listEntryOf } from '../../client/member-match.js';
 import { adminFiles, usesAdoptedFiles } from '../../dir/admin-files.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { pkiFolder } from '../../dir/layout.js';
+import { anchorOf, listedCas, readMemberTrust } from '../../dir/trusted-cas.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { hasPeerNetwork, type Member, type Plan, peerEndpoint, peerUrl } from '../../plan/plan.js';

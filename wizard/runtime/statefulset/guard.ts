@@ -3,8 +3,8 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { ownCasIn } from '../../artifacts/trusted-cas.js';
 import { crlFileName, memberFiles, pkiFolder } from '../../dir/layout.js';
+import { ownCasIn } from '../../dir/trusted-cas.js';
 import { WizardError } from '../../errors/errors.js';
 import { namespaceOf } from '../../plan/namespace.js';
 import type { Plan } from '../../plan/plan.js';

@@ -3,8 +3,8 @@
 import { relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parseAllDocuments } from 'yaml';
-import { listedCas, memberTrustOf } from '../../../artifacts/trusted-cas.js';
 import { memberTree } from '../../../dir/layout.js';
+import { listedCas, memberTrustOf } from '../../../dir/trusted-cas.js';
 import { engineFor } from '../../../engine/engines.js';
 import { entryPath } from '../../../plan/differences.js';
 import { clientUrl, type Member, type Plan, peerUrl, plannedEtcdVersion, quorumSize } from '../../../plan/plan.js';

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import {
   type AuthorityChain,
   type Certificate,
-  certificatesOf,
   haveSameKey,
   isRoot,
   listSubfolders,
@@ -15,16 +14,14 @@ import {
   readCertificates,
   readTextIfPresent,
   rootOf,
-  toTrustAnchorPem,
 } from '#pki';
-import { readChains } from '../dir/authority-history.js';
-import { kitFiles, memberFiles, memberFolder, membersFolder } from '../dir/layout.js';
-import { listCaFolders, trustBundlePath } from '../dir/rotation-stage.js';
-import { enginesByName } from '../engine/engines.js';
 import { type EngineName, type Plan, rootUserAndRole } from '../plan/plan.js';
+import { readChains } from './authority-history.js';
+import { kitFiles, memberFiles, memberFolder, membersFolder } from './layout.js';
+import { listCaFolders, trustBundlePath } from './rotation-stage.js';
 
 /** Separates the plan's CAs from the cluster's, which identify the owner of a host. templates/host/owner.sh has it too. */
-const listedMarker = '# pki.trustedCas\n';
+export const listedMarker = '# pki.trustedCas\n';
 
 export interface MemberTrust {
   readonly engine: EngineName;
@@ -52,28 +49,12 @@ export const ownCasIn = (text: string): readonly Certificate[] => parseAll(text.
 export const hasKeyOf = (certificates: readonly Certificate[], wanted: Certificate): boolean =>
   certificates.some((each) => haveSameKey(each, wanted));
 
-const isKept = (chain: AuthorityChain, { keptRoots = [] }: MemberTrust): boolean => hasKeyOf(keptRoots, rootOf(chain));
+export const isKept = (chain: AuthorityChain, { keptRoots = [] }: MemberTrust): boolean =>
+  hasKeyOf(keptRoots, rootOf(chain));
 
 /** The certificate by which members trust one of the cluster's CAs. */
 export const anchorOf = (chain: AuthorityChain, trust: MemberTrust): Certificate =>
   isKept(chain, trust) ? rootOf(chain) : chain.certificate;
-
-/**
- * Returns the content of a member's CA file. Pure.
- * @param chains - The cluster's trusted CAs: several during a rotation.
- */
-export function formatMemberCas(chains: readonly AuthorityChain[], trust: MemberTrust): string {
-  const { verifiesCrls, needsMarkedAnchors } = enginesByName[trust.engine];
-  const format = (cas: readonly Certificate[]): string =>
-    [...new Set(cas.map((ca) => (needsMarkedAnchors && !isRoot(ca) ? toTrustAnchorPem(ca) : ca.pem)))].join('');
-  // A member's own chain has only one of the CAs that sign revocation lists during a rotation.
-  const belowKeptRoots = verifiesCrls && chains.length > 1 ? chains.filter((chain) => isKept(chain, trust)) : [];
-  const listSigners = belowKeptRoots.flatMap(certificatesOf).flatMap((ca) => (isRoot(ca) ? [] : ca.pem));
-  const listed = format(listedCas(trust));
-  return [format(chains.map((chain) => anchorOf(chain, trust))), ...listSigners, listed && listedMarker, listed].join(
-    '',
-  );
-}
 
 /** What the members' CA files in DIR contain now. A damaged file counts as empty, because `apply` replaces it. */
 export async function readWrittenCas(dir: string): Promise<{ own: Certificate[]; listed: Certificate[] }> {
