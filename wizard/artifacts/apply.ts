@@ -6,6 +6,7 @@ import { requireRevocationRecords } from '../dir/compromised-keys.js';
 import { gitExposureWarning, protectFromGit } from '../dir/gitignore.js';
 import { takeLock } from '../dir/lock.js';
 import { finishCaSwap } from '../dir/rotation-stage.js';
+import { memberTrustOf, readMemberTrust } from '../dir/trusted-cas.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
 import { beginWork } from '../errors/work.js';
 import type { Plan } from '../plan/plan.js';
@@ -40,6 +41,8 @@ export interface ArtifactOptions {
   readonly keepSurplus?: boolean;
   /** Keeps the client kits and the portal that the plan no longer has. */
   readonly keepUserFiles?: boolean;
+  /** Makes members stop trusting the roots of `readInheritedRoots`. Set only once that change has been listed. */
+  readonly dropsRoots?: boolean | undefined;
   /** Called once all checks have passed, before the first file is written. */
   readonly beforeWriting?: () => Promise<void>;
   /** Prints where an unneeded file was moved; by default, the reporter's `say` does. */
@@ -55,20 +58,33 @@ interface Outstanding {
 }
 
 /** Plans what apply would do, without changing anything. */
-export async function computePendingChanges(plan: Plan, dir: string, now: Date): Promise<Outstanding> {
-  const artifacts = await artifactsOf(plan, dir);
+export async function computePendingChanges(
+  plan: Plan,
+  dir: string,
+  now: Date,
+  options: Pick<ArtifactOptions, 'dropsRoots'> = {},
+): Promise<Outstanding> {
+  const artifacts = await artifactsOf(plan, dir, options);
   const steps = await stepsFor(artifacts, dir, now);
   return { steps, kept: artifacts.length - steps.length };
 }
 
-export const computePendingSteps = async (plan: Plan, dir: string, now: Date): Promise<readonly ApplyStep[]> =>
-  (await computePendingChanges(plan, dir, now)).steps;
+export const computePendingSteps = async (
+  ...args: Parameters<typeof computePendingChanges>
+): Promise<readonly ApplyStep[]> => (await computePendingChanges(...args)).steps;
 
-async function artifactsOf(plan: Plan, dir: string, { keepSurplus, keepUserFiles, scope }: ArtifactOptions = {}) {
+async function artifactsOf(
+  plan: Plan,
+  dir: string,
+  { keepSurplus, keepUserFiles, scope, dropsRoots }: ArtifactOptions,
+) {
   if (await needsCaImport(plan, dir)) return [];
   const selected = scope && (await artifactsInScope(plan, dir, scope));
   if (selected !== undefined) return selected;
-  const desired = desiredArtifacts(plan, dir);
+  const member = dropsRoots ? memberTrustOf(plan) : await readMemberTrust(plan, dir);
+  const desired = desiredArtifacts(plan, dir).map((each) =>
+    each.kind === 'trust' && each.member !== undefined ? { ...each, member } : each,
+  );
   return keepSurplus ? desired : [...desired, ...(await findSurplusArtifacts(plan, dir, desired, keepUserFiles))];
 }
 
@@ -193,7 +209,7 @@ async function work(
 async function protectKeys({ plan, dir, report }: Workspace, steps: readonly ApplyStep[]): Promise<void> {
   const wasUnprotected = await protectFromGit(dir, plan);
   const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
-  const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;
+  const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir) : undefined;
   if (warning !== undefined) report.say(warning);
   if (createsKeys && ignoresModes(dir)) report.say(`warning: ${dir}: ${ignoredModes.what}; ${ignoredModes.hint}`);
 }

@@ -1,15 +1,24 @@
 import { join } from 'node:path';
-import { authorityFiles, isRoot, PkiError, pemOf, readBytes, readCertificates } from '#pki';
+import {
+  type AuthorityChain,
+  authorityFiles,
+  type Certificate,
+  certificatesOf,
+  isRoot,
+  PkiError,
+  readBytes,
+  toTrustAnchorPem,
+} from '#pki';
 import { maxCrlBytes, pkiFolder } from '../dir/layout.js';
-import { outgoingCaFolders, trustedCaFolders } from '../dir/rotation-stage.js';
+import { outgoingCaFolders } from '../dir/rotation-stage.js';
+import { anchorOf, isKept, listedCas, listedMarker, type MemberTrust } from '../dir/trusted-cas.js';
 import { enginesByName } from '../engine/engines.js';
 import { command } from '../errors/hints.js';
 import type { EngineName } from '../plan/plan.js';
 
 // The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs.
 // etcd reads one list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store
-// applies a list only to certificates of the CA that signed it, so it needs every list, in PEM, and the certificates to
-// verify them.
+// applies a list only to certificates of the CA that signed it, so it needs every list, in PEM.
 
 /**
  * The content of a member's revocation file.
@@ -35,12 +44,18 @@ async function readList(path: string): Promise<Buffer> {
 }
 
 /**
- * The intermediate CAs that sign revocation lists during a rotation, in PEM. At other times a member has the only one
- * in its chain.
+ * Returns the content of a member's CA file. Pure.
+ * @param chains - The cluster's trusted CAs: several during a rotation.
  */
-export async function readCrlSigners(dir: string): Promise<string> {
-  const folders = await trustedCaFolders(dir);
-  if (folders.length === 1) return '';
-  const chains = folders.map((folder) => readCertificates(join(dir, folder, authorityFiles.certificate)));
-  return pemOf((await Promise.all(chains)).flat().filter((certificate) => !isRoot(certificate)));
+export function formatMemberCas(chains: readonly AuthorityChain[], trust: MemberTrust): string {
+  const { verifiesCrls, needsMarkedAnchors } = enginesByName[trust.engine];
+  const format = (cas: readonly Certificate[]): string =>
+    [...new Set(cas.map((ca) => (needsMarkedAnchors && !isRoot(ca) ? toTrustAnchorPem(ca) : ca.pem)))].join('');
+  // A member's own chain has only one of the CAs that sign revocation lists during a rotation.
+  const belowKeptRoots = verifiesCrls && chains.length > 1 ? chains.filter((chain) => isKept(chain, trust)) : [];
+  const listSigners = belowKeptRoots.flatMap(certificatesOf).flatMap((ca) => (isRoot(ca) ? [] : ca.pem));
+  const listed = format(listedCas(trust));
+  return [format(chains.map((chain) => anchorOf(chain, trust))), ...listSigners, listed && listedMarker, listed].join(
+    '',
+  );
 }
