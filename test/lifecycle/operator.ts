@@ -150,7 +150,7 @@ export class Operator {
     for (let failures = 0; ; ) {
       const wasToBeKilled = this.killAt !== undefined;
       const output = await this.run(args, { killable: true });
-      if (hasSucceeded(output, successCode)) {
+      if (hasSucceeded(output, successCode) || leavesConnections(output)) {
         await this.#completePending(args, output);
         return output;
       }
@@ -238,3 +238,8 @@ export class Operator {
 }
 
 export const lastLines = ({ stderr }: Output): string => stderr.trim().split('\n').slice(-3).join(' | ');
+
+/** The access is revoked, but Quorate can't restart the members. `OpenConnections` checks that `status` says so. */
+export const leavesConnections = ({ code, stderr }: Output): boolean =>
+  code === 2 &&
+  /^error: .* etcd keeps serving .*, and (Quorate does not control|a restart without|not every)/m.test(stderr);

@@ -1,9 +1,10 @@
 // Runs a command, which has to either work or refuse without changing anything.
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { hintOf } from '../instructions.js';
-import { lastLines } from '../operator.js';
+import { lastLines, leavesConnections } from '../operator.js';
 import type { Output } from '../processes.js';
 import { Violation } from '../violation.js';
 import { differences, readStore } from './store.js';
@@ -86,7 +87,8 @@ export async function runCommand(
   const isRefuted = verifications.some(({ outcome }) => outcome === 'refuted');
   if (isRefuted && code !== 1) throw new Violation('honesty', `${command} refutes a claim, but exits with ${code}`);
   // A usage error has no result.
-  const hasWorked = code === 0 || isRefuted || (codes.includes(code ?? 0) && output.stdout !== '');
+  const hasWorked =
+    code === 0 || isRefuted || leavesConnections(output) || (codes.includes(code ?? 0) && output.stdout !== '');
   if (hasWorked) {
     if (refusal === 'must') throw new Violation('honesty', `${command} has to be refused, but exits with ${code}`);
     const others = changes.filter((change) => scope?.test(change) !== true);

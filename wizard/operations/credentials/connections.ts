@@ -18,6 +18,7 @@ import { observeRejections } from '../../probes/revocations.js';
 import { summarizeVerifications } from '../../probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
+import { ignoresCertificateNames } from '../adopt/behaviour.js';
 import { tryAsRoot } from './observe.js';
 
 /** The error in a process's start time. It is computed from the boot time, which Linux rounds down to a second. */
@@ -50,9 +51,13 @@ export interface ConnectionFilter {
   readonly since?: Date;
 }
 
-const findLosses = ({ log, store, authIsOn }: ConnectionFacts): (Loss & { readonly user: string })[] =>
+/** @param namesCount - False if only passwords sign in, so that a certificate alone gives no access. */
+const findLosses = (
+  { log, store, authIsOn }: ConnectionFacts,
+  namesCount: boolean,
+): (Loss & { readonly user: string })[] =>
   [...log.users].flatMap(([user, logged]) => {
-    const hasAccess = !authIsOn || (store.users.get(user)?.length ?? 0) > 0;
+    const hasAccess = !authIsOn || (namesCount && (store.users.get(user)?.length ?? 0) > 0);
     return findLossesOf(log, logged, hasAccess).map((loss) => ({ ...loss, user }));
   });
 
@@ -79,7 +84,8 @@ export async function findOpenConnections(
   { isDeliberate = false, since }: ConnectionFilter = {},
 ): Promise<readonly OpenConnections[]> {
   const { dir, signal, engine } = workspace;
-  const all = engine.closesRevokedConnections ? [] : findLosses(facts);
+  if (engine.closesRevokedConnections || findLosses(facts, true).length === 0) return [];
+  const all = findLosses(facts, !(await ignoresCertificateNames(workspace)));
   const losses = all.filter(({ isUnattended }) => !(isDeliberate && isUnattended));
   if (losses.length === 0) return [];
   const tls = await rootTls(dir);

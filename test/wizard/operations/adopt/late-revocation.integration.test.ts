@@ -49,7 +49,7 @@ for (const order of orders)
     const steps: Record<Step, () => Promise<unknown>> = {
       restart: () => cluster.restart().then(() => delay(2 * startTimeErrorMs)),
       copy: copyList,
-      revoke: () => run(0, 'cert', 'revoke', 'ann', '--yes'),
+      revoke: () => run(2, 'cert', 'revoke', 'ann', '--yes'),
       ask: async () => t.regex(await run(2, 'restart'), /still works at n0, and a restart alone does not end that/),
     };
     const naming = /certificate of ann (?:still works|was revoked, but etcd keeps serving)/;

@@ -32,7 +32,7 @@ test('a revoked key that still works is reported until the member reads the revo
   await cluster.restart({ readsCrl: true });
   t.false(await leakedWrites());
   t.deepEqual(unenforced(await json(0, 'status')), []);
-  t.regex(await run(0, 'cert', 'revoke', revocation.revoked[0], '--yes'), /\(verified at n0\)/);
+  t.regex(await run(2, 'cert', 'revoke', revocation.revoked[0], '--yes'), /\(verified at n0\)/);
   t.notRegex(await readFile(join(dir, 'state.json'), 'utf8'), /PRIVATE KEY/);
 });
 
@@ -86,7 +86,7 @@ test('a member that does not respond is not verified, and the others are', async
   await copyFile(join(dir, 'pki/ca.crl.der'), cluster.crlFile);
   await cluster.resume();
   cluster.suspend(2);
-  t.deepEqual(results(await json(0, 'cert', 'revoke', 'ann', '--yes')), [
+  t.deepEqual(results(await json(0, 'cert', 'revoke', 'ann', '--yes', '--no-restart')), [
     'n0 certificate-rejected confirmed',
     'n1 certificate-rejected confirmed',
     'n2 certificate-rejected unverified',
