@@ -24,9 +24,12 @@ const fitsOneHost = ({ path }: Edit): boolean => !/^members(?!\[m1\])/.test(path
 /** A plan can't return to an earlier revision. */
 const isReversible = ({ path }: Edit): boolean => path !== 'revision';
 
+// Without a portal or upkeep, etcd would refuse the end dates among the edits of access.
+const engineOf = (at: number, topic: unknown) => (topic === accessTopic ? 'included' : engineOfRow(at));
+
 for (const [at, topic] of [clusterTopic, membersTopic, accessTopic, certificatesTopic].entries())
   test.serial(`with files only, the dry runs preview edits of ${topic.title}, and their reverse`, async (t) => {
-    const cluster = await Cluster.create(t, 'local', engineOfRow(at));
+    const cluster = await Cluster.create(t, 'local', engineOf(at, topic));
     const checkDryRuns = async (): Promise<void> => {
       for (const words of dryRunsOnHosts(cluster)) {
         const { code, stderr } = await dryRun(cluster, words);

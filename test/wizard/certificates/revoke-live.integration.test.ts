@@ -70,7 +70,15 @@ for (const engine of ['included', 'etcd'] as const) {
       });
       const open = await connected(cluster, 'app');
 
-      const revoked = await cluster.run(['cert', 'revoke', 'app', '--reason', 'key-compromise', '--yes']);
+      const revoked = await cluster.run([
+        'cert',
+        'revoke',
+        'app',
+        '--reason',
+        'key-compromise',
+        '--yes',
+        '--no-restart',
+      ]);
       t.is(revoked.code, 0, revoked.stderr);
       if (engine === 'included') {
         const closedAt = await eventually('the connection is closed', () => open.state.closedAt);

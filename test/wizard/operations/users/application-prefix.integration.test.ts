@@ -78,7 +78,7 @@ serial("an adopted user's prefix comes from its keys, or from the administrator"
   const addEmpty = 'user add empty --for patroni --password';
   t.regex(await run(addEmpty, 1), /add "prefix: VALUE" to the user empty/);
   editPlan(dir, (text) => withUserFields(text, 'empty', { prefix: '/db/' }));
-  await run('apply --yes', 2);
+  await run('apply --yes');
   await run(addEmpty);
 
   const addCitus = 'user add citus --for patroni --readwrite /db/citus/';

@@ -38,7 +38,7 @@ requires('etcd', 'etcdctl').test('status names the restart that closes a watch w
   t.notRegex(await runOk(t, cluster, 'status'), /watches/);
 
   cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));
-  await runOk(t, cluster, 'access', 'apply');
+  await runOk(t, cluster, 'access', 'apply', '--no-restart');
   await receives('second');
   t.regex(
     await runOk(t, cluster, 'status'),
