@@ -32,7 +32,7 @@ test('a revoked key that still works is reported until the member reads the revo
   await cluster.restart({ readsCrl: true });
   t.false(await leakedWrites());
   t.deepEqual(unenforced(await json(0, 'status')), []);
-  t.regex(await run(2, 'cert', 'revoke', revocation.revoked[0], '--yes'), /\(verified at n0\)/);
+  t.regex(await run(0, 'cert', 'revoke', revocation.revoked[0], '--yes', '--no-restart'), /\(verified at n0\)/);
   t.notRegex(await readFile(join(dir, 'state.json'), 'utf8'), /PRIVATE KEY/);
 });
 

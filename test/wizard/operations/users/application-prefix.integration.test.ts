@@ -84,7 +84,7 @@ serial("an adopted user's prefix comes from its keys, or from the administrator"
   const addCitus = 'user add citus --for patroni --readwrite /db/citus/';
   const [entry = ''] = /\{.*\}/.exec(await run(addCitus, 1)) ?? [];
   editPlan(dir, (text) => withUser(text, { roles: [], ...parse(entry.replace('VALUE', '/db/')) }));
-  await run('apply --yes', 2);
+  await run('apply --yes');
   await run(`${addCitus} --password`);
   for (const name of ['shop', 'successor', 'empty', 'citus']) t.is(namespaceOf(dir, name), '/db/', name);
 });

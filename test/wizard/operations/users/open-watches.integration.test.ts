@@ -42,7 +42,7 @@ requires('etcd', 'etcdctl').test('status names the restart that closes a watch w
   await receives('second');
   t.regex(
     await runOk(t, cluster, 'status'),
-    /warning: the cluster: app lost a role .* watches .*\nhint: .* restart m1: quorate restart /,
+    /warning: the cluster: app lost a role, .* watches .*\nhint: .* restart m1: quorate restart /,
   );
 
   await runOk(t, cluster, 'down');
