@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { testEngine } from '../support/engines.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
+import { underLoad } from './under-load.js';
 
 // deploy-journey.long.test.ts has the included store.
 const engine = testEngine('etcd');
@@ -19,21 +20,15 @@ onServers.test(`each later change of a cluster reaches its hosts: ${engine}`, as
 
   await runOk('user', 'add', 'guest', '--role', 'writer');
   t.is((await quorate('kv', 'put', '/app/x', '1', '--as', 'guest')).code, 0);
-  await runOk('cert', 'revoke', 'guest', '--yes');
+  await underLoad(t, { ...booted, servers: [h1, h2, h3] }, dir, async () => {
+    const revocation = await runOk('cert', 'revoke', 'guest', '--yes');
+    t.is(revocation.includes('restarted the members'), engine === 'etcd', revocation);
+  });
   t.is((await quorate('kv', 'put', '/app/x', '2', '--as', 'guest')).code, 1);
   await runOk('user', 'remove', 'guest', '--yes');
 
-  if (engine === 'etcd') {
-    // An empty host would get the version of the others.
-    process.env.QUORATE_ETCD_MIRROR = 'http://10.78.0.1';
-    const [version] = /[\d.]+/.exec(await h1.run('etcd --version')) ?? [];
-    const { stderr } = await quorate('member', 'add', 'm4', h4.address, '--yes');
-    t.regex(stderr, new RegExp(`can't download http://10.78.0.1/v${version}/.*\nhint: .*--etcd FILE`));
-  }
-  t.regex(
-    await runOk('member', 'add', 'm4', `admin@${h4.name}`, '--yes', ...program),
-    /m4 has joined the cluster as a voter/,
-  );
+  // An empty host gets the programs of the others.
+  t.regex(await runOk('member', 'add', 'm4', `admin@${h4.name}`, '--yes'), /m4 has joined the cluster as a voter/);
   await runOk('member', 'remove', 'm1', '--yes');
   t.notRegex((await quorate('member', 'list')).stdout, /^m1 /m);
   const plan = join(dir, 'quorate.yaml');
