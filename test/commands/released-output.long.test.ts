@@ -101,9 +101,10 @@ asRoot('etcdctl', 'unshare', 'ip').test('a script gets the same results as with 
   const folder = join(temporaryFolder(t), 'work');
   const released = await runScript(folder, await releasedMain('0.8.0'));
   const current = await runScript(folder, main);
-  // Additional fields are compatible.
+  // Additional fields are compatible, and so is the line of `apply` that names the edited fields.
   const comparable = current.map((each, at) => ({
     ...each,
+    stdout: each.stdout.replace(/^ +~ quorate\.yaml +has edits of .*\n/m, ''),
     fields: released[at]?.fields.filter((field) => each.fields.includes(field)),
   }));
   t.deepEqual(comparable, released);

@@ -13,6 +13,7 @@ import type { NextStep } from '../errors/hints.js';
 import { enforcerOf, roleEnds } from '../plan/enforcer.js';
 import type { Plan, User } from '../plan/plan.js';
 import { quoteIfNeeded } from '../util/format.js';
+import { importCaHint, needsCaImport } from './missing-ca.js';
 
 export interface UnenforcedDate {
   readonly user: string;
@@ -89,5 +90,9 @@ export async function refuseUnenforcedDates(site: Site): Promise<void> {
   if (found.length === 0) return;
   const isAccepted = await readAccepted(site);
   const added = found.find((date) => !isAccepted(date));
-  if (added !== undefined) throw new WizardError('answer-refused', added.what, { hint: enforcerSteps(site.plan) });
+  if (added === undefined) return;
+  const hint = (await needsCaImport(site.plan, site.dir))
+    ? `a portal would enforce it, but needs the CA's key: ${importCaHint()}`
+    : enforcerSteps(site.plan);
+  throw new WizardError('answer-refused', added.what, { hint });
 }
