@@ -1,4 +1,4 @@
-// The included store of this build beside that of another build.
+// The included store of this build beside that of another build, or beside itself with other data.
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
@@ -64,6 +64,7 @@ export async function measureBaseline(
   builds: Builds,
   isChosen: (load: string) => boolean,
   seconds: number,
+  titles = ['this build', 'baseline'],
 ): Promise<Section> {
   const rows: (string | number)[][] = [];
   const addRow = (name: string, figures: readonly number[]): void => {
@@ -82,5 +83,5 @@ export async function measureBaseline(
   const { ms: own = Number.NaN } = await watchOnFollower(builds[0]);
   const { ms: baseline = Number.NaN } = await watchOnFollower(builds[1]);
   addRow('put to event on a follower: ms', [own, baseline, own / baseline, Number.NaN]);
-  return { table: table(['', 'this build', 'baseline', 'ratio', 'standard error'], rows), data: rows };
+  return { table: table(['', ...titles, 'ratio', 'standard error'], rows), data: rows };
 }

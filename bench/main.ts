@@ -2,6 +2,7 @@
 // rounds. Both use mutual TLS and auth, and are created from the same plan. Prints Markdown tables, and writes
 // bench/results/latest.json and, with --write, bench/README.md. `npm run bench -- --help` lists the options.
 
+import { grantTemporarily } from './end-dates.js';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -47,7 +48,7 @@ const { values: options } = parseArgs({
     /** By default without the sections that take long. */
     sections: { type: 'string', default: 'crowd,delivery,serving,values,failover' },
     /**
-     * For `serving`, `go-client`, `baseline`, `sustained`, `returning`, `outages` and `cliffs`: only the loads or
+     * For `serving`, `go-client`, `baseline`, `end-dates`, `sustained`, `returning`, `outages` and `cliffs`: only the loads or
      * dimensions whose name starts with one of these words.
      */
     loads: { type: 'string', default: '' },
@@ -127,6 +128,13 @@ async function beginBuilds(): Promise<Builds> {
   return [await begin('included', own, 23_000), await begin('included', other, 23_100, undefined, options.baseline)];
 }
 
+/** Two clusters of the included store, of which the first has 10,000 dated grants. */
+async function beginWithEndDates(): Promise<Builds> {
+  const [dated, plain] = [join(folder, 'dated'), join(folder, 'plain')];
+  running.push(dated, plain);
+  return [await grantTemporarily(await begin('included', dated, 23_000)), await begin('included', plain, 23_100)];
+}
+
 async function measureServingAndRest(clusters: readonly Cluster[]): Promise<Section> {
   const rest = await measure(clusters, 1, {
     'memory of an idle member': async ({ pids }) => ({ MB: memoryMegabytes(pids).now }),
@@ -162,6 +170,10 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   baseline: [
     `Means of ${rounds * seconds} s each, in alternating slices`,
     async () => measureBaseline(await beginBuilds(), isChosen, rounds * seconds),
+  ],
+  'end-dates': [
+    `Means of ${rounds * seconds} s each, in alternating slices`,
+    async () => measureBaseline(await beginWithEndDates(), isChosen, rounds * seconds, ['with dates', 'without']),
   ],
   sustained: [
     `One run of ${sustainedMinutes} min each`,
