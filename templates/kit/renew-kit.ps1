@@ -6,7 +6,7 @@
 #   -Stop             stop renewing automatically
 #   -Reload COMMAND   run COMMAND with cmd.exe after this and every later renewal
 #   -Portal ADDRESS   the portal has moved to this address
-param([switch]$Daily, [switch]$Stop, [switch]$IfDue, [string]$Reload, [string]$Portal)
+param([switch]$Daily, [switch]$Stop, [switch]$IfDue, [switch]$Retire, [string]$Reload, [string]$Portal)
 $ErrorActionPreference = 'Stop'
 # One line instead of PowerShell's report with the source code.
 trap { [Console]::Error.WriteLine("error: $($_.Exception.Message)"); exit 1 }
@@ -76,17 +76,21 @@ function Invoke-Portal($path, $fields) {
   $body
 }
 
+# Signs $purpose, a nonce of the portal and $terms with the kit's key, and sends that with $fields.
+function Send-Signed($path, $purpose, $terms, $fields) {
+  $fields.nonce = "$(Invoke-Portal '/renew/nonce' @{})" -replace '[^0-9a-f.]'
+  $signature = (Read-PrivateKey).SignData($utf8.GetBytes("$purpose $($fields.nonce) $terms".TrimEnd()), $sha256)
+  $fields.signature = [Convert]::ToBase64String($signature)
+  $fields.certificate = [IO.File]::ReadAllText("$name.crt")
+  Invoke-Portal $path $fields
+}
+
 # $newKey, if given, is a new public key to certify.
 function Get-Update($newKey) {
-  $nonce = "$(Invoke-Portal '/renew/nonce' @{})" -replace '[^0-9a-f.]'
   $challenge = [Guid]::NewGuid().ToString('N')
-  $signature = (Read-PrivateKey).SignData($utf8.GetBytes("quorate-renewal $nonce $challenge $newKey".TrimEnd()), $sha256)
-  $fields = @{
-    nonce = $nonce; challenge = $challenge
-    certificate = [IO.File]::ReadAllText("$name.crt"); signature = [Convert]::ToBase64String($signature)
-  }
+  $fields = @{ challenge = $challenge }
   if ($newKey) { $fields.newKey = $newKey }
-  $lines = @(Invoke-Portal '/renew/kit/signed' $fields)
+  $lines = @(Send-Signed '/renew/kit/signed' 'quorate-renewal' "$challenge $newKey" $fields)
   $signed = @($lines | Select-Object -SkipLast 1)
   $portalSignature = [Convert]::FromBase64String($lines[-1].Split(' ')[-1])
   $update = @{}
@@ -188,6 +192,8 @@ if (-not $Portal) { $Portal = [IO.File]::ReadAllText('portal.url').Trim() }
 if (-not (Test-Address $Portal)) { throw "the portal's address is invalid; it begins with https://" }
 $url = $Portal.Split('#')[0].TrimEnd('/')
 Complete-KeyReplacement
+# For .setup.ps1, before it replaces this kit.
+if ($Retire) { $null = Send-Signed '/renew/retire' 'quorate-retirement' '' @{}; exit }
 $update = Get-Update
 Install-Update $update
 if ($update.newKeyType -and $curves[$update.newKeyType]) { Update-Key $update.newKeyType }

@@ -268,6 +268,18 @@ request() {
 
 field() { sed -n "s/^$1 //p" "$work/signed" | openssl base64 -d -A; }
 
+# Signs $2, a nonce of the portal and $3 with the kit's key, and sends that to the route $1. Further arguments are for curl.
+send_signed() {
+  route=$1
+  request "$work/nonce" -k "$url/renew/nonce"
+  nonce=$(tr -cd 0-9a-f. <"$work/nonce")
+  printf '%s %s%s' "$2" "$nonce" "$3" | openssl dgst -sha256 -sign "./$name.key" -out "$work/signature"
+  openssl base64 -A -in "$work/signature" -out "$work/signature.txt"
+  shift 3
+  request "$work/response" -k "$url$route" "$@" -d "nonce=$nonce" \
+    --data-urlencode "certificate@./$name.crt" --data-urlencode "signature@$work/signature.txt"
+}
+
 # Leaves the verified response in $work/signed. TLS need not be verified, since the portal signs it.
 # $1, if given, is a new public key to certify.
 fetch_update() {
@@ -280,15 +292,9 @@ fetch_update() {
     give_to_owner "$work/key"
     mv "$work/key" portal.pub
   fi
-  request "$work/nonce" -k "$url/renew/nonce"
-  nonce=$(tr -cd 0-9a-f. <"$work/nonce")
   challenge=$(openssl rand -hex 16)
-  printf 'quorate-renewal %s %s%s' "$nonce" "$challenge" "${new_key:+ $new_key}" |
-    openssl dgst -sha256 -sign "./$name.key" -out "$work/signature"
-  openssl base64 -A -in "$work/signature" -out "$work/signature.txt"
   if [ -n "$new_key" ]; then set -- --data-urlencode "newKey=$new_key"; else set --; fi
-  request "$work/response" -k "$url/renew/kit/signed" "$@" -d "nonce=$nonce" -d "challenge=$challenge" \
-    --data-urlencode "certificate@./$name.crt" --data-urlencode "signature@$work/signature.txt"
+  send_signed /renew/kit/signed quorate-renewal " $challenge${new_key:+ $new_key}" "$@" -d "challenge=$challenge"
   sed '$d' "$work/response" >"$work/signed"
   tail -n 1 "$work/response" | cut -d' ' -f2 | openssl base64 -d -A >"$work/signature"
   if ! openssl dgst -sha256 -verify portal.pub -signature "$work/signature" "$work/signed" >/dev/null 2>&1 ||
@@ -363,11 +369,13 @@ fi
 for option in "$@"; do
   case $uid$option in 0--daily | 0--cron) check_root_job "$option" ;; esac
 done
-daily='' scheduler='' address=$(tr -d '\r\n' <portal.url)
+daily='' retire='' scheduler='' address=$(tr -d '\r\n' <portal.url)
 while [ $# -gt 0 ]; do
   case $1 in
     --daily) daily=yes ;;
     --cron) daily=yes scheduler=cron ;;
+    # For .setup.sh, before it replaces this kit.
+    --retire) retire=yes ;;
     --stop) remove_job; forget_earlier_job; exit ;;
     --help | -h) sed -n '2,/^set /s/^# \{0,1\}//p' renew.sh; exit ;;
     --if-due)
@@ -389,6 +397,7 @@ finish_key_replacement
 work=$(mktemp -d ./.renew-XXXXXX)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
+[ -z "$retire" ] || { send_signed /renew/retire quorate-retirement ''; exit; }
 fetch_update
 install_update
 replace_key "$(field newKeyType)"

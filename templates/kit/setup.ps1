@@ -8,7 +8,12 @@ function Move-Kit {
   $hasKey = Test-Path "$to\$name.key"
   $isSame = $hasKey -and (Get-Content -Raw "$to\$name.key") -ceq (Get-Content -Raw "$from\$name.key")
   if ($hasKey -and -not $isSame) {
-    Write-Warning 'copies of the earlier kit keep working and renewing, unless an administrator revokes its device'
+    Copy-Item -Force "$from\renew-kit.ps1", "$from\portal.url" $to
+    # Windows PowerShell would stop at a program's first line on stderr.
+    & { $ErrorActionPreference = 'Continue'; $null = powershell -NoProfile -ExecutionPolicy Bypass -File "$to\renew-kit.ps1" -Retire 2>&1 }
+    if ($LASTEXITCODE -ne 0) {
+      Write-Warning 'copies of the earlier kit keep working and renewing, unless an administrator revokes its device'
+    }
   }
   foreach ($file in Get-ChildItem -Force $from | Sort-Object { $_.Name -eq "$name.key" }) {
     if (-not $isSame -or -not (Test-Path "$to\$($file.Name)")) { $file | Copy-Item -Force -Destination $to }

@@ -29,13 +29,20 @@ install_file() {
   mv -f .new "./${1##*/}"
 }
 
+# Revokes the device of the kit in this folder, so that its copies stop renewing.
+retire_earlier_kit() {
+  [ -f "$source/renew.sh" ] || return 1
+  install_file "$source/renew.sh"
+  sh renew.sh --retire --portal "$(cat "$source/portal.url")" </dev/null >/dev/null 2>&1
+}
+
 # The key is last, so a kit with the same key keeps its files, which a renewal may have updated.
 move_kit() {
   earlier=none
   if [ -f "./$name.key" ]; then
     if [ "$(cat "./$name.key")" = "$(cat "$source/$name.key")" ]; then earlier=same; else earlier=other; fi
   fi
-  [ "$earlier" != other ] || warn_of_earlier_device
+  [ "$earlier" != other ] || retire_earlier_kit || warn_of_earlier_device
   for file in "$source"/*; do
     [ "$file" != "$source/$name.key" ] || continue
     if [ "$earlier" != same ] || [ ! -e "./${file##*/}" ]; then install_file "$file"; fi

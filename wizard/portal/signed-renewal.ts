@@ -7,6 +7,7 @@ import { type DeviceKeyType, deviceCurves } from './device-keys.js';
 
 export const noncePath = '/renew/nonce';
 export const signedRenewalPath = '/renew/kit/signed';
+export const retirementPath = '/renew/retire';
 export const keyTypePath = '/key-type';
 export const roleRequestPath = '/request/role';
 
@@ -34,6 +35,9 @@ export function verifyTextSignature(key: KeyObject, text: string, signature: str
  */
 export const renewalRequestText = (nonce: string, challenge: string, newKey?: string): string =>
   `quorate-renewal ${nonce} ${challenge}${newKey === undefined ? '' : ` ${newKey}`}`;
+
+/** The text that a kit signs before a new one replaces it. */
+export const retirementText = (nonce: string): string => `quorate-retirement ${nonce}`;
 
 /** An existing user's request for another role. */
 export interface RoleRequest {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
+import { eventually } from '../../support/wait.js';
 import { canRenew, isRejected, runOk, writes } from './kits.js';
 import { type Invitation, runningPortal } from './portal.js';
 
@@ -18,7 +19,7 @@ const ways: Readonly<Record<string, (home: string, invitation: Invitation) => Pr
 
 for (const [way, accept] of Object.entries(ways))
   requires('etcdctl', 'curl', 'openssl', 'script').test(
-    `${way} prints the command that ends a replaced kit`,
+    `${way} ends the copies of a kit that it replaces`,
     async (t) => {
       const { cluster, home, invite } = await runningPortal(t);
       t.notRegex(await accept(home, await invite('kim')), /earlier kit/);
@@ -27,13 +28,12 @@ for (const [way, accept] of Object.entries(ways))
       cpSync(kit.folder, copy.folder, { recursive: true });
       await shell(`sed -i 's,${kit.folder},${copy.folder},' ${copy.folder}/kim.env`);
 
-      const messages = await accept(home, await invite('kim'));
-      t.regex(messages, /copies of the earlier kit keep working and renewing/);
       t.true(await canRenew(copy));
-      const [, line = ''] = /to run: quorate (device revoke \w+)/.exec(messages) ?? [];
-      await runOk(t, cluster, ...line.split(' '), '--yes');
+      t.notRegex(await accept(home, await invite('kim')), /warning: copies/);
       t.false(await canRenew(copy));
-      t.true(await isRejected(copy));
+      t.true(await canRenew(kit));
+      await runOk(t, cluster, 'upkeep');
+      await eventually('the copy is rejected', async () => (await isRejected(copy)) || undefined);
       t.true(await writes(kit));
     },
   );

@@ -90,6 +90,9 @@ export interface NewAccessEvent
 /** The author that is recorded for a change that Quorate did not make, but only observed. */
 export const unknownAuthor = 'unknown';
 
+/** The reason of a `device-revoked` event that no administrator has caused. */
+export const replacedKitReason = 'its kit was replaced';
+
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 export function mergeHistories(...all: readonly AccessHistory[]): AccessHistory {

@@ -3,7 +3,7 @@
 
 import { coversIntervals } from '#cluster';
 import { type EffectivePermissions, toEffectivePermissions } from '../../client/permissions.js';
-import type { AccessEvent, AccessHistory } from './events.js';
+import { type AccessEvent, type AccessHistory, replacedKitReason } from './events.js';
 import { grantsFromHistory, type RoleGrant } from './grants.js';
 
 /** What decides a user's roles: the plan, an approved access request, or single sign-on. */
@@ -108,7 +108,7 @@ function noteUserEvent(users: Map<string, Draft>, event: AccessEvent): void {
   if (claim?.owner !== 'plan') user.mergedClaim = undefined;
   else if (user.claim?.owner !== 'plan') user.mergedClaim = user.claim;
   user.claim = claim;
-  if (revokingKinds.includes(event.kind)) user.revokedAt = event.at;
+  if (revokingKinds.includes(event.kind) && event.reason !== replacedKitReason) user.revokedAt = event.at;
   if (event.kind === 'password-replaced') user.passwordReplacedAt = event.at;
   users.set(event.user, user);
 }

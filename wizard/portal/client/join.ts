@@ -31,6 +31,7 @@ import { keyTypePath } from '../signed-renewal.js';
 import { parseResponse, requestPortalJson, sendPortalRequest } from './http.js';
 import { refusePlantedFiles } from './planted-files.js';
 import { readKitPortal } from './renew.js';
+import { retireKit } from './retire.js';
 
 const pollMs = 2_000;
 
@@ -48,6 +49,8 @@ export interface JoinOptions {
   readonly signal: AbortSignal;
   /** Called once, if an administrator has to approve the key. */
   readonly waiting: (fingerprint: string) => void;
+  /** Called if the folder had a kit whose device could not be revoked. */
+  readonly notRetired?: (device: string) => void;
 }
 
 /**
@@ -129,7 +132,7 @@ async function pendingKeyPath(folder: string, name: string): Promise<string> {
 }
 
 /** Returns the device ID of the kit in a folder, or undefined if the kit has no readable certificate. */
-export const readDeviceId = (folder: string, name: string): Promise<string | undefined> =>
+const readDeviceId = (folder: string, name: string): Promise<string | undefined> =>
   readText(join(folder, `${name}.crt`))
     .then((pem) => deviceIdOf(createPublicKey(pem)))
     .catch(() => undefined);
@@ -139,8 +142,8 @@ export const hasPendingKey = async (folder: string, name: string): Promise<boole
   userNameRule(name) === undefined && pathExists(await pendingKeyPath(folder, name));
 
 /**
- * Creates a key, gets its certificate, and writes the client kit, also over an earlier one. Continues with the same key
- * after an interruption.
+ * Creates a key, gets its certificate, and writes the client kit, also over an earlier one, whose device is revoked.
+ * Continues with the same key after an interruption.
  */
 export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
   const { name, folder, target, id, proof, device, signal } = options;
@@ -160,6 +163,13 @@ export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
       signal,
     );
     if ('files' in joined) {
+      const earlier = await readDeviceId(folder, name);
+      if (
+        earlier !== undefined &&
+        earlier !== deviceIdOf(createPublicKey(key)) &&
+        !(await retireKit(folder, name, target))
+      )
+        options.notRetired?.(earlier);
       await writeKit(folder, name, joined);
       await rename(keyPath, join(folder, `${name}.key`));
       return joined;

@@ -18,7 +18,14 @@ import type { Requester } from '../enrolment/request.js';
 import { EnrolmentError } from '../errors.js';
 import type { PortalFiles } from '../files.js';
 import { portalKeyFor } from '../renewal.js';
-import { keyTypePath, noncePath, roleRequestPath, roleRequestText, signedRenewalPath } from '../signed-renewal.js';
+import {
+  keyTypePath,
+  noncePath,
+  retirementPath,
+  roleRequestPath,
+  roleRequestText,
+  signedRenewalPath,
+} from '../signed-renewal.js';
 import { adminRoutes } from './admin-routes.js';
 import { joinPage, requestPage, startPage } from './pages.js';
 import {
@@ -189,6 +196,10 @@ export const routes: Routes = {
   [`POST ${noncePath}`]: ({ portal }) => textResponse(portal.renewals.newNonce()),
   [`POST ${signedRenewalPath}`]: async ({ portal, body }) =>
     textResponse(await portal.renewals.renewSigned(renewalSchema.parse(body))),
+  [`POST ${retirementPath}`]: async ({ portal, body }) => {
+    await portal.renewals.retire(renewalSchema.omit({ challenge: true }).parse(body));
+    return textResponse('ok\n');
+  },
   [`POST ${exchangePath}`]: exchange,
   'GET /metrics': async ({ portal }) => textResponse(await portal.metrics.render()),
   'GET /healthz': async ({ portal }) => {

@@ -13,7 +13,6 @@ import {
   hasPendingKey,
   joinAsJob,
   joinCluster,
-  readDeviceId,
   submitInvitationCode,
 } from '../../../portal/client/join.js';
 import { signIn } from '../../../portal/client/sign-in.js';
@@ -95,7 +94,7 @@ function warnOfWrongClock({ terminal, now }: Context, { at }: EnrolmentOffer): v
 }
 
 /**
- * Fetches the kit into `folder`. If it replaces an earlier kit, reports that and whether copies of that kit still work.
+ * Fetches the kit into `folder`. If it replaces an earlier kit, reports that.
  */
 async function fetchKit(
   { terminal, signal }: Context,
@@ -107,13 +106,12 @@ async function fetchKit(
   const waiting = (fingerprint: string): void =>
     terminal.say(`waiting for an administrator; tell them the fingerprint of your key: ${fingerprint}`);
   const replaces = await pathExists(join(folder, `${name}.crt`));
-  const earlierDevice = await readDeviceId(folder, name);
-  const kit = await joinCluster({ target, id, proof: { ticket }, name, device, folder, signal, waiting });
-  if (replaces) terminal.say('replaced your earlier kit');
-  if (earlierDevice !== undefined && earlierDevice !== (await readDeviceId(folder, name))) {
+  const notRetired = (earlier: string): void => {
     terminal.warn('copies of the earlier kit keep working and renewing, unless its device is revoked');
-    terminal.hint(`ask an administrator to run: ${withoutCaller(() => command('device revoke', earlierDevice))}`);
-  }
+    terminal.hint(`ask an administrator to run: ${withoutCaller(() => command('device revoke', earlier))}`);
+  };
+  const kit = await joinCluster({ target, id, proof: { ticket }, name, device, folder, signal, waiting, notRetired });
+  if (replaces) terminal.say('replaced your earlier kit');
   return kit;
 }
 

@@ -1,0 +1,21 @@
+// Ends a kit that a new one replaces, on the machine of the user. The kit's scripts do the same.
+
+import { join } from 'node:path';
+import { PkiError, readPrivateKey, readText } from '#pki';
+import { WizardError } from '../../errors/errors.js';
+import type { PortalAddress } from '../../operations/portal/contact.js';
+import { noncePath, retirementPath, retirementText, signText } from '../signed-renewal.js';
+import { sendPortalRequest } from './http.js';
+
+/** @returns Whether the portal has revoked the kit's device. */
+export async function retireKit(folder: string, name: string, target: PortalAddress): Promise<boolean> {
+  try {
+    const nonce = (await sendPortalRequest(target, { path: noncePath })).body.trim();
+    const signature = signText(retirementText(nonce), await readPrivateKey(join(folder, `${name}.key`)));
+    const body = { certificate: await readText(join(folder, `${name}.crt`)), nonce, signature };
+    return (await sendPortalRequest(target, { path: retirementPath, body })).status === 200;
+  } catch (error) {
+    if (error instanceof PkiError || error instanceof WizardError) return false;
+    throw error;
+  }
+}
