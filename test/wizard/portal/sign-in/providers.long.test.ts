@@ -113,6 +113,8 @@ test('leavers lose their roles without renewing, and no failure of the provider 
   ];
   for (const failure of failures) t.deepEqual(await rolesAfterCheck(failure), ['writer'], JSON.stringify(failure));
   t.true(await canRenew(ann));
+  await rolesAfterCheck({ omitsIdTokenAtRefresh: true });
+  t.false(await canRenew(ann), 'her groups are unknown, so her access ends with her certificate');
   t.deepEqual(await rolesAfterCheck({ refresh: [400, { error: 'invalid_grant' }] }, 60_000), ['writer'], 'not due yet');
   const departures: readonly Partial<Behaviour>[] = [
     { refresh: [400, { error: 'invalid_grant' }] },

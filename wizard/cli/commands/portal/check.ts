@@ -147,6 +147,8 @@ async function report(
       'without a working refresh token, users have to sign in again for each certificate; check portal.signIn.scopes and parameters',
     );
   if (again !== undefined && 'unknown' in again)
-    terminal.warn(`group changes take effect only at the next sign-in (${again.unknown}); set portal.signIn.maxDays`);
+    terminal.warn(
+      `the portal can't check groups again (${again.unknown}), so users have to sign in for each certificate, or as often as portal.signIn.maxDays says`,
+    );
   if (roles.length === 0) throw noAccessError(explainMissingRoles(user, told.groups, settings));
 }

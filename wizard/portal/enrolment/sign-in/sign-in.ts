@@ -223,7 +223,8 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
           reason,
           hint: 'try again in a moment',
         });
-      if (person.roles.length === 0) throw signedOutError(reason);
+      // Without a limit, a user who has left their groups would renew for good.
+      if (person.roles.length === 0 || settings.maxDays === undefined) throw signedOutError(reason);
       await accounts.save({ ...current, failing: undefined });
       return context.log('kept roles', { name, reason });
     }

@@ -28,12 +28,20 @@ export async function resolveAccountUser(
   const people = await accounts.list();
   const known = people.find((each) => isSameIssuer(each.issuer, issuer) && each.subject === subject);
   if (known !== undefined) return known.name;
+  // Users can often rename themselves at the provider.
+  const former = context.history.events.findLast(
+    (event) => event.kind === 'signed-in' && event.account === accountKey({ issuer, subject }),
+  );
+  if (former !== undefined && settings.blocked?.includes(former.user))
+    throw noAccessError(`${former.user} is in portal.signIn.blocked`);
   const name = userNameFromClaims(account, files.settings);
   const other = people.find((each) => each.name === name);
   if (other !== undefined) {
     if (formerIssuers.some((former) => isSameIssuer(former, other.issuer) && !isSameIssuer(former, issuer)))
       return name;
-    throw noAccessError(`${name} belongs to another account: quorate user remove ${name} frees the name`);
+    throw noAccessError(
+      `${name} belongs to another account: to free the name, run quorate user remove ${name}, and delete it from portal.signIn.blocked`,
+    );
   }
   if (files.settings.jobs?.some(({ user }) => user === name)) throw nameTakenError(name, `${name} is a user already`);
   const claim = await context.access.claimTo(name);
