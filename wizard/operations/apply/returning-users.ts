@@ -1,7 +1,10 @@
 import { readRoster } from '../../access/records/roster.js';
+import { readAppliedPlan } from '../../dir/plan-store.js';
 import { usersOf } from '../../plan/plan.js';
 import { refuseReadmission } from '../../probes/readmission.js';
 import type { Workspace } from '../../workspace.js';
+import { observeStore } from '../credentials/observe.js';
+import { inheritedRolesError, usersWithFirstKit } from '../users/reused-names.js';
 
 /**
  * Refuses to add removed users back while their old certificates may still work. The access phase would refuse them
@@ -14,4 +17,21 @@ export async function checkReturningUsers(workspace: Workspace): Promise<void> {
   const planned = new Set(usersOf(plan).map(({ name }) => name));
   const returning = removed.map(({ name }) => name).filter((name) => planned.has(name) && !current.has(name));
   await refuseReadmission(workspace, returning);
+}
+
+/**
+ * Refuses a first kit for a name that the store has with other roles. Call it if the access phase keeps direct grants,
+ * which that kit would get.
+ */
+export async function checkFirstKits(workspace: Workspace): Promise<void> {
+  const { plan, dir } = workspace;
+  const applied = await readAppliedPlan(dir);
+  const added = applied === undefined ? [] : usersWithFirstKit(applied, plan.access.users);
+  if (added.length === 0) return;
+  const observed = await observeStore(workspace, { users: added.map(({ name }) => name), roles: [] });
+  if ('unknown' in observed) return;
+  for (const { name, roles } of added) {
+    const others = observed.store.users.get(name)?.filter((role) => !roles.includes(role)) ?? [];
+    if (others.length > 0) throw inheritedRolesError(name, others, 'add these roles to the entry');
+  }
 }

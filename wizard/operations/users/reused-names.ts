@@ -4,7 +4,7 @@ import { resultingAccess } from '../../access/resulting.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireRevocationRecords } from '../../dir/compromised-keys.js';
 import { WizardError } from '../../errors/errors.js';
-import { usersOf } from '../../plan/plan.js';
+import { type Plan, type User, usersOf } from '../../plan/plan.js';
 import { refuseReadmission } from '../../probes/readmission.js';
 import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
 import { formatNames } from '../../util/format.js';
@@ -15,26 +15,29 @@ import { revokeFormerHolders } from '../credentials/revoke.js';
 import { deliverRevocations } from '../deliver-certificates.js';
 import type { AccessDecision } from './decision.js';
 
+export function usersWithFirstKit(before: Plan, users: readonly User[]): readonly User[] {
+  const withKit = new Set(usersOf(before).flatMap(({ name, key }) => (key === 'existing' ? [] : name)));
+  return users.filter(({ name, key }) => key !== 'existing' && !withKit.has(name));
+}
+
+/** @param naming - How to give the user these roles on purpose. */
+export const inheritedRolesError = (name: string, roles: readonly string[], naming: string): WizardError =>
+  new WizardError('answer-refused', `the store already has a user ${name}, with the roles ${formatNames(roles)}`, {
+    hint: [
+      { text: `choose another name, or ${naming}` },
+      { text: 'to take them away first', command: ['user', 'revoke', name, ...roles] },
+    ],
+  });
+
 /** A first kit would also open the roles that the store's user of that name got with etcdctl, unless they are named. */
 export function refuseInheritedRoles({ state, users }: AccessDecision): void {
-  const withKit = new Set(usersOf(state.plan).flatMap(({ name, key }) => (key === 'existing' ? [] : name)));
-  for (const [name, user] of users) {
-    if (user === undefined || user.key === 'existing' || withKit.has(name) || !state.facts.store.users.has(name))
-      continue;
+  const decided = [...users.values()].filter((user) => user !== undefined);
+  for (const { name, roles } of usersWithFirstKit(state.plan, decided)) {
+    if (!state.facts.store.users.has(name)) continue;
     const others = resultingAccess(state.facts, name).roles.flatMap(({ role, source }) =>
-      source === 'store' && !user.roles.includes(role) ? role : [],
+      source === 'store' && !roles.includes(role) ? role : [],
     );
-    if (others.length > 0)
-      throw new WizardError(
-        'answer-refused',
-        `the store already has a user ${name}, with the roles ${formatNames(others)}`,
-        {
-          hint: [
-            { text: 'choose another name, or name these roles too with --role' },
-            { text: 'to take them away first', command: ['user', 'revoke', name, ...others] },
-          ],
-        },
-      );
+    if (others.length > 0) throw inheritedRolesError(name, others, 'name these roles too with --role');
   }
 }
 

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { withUser } from '../../../../wizard/plan/edit-text.js';
@@ -64,6 +64,11 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
       await fails(t, cluster, ...verb, 'alex', '--role', 'writer'),
       /already has a user alex, with the roles root/,
     );
+  const withoutAlex = readFileSync(cluster.at('quorate.yaml'), 'utf8');
+  cluster.writePlan((text) => withUser(text, { name: 'alex', roles: ['writer'] }));
+  t.regex(await fails(t, cluster, 'bootstrap'), /already has a user alex, with the roles root/);
+  t.false(existsSync(cluster.at('users/alex')));
+  cluster.writePlan(() => withoutAlex);
   t.regex(await run('user add alex --role writer root --long-lived'), / root: readwrite every key; no end date/);
   const expiryOf = (file: string) => new X509Certificate(readFileSync(cluster.at(`users/alex/${file}`))).validTo;
   t.is(expiryOf('alex.crt'), expiryOf('ca.crt'));
