@@ -2,7 +2,6 @@
 // rounds. Both use mutual TLS and auth, and are created from the same plan. Prints Markdown tables, and writes
 // bench/results/latest.json and, with --write, bench/README.md. `npm run bench -- --help` lists the options.
 
-import { grantTemporarily } from './end-dates.js';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +16,7 @@ import { dimensions } from './cliffs/shape.js';
 import { begin, type Cluster, down, engines, project } from './clusters.js';
 import { measureDeletes } from './deletes.js';
 import { measureDisks } from './disks.js';
+import { grantTemporarily } from './end-dates.js';
 import { measureFailover } from './failover.js';
 import { goLoads, measureGoClient } from './go-client.js';
 import { measureHandover } from './handover.js';

@@ -3,9 +3,9 @@
 
 import pLimit from 'p-limit';
 import type { ExitCode } from '../errors/errors.js';
-import { WizardError } from '../errors/errors.js';
+import { exitCodes, WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { trackWork } from '../errors/work.js';
+import { stepsLeft, trackWork } from '../errors/work.js';
 import type { ChangeEffects } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
 import { type PoolOptions, withSshPool } from '../runtime/ssh/ssh-pool.js';
@@ -47,6 +47,9 @@ async function mentionPendingEdits(context: Context, error: unknown): Promise<vo
   terminal.say(`note: this command does not see the edits that wait for ${command('apply')}: ${formatFields(fields)}`);
 }
 
+const withStepsLeft = (code: ExitCode): ExitCode =>
+  code === exitCodes.done && stepsLeft().length > 0 ? exitCodes.pending : code;
+
 /** Runs a command with an SSH connection pool, and inside `guardChange` if it may change DIR or the cluster. */
 export function runGuarded(
   entry: Effects,
@@ -69,7 +72,9 @@ export function runGuarded(
       throw error;
     });
   };
-  return withSshPool(poolOptions(context, given), () => trackWork(isChanging, guarded));
+  return withSshPool(poolOptions(context, given), () =>
+    trackWork(isChanging, async () => withStepsLeft(await guarded())),
+  );
 }
 
 /**

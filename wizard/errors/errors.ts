@@ -17,6 +17,8 @@ type WizardErrorCode =
   | 'unverified'
   /** Access has ended, but etcd may still serve connections from before. */
   | 'connections-open'
+  /** A part of the job has not taken effect, and needs a step that the message names. */
+  | 'steps-remain'
   | 'member-failed'
   | 'unhealthy'
   /** A host can't be reached, or a command failed there. */

@@ -1,10 +1,11 @@
 // Records whether the running command has begun to change anything. An error before that point is a refusal; a later
-// one interrupts work, which the same command continues.
+// one interrupts work, which the same command continues. Also records the steps that its job still needs.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 interface Work {
   hasBegun: boolean;
+  readonly stepsLeft: string[];
   /** That of the wizard, which runs other commands. */
   readonly outer: Work | undefined;
 }
@@ -20,6 +21,17 @@ export function beginWork(): void {
 
 /** Whether the running command has changed nothing so far. */
 export const isBeforeWork = (): boolean => current.getStore()?.hasBegun === false;
+
+/**
+ * Reports a part of the command's job that has not taken effect, and how to finish it. The command continues, and then
+ * exits with 2. The library throws.
+ */
+export function leaveStep(report: { warnOnce(text: string): void }, text: string): void {
+  report.warnOnce(text);
+  current.getStore()?.stepsLeft.push(text);
+}
+
+export const stepsLeft = (): readonly string[] => [...new Set(current.getStore()?.stepsLeft)];
 
 export const isRefusal = (error: unknown): boolean =>
   error instanceof Error && (endings.has(error) ? !endings.get(error) : isRefusal(error.cause));
@@ -51,7 +63,7 @@ function remarkOnRefusal(error: Error): void {
  * @param mayChange - whether a refusal says that nothing was changed
  */
 export async function trackWork<Result>(mayChange: boolean, run: () => Promise<Result>): Promise<Result> {
-  const work: Work = { hasBegun: false, outer: current.getStore() };
+  const work: Work = { hasBegun: false, stepsLeft: [], outer: current.getStore() };
   try {
     return await current.run(work, run);
   } catch (error) {

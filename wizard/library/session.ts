@@ -11,7 +11,7 @@ import { silentReporter } from '../dir/session.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
 import { withDir } from '../errors/hints.js';
 import { addStoreHint } from '../errors/store-hints.js';
-import { trackWork } from '../errors/work.js';
+import { stepsLeft, trackWork } from '../errors/work.js';
 import type { ChangeEffects } from '../operations/guard.js';
 import { guardChange } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
@@ -90,7 +90,10 @@ export async function withChange<Result>(
     outcome = { result: await work(await readWorkspace(session, effects.applies === 'plan')) };
     return exitCodes.done;
   };
-  await trackWork(true, () => guardChange(session, { ...effects, changesDir: true }, run));
+  await trackWork(true, async () => {
+    await guardChange(session, { ...effects, changesDir: true }, run);
+    if (stepsLeft().length > 0) throw new WizardError('steps-remain', stepsLeft().join('\n'));
+  });
   assert(outcome, 'the guard runs the operation or throws');
   return outcome.result;
 }

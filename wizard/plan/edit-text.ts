@@ -126,3 +126,8 @@ export const withPortal = (text: string, portal: PortalSettings): string =>
 export const withPortalMember = (text: string, name: string): string => withField(text, ['portal', 'member'], name);
 
 export const withPeerDomain = (text: string, domain: string): string => withField(text, ['pki', 'peerDomain'], domain);
+
+const blocked = ['portal', 'signIn', 'blocked'];
+
+export const withBlockedUser = (text: string, name: string): string =>
+  entriesAt(text, blocked).includes(name) ? text : withEntries(text, blocked, [name]);

@@ -35,7 +35,7 @@ export const accessCommands = {
     changesDir: ({ endpoints, file }) => (endpoints ?? file) === undefined,
     changesCluster: ({ endpoints }) => endpoints === undefined,
     applies: () => 'part',
-    endsAccess: true,
+    endsAccess: ({ endpoints }) => endpoints === undefined,
   }),
   'access export': defineCommand({
     summary: 'print users, roles and permissions of a cluster as YAML, for access plan and apply',

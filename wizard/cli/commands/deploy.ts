@@ -4,6 +4,7 @@ import { requireCa } from '../../artifacts/missing-ca.js';
 import { listPendingFields } from '../../dir/plan-store.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
+import { leaveStep } from '../../errors/work.js';
 import type { DeployPlanOptions } from '../../operations/apply/deploy.js';
 import { deployPlan, writeFilesToDeploy } from '../../operations/apply/deploy.js';
 import { findOutdatedMembers } from '../../operations/apply/member-phase/check-first.js';
@@ -50,7 +51,7 @@ async function deployRecoverCommand(context: Context, given: Options<'deploy'>, 
     ? recoverRevocationsFromHosts(options)
     : recoverRevocationsFromCrl(list, options));
   const { users, members } = await findRevokedUsersAndMembers({ plan, dir });
-  for (const { message } of failures) terminal.warn(`${message}; repeat this command when that host is back`);
+  for (const { message } of failures) leaveStep(terminal, `${message}; repeat this command when that host is back`);
   const renewed = [...members, ...users.filter((name) => name === rootUserAndRole)];
   if (renewed.length > 0)
     terminal.say(`first replace these revoked certificates: ${command('cert renew', ...renewed)}`);

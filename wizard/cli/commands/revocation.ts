@@ -1,14 +1,18 @@
 // What the commands that revoke certificates share.
 
-import { type ExitCode, exitCodes } from '../../errors/errors.js';
+import type { ExitCode } from '../../errors/errors.js';
+import { renderHint } from '../../errors/hints.js';
+import { leaveStep } from '../../errors/work.js';
 import { findRestartObstacle } from '../../operations/credentials/close-connections.js';
 import type { EndedCredentials } from '../../operations/credentials/end.js';
 import { acceptedCertificates, type Credential, isOpenConnection } from '../../operations/credentials/list.js';
 import { reportWhatStillWorks } from '../../operations/credentials/report.js';
 import { verifyEndedCredentials } from '../../operations/credentials/verify.js';
 import { deliverRevocations, reportCrlDistribution } from '../../operations/deliver-certificates.js';
+import { mayHaveRun } from '../../operations/member-state/has-run.js';
 import type { Plan } from '../../plan/plan.js';
-import { isRefuted, type Verification } from '../../probes/verification.js';
+import { enforcementSteps } from '../../probes/revocations.js';
+import { isRefuted, membersOf, type Verification } from '../../probes/verification.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
 import type { Options } from '../catalogue/options.js';
 import type { Context } from '../command.js';
@@ -33,6 +37,18 @@ export async function stillWorksAtEnd(
   return stillWorks.filter((each) => !(closes && isOpenConnection(each)));
 }
 
+/** Where the user copies the revocation list, only a test shows that a member has it. */
+async function checkCopiedLists(workspace: Workspace, verifications: readonly Verification[]): Promise<void> {
+  const { plan, dir, report, runtime } = workspace;
+  const untested = verifications.filter(
+    (each) => each.claim === 'certificate-rejected' && each.outcome === 'unverified',
+  );
+  if (untested.length === 0 || (await runtime.driver.manager(dir)) !== 'user' || !(await mayHaveRun(workspace))) return;
+  const [member = plan.members[0]?.name ?? ''] = membersOf(untested);
+  const steps = renderHint(await enforcementSteps(workspace, member));
+  leaveStep(report, `members accept the certificate until they have the new revocation list; ${steps}`);
+}
+
 /**
  * Finishes a command that has revoked certificates: uploads the revocation list, and verifies that the credentials are
  * rejected.
@@ -50,10 +66,10 @@ export async function concludeRevocation(
   reportWhatStillWorks(context, ended);
   const uploadFailure = await deliverRevocations(workspace);
   const verifications = await verifyEndedCredentials(workspace, ended);
+  await checkCopiedLists(workspace, verifications);
   const left = await stillWorksAtEnd(workspace, given, { ...ended, verifications, uploadFailure });
   const result = await describe({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
   const code = printSummary(context.terminal, { ...result, verifications });
   if (uploadFailure !== undefined) throw uploadFailure;
-  const keepsPassword = ended.passwords.some(({ failure }) => failure !== undefined);
-  return code === exitCodes.done && keepsPassword ? exitCodes.pending : code;
+  return code;
 }

@@ -86,7 +86,7 @@ async function bringUp(context: Context, given: Options<'up'>): Promise<ExitCode
   terminal.holdMessages();
   const options = { newCluster: given.newCluster === true, only: names.length > 0 ? names : undefined };
   const { started, summary, isHealthy, unavailable } = await startLocalCluster(workspace, options);
-  const code = names.some((name) => unavailable.includes(name)) ? exitCodes.failed : exitCodes.done;
+  const code = exitCodeOfStart(names, unavailable);
   if (compare !== undefined && !signal.aborted) reportDifference(terminal, await compare());
   printSummary(terminal, { headline: summary, isDone: isHealthy });
   if (names.length === 0) terminal.snippet(await exampleCommandLines(plan, context), 'Connect');
@@ -101,6 +101,12 @@ async function bringUp(context: Context, given: Options<'up'>): Promise<ExitCode
   const running = formatNames(started.map(({ name }) => name));
   terminal.say(`Ctrl-C stops ${running}. With --detach, up returns and leaves the members running.`);
   return (await attend(started, context)) || code;
+}
+
+/** @param names - The members to start. Empty for all, of which a majority is enough to serve clients. */
+function exitCodeOfStart(names: readonly string[], unavailable: readonly string[]): ExitCode {
+  if (names.length === 0) return unavailable.length > 0 ? exitCodes.pending : exitCodes.done;
+  return names.some((name) => unavailable.includes(name)) ? exitCodes.failed : exitCodes.done;
 }
 
 export function upCommand(context: Context, options: Options<'up'>): Promise<ExitCode> {

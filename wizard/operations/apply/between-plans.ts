@@ -3,7 +3,7 @@
 import { listEditedFields } from '../../plan/differences.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Change } from '../edits/change.js';
-import { compareAdmins, compareUsersAndRoles } from './review/access.js';
+import { compareAdmins, compareUsersAndRoles, listWatchRestart } from './review/access.js';
 import { describeField, type ListedChange } from './review/fields.js';
 import { listAddedMembers, listRestarts } from './review/members.js';
 import { comparePortals } from './review/portal.js';
@@ -26,5 +26,9 @@ export function listChangesBetween(base: Plan, plan: Plan): readonly Change[] {
   ];
   const described = new Set(listed.flatMap(({ fields }) => fields));
   const others = listEditedFields(base, plan).filter((path) => !described.has(path));
-  return [...listed.map(({ fields, ...change }) => change), ...others.map(describeField)];
+  return [
+    ...listed.map(({ fields, ...change }) => change),
+    ...others.map(describeField),
+    ...listWatchRestart(base, plan),
+  ];
 }

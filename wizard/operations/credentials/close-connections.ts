@@ -9,6 +9,7 @@ import { automaticChange, type Change, manualChange } from '../edits/change.js';
 import {
   confirmRejectionsBeforeRestart,
   describeOpenConnections,
+  formatHolders,
   type OpenConnections,
   observeOpenConnections,
   openConnectionWarnings,
@@ -26,9 +27,9 @@ const describe = (open: readonly OpenConnections[]): string => [...describeOpenC
 
 /** Lists the restart that earlier revocations still need. */
 export async function listOpenConnections(workspace: Workspace): Promise<readonly Change[]> {
-  const open = (await observeOpenConnections(workspace, { isDeliberate: true })) ?? [];
+  const open = await observeOpenConnections(workspace, { isDeliberate: true });
   if (open.length === 0) return [];
-  const subject = `connections of ${formatNames(open.map(({ user }) => user))}`;
+  const subject = `connections of ${formatHolders(open)}`;
   return (await findRestartObstacle(workspace)) === undefined
     ? [automaticChange('auth', 'remove', subject, 'may be open since a revocation; restarts the members')]
     : [manualChange('auth', subject, 'may be open since a revocation', command('restart'))];
@@ -41,8 +42,11 @@ async function restartIfConfirmed(workspace: Workspace, open: readonly OpenConne
   if (obstacle !== undefined) return obstacle;
   // A certificate that a member still accepts would connect again.
   if (open.some(({ accepting }) => accepting.length > 0)) return 'a restart alone would not help';
+  const { members } = await (await import('../deploy/recover.js')).findRevokedUsersAndMembers(workspace);
+  if (members.length > 0)
+    return `a restart needs new certificates first: ${command('cert renew --new-key', ...members)}`;
   const how = plan.members.length < 3 ? 'which interrupts all clients briefly' : 'one at a time';
-  const users = formatNames(open.map(({ user }) => user));
+  const users = formatHolders(open);
   if (
     !(await confirm(`etcd keeps serving the open connections of ${users}. Restart the members to close them, ${how}?`))
   )
@@ -53,8 +57,8 @@ async function restartIfConfirmed(workspace: Workspace, open: readonly OpenConne
 }
 
 export interface ClosingOptions {
-  /** False if the user accepts that connections stay open. */
-  readonly restarts: boolean;
+  /** False if the user accepts that connections stay open. Undefined if the command has no such option. */
+  readonly restart: boolean | undefined;
   /** When the command began. No member has restarted after what it has ended, whatever the hosts' clocks say. */
   readonly since: Date;
 }
@@ -64,19 +68,20 @@ export interface ClosingOptions {
  * the members have the revocation list.
  * @throws {@link WizardError} `connections-open` if some may still be open.
  */
-export async function closeOpenConnections(workspace: Workspace, { restarts, since }: ClosingOptions): Promise<void> {
+export async function closeOpenConnections(workspace: Workspace, { restart, since }: ClosingOptions): Promise<void> {
   const { report } = workspace;
+  const restarts = restart !== false;
   if (restarts) {
     await (await import('../../rollout/deliver.js')).resumeRestart(workspace);
     await confirmRejectionsBeforeRestart(workspace);
   }
-  const open = (await observeOpenConnections(workspace, { isDeliberate: true, since })) ?? [];
+  const open = await observeOpenConnections(workspace, { isDeliberate: true, since });
   if (!restarts) for (const warning of openConnectionWarnings(open)) report.warnOnce(warning);
   if (!restarts || open.length === 0) return;
   const failure = await restartIfConfirmed(workspace, open);
   if (failure !== undefined)
     throw new WizardError('connections-open', `${describe(open)}, and ${failure}`, {
-      hint: [...restartSteps(open), { text: 'to accept that they stay open, add --no-restart' }],
+      hint: [...restartSteps(open), ...(restart ? [{ text: 'to accept that they stay open, add --no-restart' }] : [])],
     });
-  report.done(`restarted the members, which closed the connections of ${formatNames(open.map(({ user }) => user))}`);
+  report.done(`restarted the members, which closed the connections of ${formatHolders(open)}`);
 }

@@ -7,22 +7,17 @@ import { groupByUser } from '../../access/history/grants.js';
 import { summarizeHistory } from '../../access/history/log.js';
 import { findLossesOf, type Loss } from '../../access/history/losses.js';
 import { readAccess } from '../../access/live.js';
-import { locateUnplannedMembers } from '../../client/unplanned-members.js';
-import { rootTls } from '../../client/versions.js';
 import { isStillAccepted, type LateRejection, readLateRejections } from '../../dir/late-rejections.js';
-import { scrapeMetrics } from '../../doctor/metrics.js';
+import { everyClient, readClosedWatches, readUnloggedLosses, recordClosedWatches } from '../../dir/open-connections.js';
 import type { NextStep } from '../../errors/hints.js';
 import { renderHint } from '../../errors/hints.js';
-import { clientUrl } from '../../plan/plan.js';
 import { observeRejections } from '../../probes/revocations.js';
 import { summarizeVerifications } from '../../probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { ignoresCertificateNames } from '../adopt/behaviour.js';
+import { type MemberActivity, observeActivity } from './member-activity.js';
 import { tryAsRoot } from './observe.js';
-
-/** The error in a process's start time. It is computed from the boot time, which Linux rounds down to a second. */
-const startTimeErrorSeconds = 1;
 
 /**
  * Connections or watches that a user may still have open after losing access. This is an estimate, because etcd does
@@ -38,8 +33,9 @@ export interface OpenConnections {
   readonly accepting: readonly string[];
 }
 
-export interface ConnectionFacts extends Pick<AccessFacts, 'log' | 'store'> {
-  readonly authIsOn: boolean;
+export interface ConnectionFacts extends Pick<AccessFacts, 'log'> {
+  /** The roles of the store's users. Undefined if they are unknown, or have no effect because auth is disabled. */
+  readonly held: AccessFacts['store']['users'] | undefined;
 }
 
 export interface ConnectionFilter {
@@ -47,26 +43,33 @@ export interface ConnectionFilter {
   readonly users?: readonly string[];
   /** Leaves out roles that ended by their date or through single sign-on. No command is there to restart for those. */
   readonly isDeliberate?: boolean;
-  /** Access that has ended since then counts as open, without a look at the members' start times. */
+  /**
+   * When the running command began. What has ended since then counts as open without a look at the members' start
+   * times, and the members that have no watches are recorded.
+   */
   readonly since?: Date;
 }
 
+type UserLoss = Loss & { readonly user: string };
+
 /** @param namesCount - False if only passwords sign in, so that a certificate alone gives no access. */
-const findLosses = (
-  { log, store, authIsOn }: ConnectionFacts,
-  namesCount: boolean,
-): (Loss & { readonly user: string })[] =>
+const findLoggedLosses = ({ log, held }: ConnectionFacts, namesCount: boolean): UserLoss[] =>
   [...log.users].flatMap(([user, logged]) => {
-    const hasAccess = !authIsOn || (namesCount && (store.users.get(user)?.length ?? 0) > 0);
+    const hasAccess = held === undefined || (namesCount && (held.get(user)?.length ?? 0) > 0);
     return findLossesOf(log, logged, hasAccess).map((loss) => ({ ...loss, user }));
   });
 
+async function findLosses(workspace: Workspace, facts: ConnectionFacts, filter: ConnectionFilter): Promise<UserLoss[]> {
+  const hasLogged = findLoggedLosses(facts, true).length > 0;
+  const logged = hasLogged ? findLoggedLosses(facts, !(await ignoresCertificateNames(workspace))) : [];
+  const all: UserLoss[] = [...logged, ...(await readUnloggedLosses(workspace.dir))];
+  return all.filter(
+    ({ user, isUnattended }) => (filter.users?.includes(user) ?? true) && !(filter.isDeliberate && isUnattended),
+  );
+}
+
 /** A member that got the revocation list late may have accepted connections until then. */
-function findLateRejection(
-  late: readonly LateRejection[],
-  loss: Loss & { user: string },
-  member: string,
-): LateRejection | undefined {
+function findLateRejection(late: readonly LateRejection[], loss: UserLoss, member: string): LateRejection | undefined {
   if (loss.kind !== 'connections') return undefined;
   return late.find(
     (each) => each.user === loss.user && each.member === member && Date.parse(each.acceptsUntil) > Date.parse(loss.at),
@@ -74,40 +77,50 @@ function findLateRejection(
 }
 
 /**
- * Finds the users who may still have connections or watches from before they lost access. It reads each member's start
- * time and watch count, and skips members that do not respond.
+ * Whether a member may still serve what was open at a loss. If it does not tell, that is assumed for the running
+ * command's own losses. Assuming it for all earlier ones would never end.
  */
+function mayStillServe(
+  { startedMs, hasWatches }: MemberActivity,
+  { kind, at }: Loss,
+  since: Date | undefined,
+): boolean {
+  if (kind === 'watches' && hasWatches === false) return false;
+  if (since !== undefined && Date.parse(at) >= since.getTime()) return true;
+  return startedMs !== undefined && Date.parse(at) > startedMs;
+}
+
+/** Finds the users who may still have connections or watches from before they lost access. */
 export async function findOpenConnections(
   workspace: Workspace,
   facts: ConnectionFacts,
   only = workspace.plan.members,
-  { isDeliberate = false, since }: ConnectionFilter = {},
+  filter: ConnectionFilter = {},
 ): Promise<readonly OpenConnections[]> {
-  const { dir, signal, engine } = workspace;
-  if (engine.closesRevokedConnections || findLosses(facts, true).length === 0) return [];
-  const all = findLosses(facts, !(await ignoresCertificateNames(workspace)));
-  const losses = all.filter(({ isUnattended }) => !(isDeliberate && isUnattended));
+  const { dir, engine } = workspace;
+  const losses = engine.closesRevokedConnections ? [] : await findLosses(workspace, facts, filter);
   if (losses.length === 0) return [];
-  const tls = await rootTls(dir);
-  const lateRejections = await readLateRejections(dir);
-  const unplanned = (await locateUnplannedMembers(workspace, only)) ?? [];
-  const members = [...only, ...unplanned.flatMap((each) => ('member' in each ? each.member : []))];
-  const observed = await Promise.all(
-    members.map(async (member) => {
-      const metrics = await scrapeMetrics(clientUrl(member), tls, signal);
-      if (metrics === undefined) return [];
-      const startedMs = ((metrics.get('process_start_time_seconds') ?? 0) + startTimeErrorSeconds) * 1000;
-      const hasWatches = Boolean(metrics.get('etcd_debugging_mvcc_watcher_total'));
-      return losses.flatMap((loss) => {
-        const late = findLateRejection(lateRejections, loss, member.name);
-        const isRecent = since !== undefined && Date.parse(loss.at) >= since.getTime();
-        const hasRestarted = !isRecent && Date.parse(late?.acceptsUntil ?? loss.at) <= startedMs;
-        if (hasRestarted || (loss.kind === 'watches' && !hasWatches)) return [];
-        return { ...loss, member: member.name, accepts: late !== undefined && isStillAccepted(late, new Date()) };
-      });
+  const [lateRejections, closed] = [await readLateRejections(dir), await readClosedWatches(dir)];
+  const members = await observeActivity(workspace, only);
+  const open = members.flatMap((activity) =>
+    losses.flatMap((loss) => {
+      const { member } = activity;
+      const late = findLateRejection(lateRejections, loss, member);
+      if (loss.kind === 'watches' && loss.at <= (closed[member] ?? '')) return [];
+      if (!mayStillServe(activity, { ...loss, at: late?.acceptsUntil ?? loss.at }, filter.since)) return [];
+      return { ...loss, member, accepts: late !== undefined && isStillAccepted(late, new Date()) };
     }),
   );
-  return [...groupByUser(observed.flat())].map(([user, found]) => ({
+  if (filter.since !== undefined) {
+    const latest =
+      losses
+        .map(({ at }) => at)
+        .sort()
+        .at(-1) ?? '';
+    const withoutWatches = members.flatMap(({ member, hasWatches }) => (hasWatches === false ? member : []));
+    await recordClosedWatches(dir, withoutWatches, latest);
+  }
+  return [...groupByUser(open)].map(([user, found]) => ({
     kind: found.some(({ kind }) => kind === 'connections') ? 'connections' : 'watches',
     user,
     members: [...new Set(found.map(({ member }) => member))],
@@ -117,17 +130,27 @@ export async function findOpenConnections(
 
 const maxNames = 10;
 
+export function formatHolders(open: readonly Pick<OpenConnections, 'user'>[]): string {
+  const users = open
+    .map(({ user }) => (user === everyClient ? 'clients from before auth' : quoteIfNeeded(user)))
+    .sort();
+  return users.slice(0, maxNames).join(', ') + (users.length > maxNames ? ` and ${users.length - maxNames} more` : '');
+}
+
 /** Returns one sentence about open connections and one about open watches, where there are any. */
 export function describeOpenConnections(
-  open: readonly OpenConnections[],
+  open: readonly Pick<OpenConnections, 'kind' | 'user'>[],
 ): ReadonlyMap<OpenConnections['kind'], string> {
   const describe = (kind: OpenConnections['kind']): string => {
-    const users = open.filter((each) => each.kind === kind).map(({ user }) => quoteIfNeeded(user));
-    const more = users.length > maxNames ? ` and ${users.length - maxNames} more` : '';
-    const names = users.slice(0, maxNames).join(', ') + more;
-    return kind === 'connections'
-      ? `a certificate of ${names} was revoked, but etcd keeps serving connections that were open then`
-      : `${names} lost a role, a permission or a password, but etcd keeps serving watches that were open then`;
+    const own = open.filter((each) => each.kind === kind);
+    if (kind === 'connections')
+      return `a certificate of ${formatHolders(own)} was revoked, but etcd keeps serving connections that were open then`;
+    const users = own.filter(({ user }) => user !== everyClient);
+    const causes = [
+      ...(users.length < own.length ? ['auth was enabled'] : []),
+      ...(users.length > 0 ? [`${formatHolders(users)} lost a role, a permission or a password`] : []),
+    ];
+    return `${causes.join(' and ')}, but etcd keeps serving watches that were open then`;
   };
   return new Map([...new Set(open.map(({ kind }) => kind))].map((kind) => [kind, describe(kind)]));
 }
@@ -155,23 +178,24 @@ export async function confirmRejectionsBeforeRestart(workspace: Workspace): Prom
 export const openConnectionWarnings = (open: readonly OpenConnections[]): readonly string[] =>
   [...describeOpenConnections(open).values()].map((what) => `${what}; ${renderHint(restartSteps(open))}`);
 
-/**
- * Reads the access history and the store, and passes them to `findOpenConnections`.
- * @returns Undefined if the store can't be read.
- */
+/** Reads the access history and the store, and passes them to `findOpenConnections`. */
 export async function observeOpenConnections(
   workspace: Workspace,
   filter: ConnectionFilter = {},
-): Promise<readonly OpenConnections[] | undefined> {
+): Promise<readonly OpenConnections[]> {
   if (workspace.engine.closesRevokedConnections) return [];
-  const whole = summarizeHistory(await openHistoryFile(workspace.dir).read());
-  const log = { ...whole, users: new Map([...whole.users].filter(([name]) => filter.users?.includes(name) ?? true)) };
-  if (![...log.users.values()].some((user) => findLossesOf(log, user, true).length > 0)) return [];
-  const users = [...log.users].flatMap(([name, { revokedAt }]) => (revokedAt === undefined ? [] : name));
-  const facts = await tryAsRoot(workspace, async (client, signal) => ({
-    log,
+  const log = summarizeHistory(await openHistoryFile(workspace.dir).read());
+  const users = [...log.users].flatMap(([name, { revokedAt }]) =>
+    revokedAt !== undefined && (filter.users?.includes(name) ?? true) ? name : [],
+  );
+  const read = users.length === 0 ? undefined : await readRolesInEffect(workspace, users);
+  return findOpenConnections(workspace, { log, held: read }, workspace.plan.members, filter);
+}
+
+async function readRolesInEffect(workspace: Workspace, users: readonly string[]): Promise<ConnectionFacts['held']> {
+  const found = await tryAsRoot(workspace, async (client, signal) => ({
     store: await readAccess(client, signal, { users, roles: [] }),
     authIsOn: (await client.auth.status({ signal })).enabled,
   }));
-  return 'unknown' in facts ? undefined : findOpenConnections(workspace, facts, workspace.plan.members, filter);
+  return 'unknown' in found || !found.authIsOn ? undefined : found.store.users;
 }

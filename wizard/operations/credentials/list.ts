@@ -140,7 +140,7 @@ export async function listCredentials(
     ...(await listCertificates(workspace, names, view)),
     ...(await listPasswords(workspace, names)),
     ...names.flatMap((name) => listEnrolments(plan, name, view, workspace.now())),
-    ...((await observeOpenConnections(workspace, { users: names })) ?? []),
+    ...(await observeOpenConnections(workspace, { users: names })),
   ];
 }
 

@@ -93,7 +93,7 @@ export async function revokePrunedUsers(
     await recordAdoptedRemovals(workspace, names);
     await expectRejection(workspace, await revokedCertificatesOf(workspace, names, now()));
   });
-  if (revoked.result.length > 0 || !revoked.complete) await printRevokedUsers(workspace, revoked, 'not in the plan');
+  if (revoked.result.length > 0) await printRevokedUsers(workspace, revoked, 'not in the plan');
   if (revoked.delivered.length > 0) await uploadCertificates(workspace);
 }
 
@@ -101,8 +101,4 @@ export async function printRevokedUsers(workspace: Workspace, revoked: RevokedUs
   const { report } = workspace;
   report.say(`${reason}: ${formatNames(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
   await reportCrlDistribution(workspace, revoked);
-  if (!revoked.complete) report.warn(portalUnreachableWarning());
 }
-
-export const portalUnreachableWarning = (): string =>
-  `the portal did not answer, so certificates recorded only by the portal are not revoked yet; once it runs: ${command('apply')}`;

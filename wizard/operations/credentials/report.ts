@@ -3,6 +3,7 @@ import { groupByUser } from '../../access/history/grants.js';
 import { kitFiles } from '../../dir/layout.js';
 import type { Session } from '../../dir/session.js';
 import { command } from '../../errors/hints.js';
+import { leaveStep } from '../../errors/work.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import type { EndedCredentials } from './end.js';
 import { describeCredential, isOpenConnection } from './list.js';
@@ -23,7 +24,8 @@ export function reportWhatStillWorks({ report, dir }: Session, ended: EndedCrede
     if (failure === undefined)
       report.say(`replaced the password of ${user}; the new one is in ${join(dir, kitFiles(user).password)}`);
     else
-      report.warn(
+      leaveStep(
+        report,
         `the store still has the old password of ${user}: ${failure}; once the store is available: ${command('apply')}`,
       );
   }

@@ -29,14 +29,13 @@ import type { Workspace } from '../../workspace.js';
 import { describeMemberCertificate, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 import { certificatesIssuedTo, certificatesSharedWithMembers, validUserCertificates } from './certificates.js';
 import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from './name-owner.js';
+import { checkPortalRecords } from './portal-records.js';
 
 // Every user removal goes through this module, which records it in DIR, sends it to the portal, and revokes the
 // certificates. The functions take `now`, because all records of one removal must have the same time.
 
 export interface RevokedUsers extends RevocationResult {
   readonly names: readonly string[];
-  /** False if the portal may have issued certificates that DIR does not know yet. */
-  readonly complete: boolean;
 }
 
 const nothingRevoked: RevocationResult = { result: [], later: [], listed: undefined, delivered: [] };
@@ -188,7 +187,8 @@ export function revokeUsers(
       ? await revokeChosen(workspace, choose, now)
       : nothingRevoked;
     await changeRoster(workspace, now, (roster) => ({ ...roster, users: without(roster.users, names) }));
-    return { ...revoked, names, complete: view.journalRead };
+    checkPortalRecords(workspace, view, names);
+    return { ...revoked, names };
   });
 }
 

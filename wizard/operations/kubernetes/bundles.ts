@@ -14,6 +14,7 @@ import {
 } from '../../dir/control-plane.js';
 import { kubeadmFolder, manifestFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
+import { leaveStep } from '../../errors/work.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 
@@ -32,7 +33,8 @@ export async function uploadToControlPlane(workspace: Workspace, hosts: readonly
   const { report } = workspace;
   if (hosts.length === 0) return;
   if (!(await workspace.confirm(`Upload the API server's certificate to ${hosts.join(', ')} over SSH now?`)))
-    return report.warn(
+    return leaveStep(
+      report,
       `${hosts.join(', ')}: the API server's new files are not on the hosts yet: ${command('kubeadm --yes')}`,
     );
   const { deliverToControlPlane } = await import('./control-plane.js');

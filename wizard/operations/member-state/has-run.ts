@@ -1,10 +1,17 @@
 import { isRunRecorded } from '../../dir/has-run.js';
+import { findWrittenInstallers } from '../../runtime/written-installers.js';
 import type { Workspace } from '../../workspace.js';
 import { isAnyReachable, type LiveMembers } from './live.js';
 
 /** Whether DIR records that the cluster has run, in which case a lack of responses means an outage. */
 export const hasRun = async ({ dir, runtime }: Workspace): Promise<boolean> =>
   (await runtime.driver.startedMembers(dir)).length > 0 || isRunRecorded(dir);
+
+/** Installers may have been run on hosts that this machine has never reached. */
+export const mayHaveRun = async (workspace: Workspace): Promise<boolean> =>
+  (await hasRun(workspace)) ||
+  (await workspace.runtime.driver.foreignMembers(workspace.dir)).length > 0 ||
+  (await findWrittenInstallers(workspace.dir)).length > 0;
 
 /**
  * Whether the members belong on hosts, and nothing shows that they were installed there. They may run nonetheless, on

@@ -7,6 +7,7 @@ import { revokeInAllCas } from '../../certificates/revoking.js';
 import { readSparedSerials } from '../../dir/abandoned-hosts.js';
 import { portalFiles, portalFolder } from '../../dir/layout.js';
 import { command } from '../../errors/hints.js';
+import { leaveStep } from '../../errors/work.js';
 import { isFilesOnly, rootUserAndRole } from '../../plan/plan.js';
 import { expectRejection } from '../../probes/revocations.js';
 import { manualPath } from '../../version.js';
@@ -46,9 +47,10 @@ export async function revokeMemberCertificates(
   });
   const { plan, dir, runtime } = workspace;
   if (revoked.length > 0 && isFilesOnly(plan)) {
-    // Record the revocations as unconfirmed, so that `status` and `plan --live` keep repeating this warning.
+    // Record the revocations as unconfirmed, so that `status` and `plan` keep reporting them.
     await expectRejection(workspace, chosen);
-    workspace.report.warn(
+    leaveStep(
+      workspace.report,
       `the other members accept the old certificates of ${names.join(', ')} until they have the new revocation list: ${runtime.texts.deliver(dir)}`,
     );
   }

@@ -4,6 +4,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { readSigningCa } from '../../certificates/ca.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
+import { leaveStep } from '../../errors/work.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges, restartMembers } from '../../rollout/deliver.js';
 import type { Workspace } from '../../workspace.js';
@@ -77,7 +78,7 @@ export async function closeOldConnections(workspace: Workspace): Promise<void> {
   const { dir, runtime, report, engine } = workspace;
   if (engine.closesRevokedConnections) return;
   if ((await runtime.driver.manager(dir)) !== 'user' && (await restartMembers(workspace))) return;
-  report.warn('restart the members one at a time: etcd keeps connections that were opened with the old CA');
+  leaveStep(report, 'restart the members one at a time: etcd keeps connections that were opened with the old CA');
 }
 
 /**

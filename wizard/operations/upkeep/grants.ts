@@ -22,7 +22,7 @@ export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) 
     for (const grant of expired) did(describeEndedGrant(grant));
     if (expired.length === 0) return;
     const users = expired.map(({ user }) => user);
-    const open = (await observeOpenConnections(workspace, { users })) ?? [];
+    const open = await observeOpenConnections(workspace, { users });
     for (const warning of openConnectionWarnings(open)) warn(warning);
   } catch (error) {
     // Other tasks report a cluster that is down, so this task fails for that only if a grant is overdue.

@@ -20,6 +20,8 @@ import { moveToRetired } from '../../dir/set-aside.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
+import { leaveStep } from '../../errors/work.js';
+import { withBlockedUser } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { userRemovedProbe } from '../../probes/users.js';
@@ -44,8 +46,6 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly revoked: readonly string[];
   readonly store: 'removed' | 'not-there' | { readonly unreachable: string; readonly isRunning: boolean };
   readonly stillWorks: readonly Credential[];
-  /** False if the portal may have issued certificates that DIR does not know yet. */
-  readonly complete: boolean;
   readonly verifications: readonly Verification[];
   /** Why the revocation list is not on all hosts. The caller throws this error after reporting the result. */
   readonly uploadFailure: Error | undefined;
@@ -143,20 +143,44 @@ async function endAccess(workspace: Workspace, name: string) {
   return { ended, store, ...search };
 }
 
+/**
+ * The account of a single sign-on user stays in their groups, so they could sign in again. Their last claim counts, so
+ * that a repeated call completes an interrupted one.
+ */
+function needsBlocking({ plan, history }: AccessState, name: string): boolean {
+  const { signIn } = plan.portal ?? {};
+  if (signIn === undefined || signIn.blocked?.includes(name)) return false;
+  const before = history.filter(({ user, kind }) => user === name && kind !== 'removed');
+  return summarizeHistory(before).users.get(name)?.claim?.owner === 'sign-in';
+}
+
+async function confirmBlocked({ plan, dir, now, report }: Workspace, name: string): Promise<void> {
+  report.say(
+    `added ${name} to portal.signIn.blocked; to let them sign in again, delete that, and run ${command('apply')}`,
+  );
+  if ((await synchronizePortal(plan, dir, now())).signInOutdated)
+    leaveStep(report, `${name} can sign in again until the portal has its new settings: ${command('apply')}`);
+}
+
 async function remove(workspace: Workspace, name: string, now: Date): Promise<UserRemoval> {
   const { plan, dir } = workspace;
   requireRemovableName(name);
   const state = await readStateForRemoval(workspace, name);
   await requireKnownUser(workspace, state, name, now);
-  const change = await checkDecision(workspace, decideUserRemoval(state, name), { endsAccess: true });
+  const blocks = needsBlocking(state, name);
+  const change = await checkDecision(workspace, decideUserRemoval(state, name), {
+    endsAccess: true,
+    ...(blocks && { portal: true, edit: (text) => withBlockedUser(text, name) }),
+  });
   const { ended, store, leases, unseen, leasesError } = await endAccess(workspace, name);
   const { workspace: edited, difference } = await writeDecision(change);
-  const { result: revoked, later, listed, delivered, complete } = ended;
+  const { result: revoked, later, listed, delivered } = ended;
   const hasCa = !(await needsCaImport(plan, dir));
   // An invalid user name has no kit, and is not safe to use in a path.
   const kit = userNameRule(name) === undefined ? await moveToRetired(dir, kitFolder(name), now) : undefined;
   await syncPortalRecords(edited.plan, dir, now);
   const uploadFailure = await deliverRevocations(edited);
+  if (blocks) await confirmBlocked(edited, name);
   const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dir, name, now)));
   const verifications = await verifyEndedCredentials(edited, ended, [isGone]);
   return {
@@ -164,11 +188,13 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
     later,
     listed,
     delivered,
-    complete,
     verifications,
     uploadFailure,
     store,
-    stillWorks: [...ended.stillWorks, ...acceptedCertificates(verifications)],
+    stillWorks: [
+      ...ended.stillWorks.filter(({ kind }) => !(blocks && kind === 'sign-in')),
+      ...acceptedCertificates(verifications),
+    ],
     leases,
     leasesUnseen: unseen,
     leasesError,

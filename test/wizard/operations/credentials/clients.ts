@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { Etcd3, GRPCDeadlineExceededError } from 'etcd3';
+import { ClusterError, EtcdClient } from '#cluster';
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import type { TestCluster } from '../../../support/local-cluster.js';
 import { eventually } from '../../../support/wait.js';
@@ -80,6 +81,26 @@ export class TestClients {
   /** Writes over a new connection each time. */
   newConnections(kit: Kit, auth?: Login): Probe {
     return () => this.connection(kit, auth)();
+  }
+
+  /** Signs in now, and then writes with that token over a new connection each time. */
+  async token({ username, password }: Login): Promise<Probe> {
+    const { cacert, cert, key } = this.#filesOf(this.bystander);
+    const tls = { ca: readFileSync(cacert, 'utf8'), cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') };
+    const call = async <Result>(work: (client: EtcdClient) => Promise<Result>): Promise<Result> => {
+      const client = EtcdClient.connect({ endpoints: [this.#endpoint], tls });
+      return work(client).finally(() => client.close());
+    };
+    const token = await call((client) => client.auth.authenticate(username, password, { timeoutMs }));
+    return () =>
+      call(async (client) => {
+        client.useToken(token);
+        await client.put('/app/written', '1', { timeoutMs });
+        return true;
+      }).catch((error: unknown) => {
+        if (!(error instanceof ClusterError) || error.code === 'timeout') throw error;
+        return false;
+      });
   }
 
   #startWatch(kit: Kit, auth?: Login): (value: string) => boolean {

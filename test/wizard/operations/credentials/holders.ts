@@ -14,6 +14,7 @@ export interface Setting extends PortalHere {
   readonly clients: TestClients;
   /** Creates an account at the provider. */
   readonly addAccount?: (name: string) => void;
+  readonly leaveGroups?: (name: string) => void;
   readonly signJobToken?: () => Promise<string>;
 }
 
@@ -60,6 +61,9 @@ export const holders = {
     const second = { name, folder: join(home, `${name}-second`) };
     await runOk(t, cluster, 'cert', 'issue', 'client', name, '--out', second.folder);
     const login = { username: name, password: fileOf(kit, `${name}.password`).trim() };
+    const [signedInOnce, token] = [await openWith(setting, clients.bystander, login), await clients.token(login)];
+    t.true(await token(), 'the token works at first');
+    const connection = async () => (await token()) || signedInOnce.connection();
     return {
       kit,
       credentials: {
@@ -67,7 +71,7 @@ export const holders = {
         'certificate 2': clients.newConnections(second),
         password: clients.newConnections(clients.bystander, login),
       },
-      open: { certificate: await openWith(setting, kit), password: await openWith(setting, clients.bystander, login) },
+      open: { certificate: await openWith(setting, kit), password: { ...signedInOnce, connection } },
     };
   },
 
@@ -92,8 +96,8 @@ export const holders = {
     setting.addAccount?.(name);
     const kit = await signedIn(setting.t, setting, name);
     const signsIn: Probe = async () => {
-      const { link, code } = await signInLink(setting, name);
-      return enrols(setting, name, link, '--code-env', code);
+      const admitted = await signInLink(setting, name).catch(() => undefined);
+      return admitted !== undefined && enrols(setting, name, admitted.link, '--code-env', admitted.code);
     };
     return {
       kit,

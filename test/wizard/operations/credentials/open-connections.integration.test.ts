@@ -1,5 +1,7 @@
 // table.long.test.ts has all commands and credentials.
 
+import { readFileSync, writeFileSync } from 'node:fs';
+import { withGrants } from '../../../../wizard/plan/edit-text.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { runOk } from '../../portal/kits.js';
@@ -16,6 +18,7 @@ requires('etcd', 'etcdctl').test('on etcd, a revocation succeeds only once its o
   t.is(cluster.pid('m1'), pid, 'without any watch, nothing restarts');
 
   const receives = await clients.watch({ name: 'ann', folder: cluster.at('users/ann') });
+  t.like(await run('plan'), { code: 0 }, 'the member had no watch when eve lost her role');
   const unconfirmed = await run('user revoke ann writer');
   t.is(unconfirmed.code, 2);
   t.regex(unconfirmed.stderr, /ann.* etcd keeps serving watches .*not confirmed\nhint: .*quorate restart/);
@@ -30,9 +33,46 @@ requires('etcd', 'etcdctl').test('on etcd, a revocation succeeds only once its o
   );
   t.is(cluster.pid('m1'), pid);
 
-  t.regex(await runOk(t, cluster, 'apply', '--yes'), /restarted the members, which closed the connections of ann/);
+  t.regex(
+    await runOk(t, cluster, 'apply', '--yes'),
+    /restarted the members, which closed the connections of ann, bob\n/,
+  );
   t.false(await receives());
   const restarted = cluster.pid('m1');
   await runOk(t, cluster, 'apply', '--yes');
   t.is(cluster.pid('m1'), restarted);
+});
+
+requires('etcd', 'etcdctl').test('on etcd, no other way to end access succeeds with an open watch', async (t) => {
+  const cluster = await appliedCluster(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
+  const run = (line: string) => cluster.run(line.split(' '));
+  const clients = new TestClients(t, cluster);
+  await runOk(t, cluster, 'up', '--detach');
+  await runOk(t, cluster, 'user', 'add', 'ann', '--role', 'writer');
+  const receives = await clients.watch({ name: 'ann', folder: cluster.at('users/ann') });
+
+  const plan = readFileSync(cluster.at('quorate.yaml'), 'utf8');
+  cluster.writePlan((text) => withGrants(text, { name: 'ann', roles: [] }));
+  const restart = /watches of ann\W+need a restart of the members/;
+  t.regex((await run('plan')).stdout, restart);
+  t.regex((await run(`plan --base ${cluster.at('applied.yaml')}`)).stdout, restart);
+  cluster.writePlan(() => plan);
+
+  const file = cluster.at('../access.yaml');
+  writeFileSync(file, withGrants((await run('access export')).stdout, { name: 'ann', roles: [] }));
+  const root = cluster.at('users/root');
+  const tls = `--cacert ${root}/ca.crt --cert ${root}/root.crt --key ${root}/root.key`;
+  const foreign = await run(
+    `access apply --file ${file} --endpoints localhost:${cluster.members[0]?.clientPort} ${tls}`,
+  );
+  t.is(foreign.code, 2, foreign.stderr);
+  t.regex(foreign.stderr, /ann lost .* etcd keeps serving watches .*; restart https:/);
+  t.true(await receives());
+
+  const own = await run('cert revoke m1 --reason key-compromise --yes');
+  t.is(own.code, 2, own.stderr);
+  t.regex(own.stderr, /a certificate of m1 was revoked.*: quorate cert renew --new-key m1/);
+  await runOk(t, cluster, 'cert', 'renew', '--new-key', 'm1', '--yes');
+  t.regex(await runOk(t, cluster, 'apply', '--yes'), /closed the connections of .*m1/);
+  await runOk(t, cluster, 'plan');
 });

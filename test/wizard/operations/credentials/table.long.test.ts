@@ -26,6 +26,7 @@ for (const [title, engine] of titles.flatMap((each) => bothEngines.map((engine) 
         t,
         clients: new TestClients(t, here.cluster),
         addAccount: (name) => directory.set(name, { groups: ['dev'] }),
+        leaveGroups: (name) => directory.set(name, { groups: [] }),
         signJobToken: sign,
       };
       if ('job' in rows[title].stillWorks) {

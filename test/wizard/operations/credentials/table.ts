@@ -30,6 +30,8 @@ interface Row {
   readonly openOnEtcd?: Open;
   /** Set if it does not list what still works, as after a change of roles. */
   readonly listsNothing?: true;
+  /** Set if no command ends the access, so that nothing is printed. */
+  readonly isUnattended?: true;
 }
 
 const certificateOf = (kit: Kit): X509Certificate => new X509Certificate(fileOf(kit, `${kit.name}.crt`));
@@ -67,7 +69,7 @@ const narrowing =
 export const rows = {
   'user remove': {
     command: ({ name }) => `user remove ${name}`,
-    stillWorks: { kit: [], invited: [], sso: ['sign-in'] },
+    stillWorks: { kit: [], invited: [], sso: [] },
   },
   'device revoke': {
     command: (kit) => `device revoke ${deviceIdOf(certificateOf(kit).publicKey)}`,
@@ -137,6 +139,29 @@ export const rows = {
     openOnEtcd: 'watches',
     listsNothing: true,
   },
+  'an end date that passes': {
+    async command({ name }, { t, cluster }) {
+      const end = new Date(Date.now() + 10_000);
+      await runOk(t, cluster, 'user', 'grant', name, 'writer', '--until', end.toISOString());
+      return () => delay(+end + 5_000 - Date.now());
+    },
+    stillWorks: { kit: [] },
+    openOnEtcd: 'watches',
+    listsNothing: true,
+    isUnattended: true,
+  },
+  "the portal's check of a user who has left": {
+    command:
+      ({ name }, { portal, leaveGroups }) =>
+      async () => {
+        leaveGroups?.(name);
+        await portal.signIn?.refresh(name).catch(() => undefined);
+      },
+    stillWorks: { sso: [] },
+    openOnEtcd: 'watches',
+    listsNothing: true,
+    isUnattended: true,
+  },
 } satisfies Record<string, Row>;
 
 const wording: Readonly<Record<Exclude<Credential['kind'], Open>, RegExp>> = {
@@ -146,7 +171,7 @@ const wording: Readonly<Record<Exclude<Credential['kind'], Open>, RegExp>> = {
   password: /^ +password$/gm,
   invitation: /^ +invitation/gm,
   request: /^ +waiting request/gm,
-  'sign-in': /^ +single sign-on|can sign in again/gm,
+  'sign-in': /^ +single sign-on/gm,
   'job-token': /^ +tokens of a CI job/gm,
 };
 
@@ -197,13 +222,15 @@ export async function checkCell(
   const expected = row.stillWorks[kind] ?? [];
   const open = engine === 'etcd' ? (row.openOnEtcd ?? 'nothing') : 'nothing';
   if (!row.listsNothing) t.deepEqual(kindsNamedIn(said), kindsOf(expected), `${cell}: ${said}`);
-  t.is(openAccordingTo(said, name), open, `${cell}: ${said}`);
-  t.is(openAccordingTo((await cluster.run(['status'])).stderr, name), open, `${cell}: status`);
+  if (!row.isUnattended) {
+    t.is(openAccordingTo(said, name), open, `${cell}: ${said}`);
+    t.is(openAccordingTo((await cluster.run(['status'])).stderr, name), open, `${cell}: status`);
+  }
   // The included store reads a new revocation list within a second.
   await eventually(`${cell}: ${open} open`, async () => (await tryOpen(holder, expected)) === open || undefined);
 
   if (open !== 'nothing') {
-    t.regex(said, /to close them, restart m1: quorate restart/);
+    if (!row.isUnattended) t.regex(said, /to close them, restart m1: quorate restart/);
     await runOk(t, cluster, 'restart');
     t.is(await tryOpen(holder, expected), 'nothing', `${cell}: after the restart`);
     t.is(openAccordingTo((await cluster.run(['status'])).stderr, name), 'nothing', `${cell}: status after the restart`);

@@ -72,7 +72,13 @@ requires(...programs).serial(
     await signInAtPortal(page, portal, '17');
     t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups has access to demo/);
     const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
-    t.regex(removed.stderr, /ann can sign in again/);
+    t.is(removed.code, 0, removed.stderr);
+    t.is((await cluster.run(['plan'])).code, 0);
+    for (const name of ['ann', 'renamed']) {
+      directory.set('17', { name, groups: ['dev'] });
+      await signInAtPortal(page, portal, '17');
+      t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups|can't get access/, name);
+    }
   },
 );
 

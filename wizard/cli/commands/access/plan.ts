@@ -35,6 +35,7 @@ import { sayNewKits } from '../changes.js';
 import { readPlan, withEditedPlan } from '../plan-file.js';
 import { type Connection, parseEndpointsOption, withStore } from '../store-connection.js';
 import { requireEnforcerOfFile } from './file-dates.js';
+import { checkOpenWatches } from './open-watches.js';
 import { prepareAccessPart } from './part.js';
 import { formatChangeCounts, showChanges } from './show.js';
 
@@ -146,6 +147,7 @@ async function applyFile(context: Context, given: Options<'access apply'>): Prom
     const { steps, after } = await applyDeclaredAccess(options, compared);
     if (workspace !== undefined) await reconcileUsersAndReport(workspace);
     const difference = compareUserAccess(compared.update.facts, await withCurrentLog(options.site, after));
+    if (workspace === undefined && store.authIsOn) await checkOpenWatches(context, given, difference);
     return accessResult(context, given, store, workspace, { changes, steps, difference });
   });
 }

@@ -44,10 +44,6 @@ export async function certRevokeCommand(context: Context, given: Options<'cert r
   const ended = await endCredentials(workspace, planned.selection);
   if (given.json !== true) for (const serial of ended.result) terminal.resultForScripts(serial);
   return concludeRevocation(context, given, workspace.plan, ended, async ({ stillWorks, verifications }) => {
-    // The history has only users' certificates, and a member can't be restarted while its own is revoked.
-    const hasOthers = planned.valid.some(({ profile, subject }) => profile !== 'client' || subject === '');
-    if (hasOthers && !workspace.engine.closesRevokedConnections)
-      terminal.warn(`etcd keeps serving connections that are already open; to close them: ${command('restart')}`);
     if (given.json === true)
       terminal.json({
         reason,

@@ -3,11 +3,10 @@ import type { Device } from '../../../access/records/devices.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { hasStoppedRenewing, renewDeviceHint } from '../../../certificates/inventory/devices.js';
 import { portalFolder } from '../../../dir/layout.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { endCredentials } from '../../../operations/credentials/end.js';
-import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
 import { readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { scriptUpgradeCommand } from '../../../operations/portal/script.js';
 import type { Plan } from '../../../plan/plan.js';
@@ -108,13 +107,11 @@ export async function deviceRevokeCommand(context: Context, given: Options<'devi
   );
   terminal.holdMessages();
   const ended = await endCredentials(openWorkspace(context, plan), { kind: 'device', device, reason: given.reason });
-  if (!ended.complete) terminal.warn(portalUnreachableWarning());
-  const code = await concludeRevocation(context, given, plan, ended, async ({ stillWorks, verifications }) => {
+  return concludeRevocation(context, given, plan, ended, async ({ stillWorks, verifications }) => {
     const json = { user: device.user, device: device.id, revoked: ended.result, stillWorks };
     if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
     return {
       headline: `revoked the device ${title(device)}, with ${pluralize(ended.result.length, 'valid certificate')}`,
     };
   });
-  return code === exitCodes.done && !ended.complete ? exitCodes.pending : code;
 }

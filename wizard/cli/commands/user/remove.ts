@@ -10,8 +10,7 @@ import { renderHint } from '../../../errors/hints.js';
 import { resumeAfterFailureHint } from '../../../errors/store-hints.js';
 import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
 import { certificatesSharedWithMembers, validUserCertificates } from '../../../operations/credentials/certificates.js';
-import { type Credential, isOpenConnection } from '../../../operations/credentials/list.js';
-import { portalUnreachableWarning } from '../../../operations/credentials/reconcile-report.js';
+import { isOpenConnection } from '../../../operations/credentials/list.js';
 import { reportCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
 import {
@@ -20,8 +19,7 @@ import {
   requireRemovableName,
   type UserRemoval,
 } from '../../../operations/users/remove.js';
-import type { Plan } from '../../../plan/plan.js';
-import { kitUsersOf, usersOf } from '../../../plan/plan.js';
+import { usersOf } from '../../../plan/plan.js';
 import { enforcementSteps } from '../../../probes/revocations.js';
 import { isRefuted, membersOf, verificationsJson } from '../../../probes/verification.js';
 import { formatNames, pluralize } from '../../../util/format.js';
@@ -44,7 +42,7 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   terminal.holdMessages();
   const removed = await removeUser(workspace, name);
   const removal = { ...removed, stillWorks: await stillWorksAtEnd(workspace, given, removed) };
-  const { store, complete, uploadFailure, leasesError } = removal;
+  const { store, uploadFailure, leasesError } = removal;
   if (given.json === true) terminal.json(removalJson(name, removal));
   await reportCrlDistribution(workspace, removal);
   detailsOf(name, removal).forEach(terminal.detail);
@@ -52,7 +50,6 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
     terminal.warn(`leases of ${name} may remain, but could not be listed: ${leasesError}`);
     terminal.hint('etcdctl lease list shows all leases');
   }
-  if (!complete && !hadOnlyKit(workspace.plan, view, name)) terminal.warn(portalUnreachableWarning());
   const code = printSummary(terminal, describeRemoval(name, removal));
   if (typeof store !== 'string') {
     const hint = resumeAfterFailureHint(store.isRunning, 'start the cluster');
@@ -99,13 +96,6 @@ async function countRevocableCertificates(workspace: Workspace, name: string): P
   const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, { name, plan }, now()));
   return withoutMemberCertificates(valid, await certificatesSharedWithMembers(workspace, name)).length;
 }
-
-/**
- * Whether the user has a kit in DIR and was never invited. Such a user has no certificate that only the portal knows.
- */
-const hadOnlyKit = (plan: Plan, { history }: PortalView, name: string): boolean =>
-  kitUsersOf(plan).some((user) => user.name === name) &&
-  !history.some(({ user, kind }) => user === name && kind === 'invited');
 
 const admittedBy = ({ verifications }: UserRemoval): readonly string[] => membersOf(verifications.filter(isRefuted));
 
@@ -157,16 +147,10 @@ function detailsOf(name: string, { revoked, store, kit }: UserRemoval): readonly
 }
 
 /** The ways in which the user may still have access. */
-function remainsOf(name: string, { stillWorks }: UserRemoval): readonly string[] {
-  const works = (wanted: Credential['kind']): boolean => stillWorks.some(({ kind }) => kind === wanted);
-  const notes: string[] = [];
-  if (works('password')) notes.push(`the password of ${name} works until the store is reached`);
-  if (works('sign-in'))
-    notes.push(
-      `${name} can sign in again while they are in a group of portal.signIn.roles; portal.signIn.blocked in the plan prevents that`,
-    );
-  return notes;
-}
+const remainsOf = (name: string, { stillWorks }: UserRemoval): readonly string[] =>
+  stillWorks.some(({ kind }) => kind === 'password')
+    ? [`the password of ${name} works until the store is reached`]
+    : [];
 
 const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
   id: formatLeaseId(id),

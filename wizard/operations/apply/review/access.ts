@@ -1,13 +1,16 @@
 // Lists who gains and who loses access through the users, roles and administrators of a plan.
 
+import { coversIntervals } from '#cluster';
 import { compareAccess, declaredAccess, type RoleComparison, type UserComparison } from '../../../access/comparison.js';
 import { formatPermissions } from '../../../access/format-keys.js';
 import { formatRole } from '../../../access/preview.js';
+import { effectiveUserPermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
+import { engineFor } from '../../../engine/engines.js';
 import { command } from '../../../errors/hints.js';
 import { entryPath } from '../../../plan/differences.js';
 import { type Plan, rootUserAndRole, type User, usersOf } from '../../../plan/plan.js';
-import { quoteIfNeeded } from '../../../util/format.js';
-import { automaticChange } from '../../edits/change.js';
+import { formatNames, quoteIfNeeded } from '../../../util/format.js';
+import { automaticChange, type Change } from '../../edits/change.js';
 import { userRemoval } from '../access.js';
 import { effectsOnRole, effectsOnUser } from '../access-changes.js';
 import type { ListedChange } from './fields.js';
@@ -100,6 +103,20 @@ export function compareUsersAndRoles(base: Plan, plan: Plan): readonly ListedCha
     ...roles.flatMap((role) => compareRole(base, plan, role)),
     ...users.flatMap((user) => compareUser(user, before.get(user.name), after.get(user.name))),
   ];
+}
+
+/** Lists the restart that closes the watches of those who may read less with `plan`. */
+export function listWatchRestart(base: Plan, plan: Plan): readonly Change[] {
+  if (engineFor(plan).closesRevokedConnections) return [];
+  const [before, after] = [toUsersAndRoles(base.access, new Date(0)), toUsersAndRoles(plan.access, new Date(0))];
+  const withPassword = new Set(plan.access.users.flatMap(({ name, password }) => (password ? name : [])));
+  const losers = base.access.users.filter(({ name, password }) => {
+    const [had, has] = [effectiveUserPermissions(before, name), effectiveUserPermissions(after, name)];
+    return (password && !withPassword.has(name)) || !coversIntervals(has.read, had.read);
+  });
+  if (losers.length === 0) return [];
+  const subject = `watches of ${formatNames(losers.map(({ name }) => name))}`;
+  return [automaticChange('auth', 'remove', subject, 'need a restart of the members, if any watch is open')];
 }
 
 /** Compares the administrators by key, because the key gives the access, and the name is only a label. */
