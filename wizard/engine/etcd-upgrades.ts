@@ -1,7 +1,8 @@
 // What a change of etcd's minor version needs, according to etcd's guides (https://etcd.io/docs/latest/upgrades/ and
-// /downgrades/) and its source. Refusals, the steps of a rollout, and the steps for users all follow from one table.
+// /downgrades/) and its source. Refusals, the steps of a rollout, and the steps for users all follow from these tables.
 
 import coerce from 'semver/functions/coerce.js';
+import satisfies from 'semver/functions/satisfies.js';
 import type { V2Request } from '#cluster/snapshots';
 import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
@@ -19,6 +20,8 @@ export type Preparation = 'save-snapshot' | 'save-raft-snapshot' | 'check-v2-sto
 interface MinorVersion {
   /** The oldest release of the previous minor version that can be upgraded to this one. */
   readonly minimum?: string;
+  /** The release that hints name instead of `minimum`: the first one from there on without a security warning. */
+  readonly via?: string;
   /**
    * Whether it can replay this log entry of the v2 API. A member replays all entries after its last Raft snapshot when
    * it starts, and panics at any other. Absent if it replays all.
@@ -26,8 +29,6 @@ interface MinorVersion {
   readonly replays?: (request: V2Request) => boolean;
   /** Whether it is the first version that refuses to start with keys of the v2 API. */
   readonly dropsV2Store?: boolean;
-  /** The values of settings with which it is the first version to exit. etcd-flags.ts has the flags that it ignores. */
-  readonly rejects?: readonly (readonly [setting: string, value: string])[];
   /** Whether a running cluster can return to the previous minor version. */
   readonly canDowngrade: boolean;
   readonly caution?: string;
@@ -35,13 +36,13 @@ interface MinorVersion {
 
 const minorVersions: Readonly<Record<number, MinorVersion>> = {
   5: {
-    rejects: [['logger', 'capnslog']],
     // etcd's downgrade to 3.4 needs all users to be deleted first.
     canDowngrade: false,
     caution: 'etcd 3.4 and 3.5 replicate passwords in different formats: set none until all members run 3.5',
   },
   6: {
     minimum: '3.5.32',
+    via: '3.5.33',
     // v2ToV3Request in etcdserver/apply_v2.go. 3.4 writes an entry of another kind for every request to /health.
     replays: ({ method, path }) => method === 'PUT' && /^\/0\/(version|members\/\w+\/attributes)$/.test(path),
     dropsV2Store: true,
@@ -49,11 +50,61 @@ const minorVersions: Readonly<Record<number, MinorVersion>> = {
   },
   7: {
     minimum: '3.6.11',
+    via: '3.6.14',
     // 3.5 writes such an entry whenever a member starts.
     replays: () => false,
     canDowngrade: true,
   },
 };
+
+interface RejectedValue {
+  readonly setting: string;
+  readonly value: RegExp;
+  /** The releases that exit, as a semver range. */
+  readonly versions: string;
+  /** Another setting with which they accept it. */
+  readonly unless?: { readonly setting: string; readonly value: string };
+  /** By default, the setting is to be removed. */
+  readonly fix?: string;
+}
+
+/**
+ * The values that a plan may have, and that only some releases accept. `etcd --version` checks none of them. A release
+ * that lacks the whole flag ignores its variable: see etcd-flags.ts.
+ */
+const rejectedValues: readonly RejectedValue[] = [
+  // embed/config_logging.go. The default logger of 3.4 takes a single output, and no file.
+  { setting: 'logger', value: /^capnslog$/, versions: '^3.5' },
+  ...['log-outputs', 'log-output'].map((setting) => ({
+    setting,
+    value: /^(?!(default|stdout|stderr)?$)/,
+    versions: '3.4',
+    unless: { setting: 'logger', value: 'zap' },
+    fix: 'add the setting logger: zap to the plan',
+  })),
+  // etcdmain/config.go
+  { setting: 'v2-deprecation', value: /^not-yet$/, versions: '^3.6' },
+  { setting: 'v2-deprecation', value: /^write-only-skip-check$/, versions: '3.5.0 - 3.5.31 || 3.6.0 - 3.6.12' },
+  {
+    setting: 'v2-deprecation',
+    value: /^(?!(not-yet|write-only(-skip-check|-drop-data)?|gone)?$)/,
+    versions: '^3.5',
+  },
+  // features/etcd_features.go
+  ...['FastLeaseKeepAlive', 'PriorityRequest'].map((gate) => ({
+    setting: 'feature-gates',
+    value: new RegExp(`\\b${gate}\\b`),
+    versions: '3.6',
+    fix: `remove ${gate} from feature-gates in the plan`,
+  })),
+  // auth/options.go
+  {
+    setting: 'auth-token',
+    value: /\bsign-method=EdDSA\b/,
+    versions: '3.4 - 3.5',
+    fix: 'use another sign-method in the plan, such as ES256',
+  },
+];
 
 const newestKnown = Math.max(...Object.keys(minorVersions).map(Number));
 
@@ -129,6 +180,13 @@ function checkDowngrade(change: VersionChange, from: number, to: number): readon
   return [{ what: `${refusal} until the downgrade is enabled`, hint }];
 }
 
+/** The hint for a release that has to come first. */
+function upgradeFirstTo(minor: number): string {
+  const { via } = traitsOf(minor + 1);
+  const deploy = command(`deploy --etcd ${via ?? 'VERSION'}`);
+  return `first upgrade all members to ${via ?? `3.${minor}`}: ${deploy}, or install that etcd yourself and run ${command('restart')}`;
+}
+
 /** Why members with data can't make this change now. */
 export function checkUpgrade(change: VersionChange): readonly Finding[] {
   const from = coerce(change.from);
@@ -143,24 +201,26 @@ export function checkUpgrade(change: VersionChange): readonly Finding[] {
   const refusal = `it can't be upgraded from etcd ${change.from} to ${change.to}`;
   const { minimum } = traitsOf(from.minor + 1);
   if (minimum !== undefined && from.compare(minimum) < 0)
-    return [
-      { what: `${refusal}: that needs ${minimum} or later`, hint: `first upgrade all members to ${minimum} or later` },
-    ];
+    return [{ what: `${refusal}: that needs a later release of 3.${from.minor}`, hint: upgradeFirstTo(from.minor) }];
   if (to.minor === from.minor + 1) return [];
-  const next = traitsOf(from.minor + 2).minimum;
-  const hint = `first upgrade all members to ${next === undefined ? `3.${from.minor + 1}` : `${next} or a later 3.${from.minor + 1}`}`;
+  const hint = upgradeFirstTo(from.minor + 1);
   return [{ what: `${refusal}: etcd only reads data from the previous minor version`, hint }];
 }
 
-/** Finds the settings with which this version exits, although earlier ones accept them. */
-export const findRejectedSettings = (settings: Readonly<Record<string, unknown>>, version: string): Finding[] =>
-  Object.entries(minorVersions)
-    .flatMap(([minor, { rejects = [] }]) => (Number(minor) <= (minorOf(version) ?? 0) ? rejects : []))
-    .filter(([name, value]) => settings[name] === value)
-    .map(([name, value]) => ({
-      what: `etcd ${version} does not start with the setting ${name}: ${value}`,
-      hint: `remove ${name} from the plan, and run ${command('apply --live')}`,
-    }));
+/** Finds the settings with which this version exits, although other versions accept them. */
+export function findRejectedSettings(settings: Readonly<Record<string, unknown>>, version: string): Finding[] {
+  const parsed = coerce(version);
+  if (parsed === null) return [];
+  return rejectedValues.flatMap(({ setting, value, versions, unless, fix }) => {
+    const given = String(settings[setting] ?? '');
+    if (!satisfies(parsed, versions) || !value.test(given)) return [];
+    if (unless !== undefined && settings[unless.setting] === unless.value) return [];
+    return {
+      what: `etcd ${version} does not start with the setting ${setting}: ${given}`,
+      hint: `${fix ?? `remove ${setting} from the plan`}, and run ${command('apply --live')}`,
+    };
+  });
+}
 
 /** Whether this version can't replay all of a log's entries of the v2 API. */
 export function panicsAt(requests: readonly V2Request[], version: string): boolean {

@@ -1,5 +1,11 @@
 import test from 'ava';
-import { findRejectedSettings, manualPreparations, panicsAt } from '../../../wizard/engine/etcd-upgrades.js';
+import {
+  checkUpgrade,
+  findRejectedSettings,
+  manualPreparations,
+  panicsAt,
+} from '../../../wizard/engine/etcd-upgrades.js';
+import { versionWarnings } from '../../../wizard/engine/etcd-versions.js';
 import { listManualPreparations } from '../../../wizard/operations/apply/member-phase/running-version.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { withPreparations } from '../../../wizard/rollout/preparation.js';
@@ -46,7 +52,7 @@ const listed = [
   [['3.6.14', '3.6.11'], /^$/],
   [['3.5.33', '3.5.32'], /^step 1 of 3 .*snapshot save\nstep 2 of 3 .*Raft snapshot.*\nstep 3 of 3 .*v2store.*$/],
   [['3.5.33', '3.6.14'], /^$/],
-  [['3.5.33', '3.5.16'], /^it can't be upgraded from etcd 3.5.16 .*: first upgrade all members to 3.5.32 or later$/],
+  [['3.5.33', '3.5.16'], /^it can't be upgraded from etcd 3.5.16 .*: first upgrade all members to 3.5.33: .*$/],
   [['3.7.1'], /^step 1 of 2 .*\nstep 2 of 2 .*downgrade enable 3.6.*$/],
 ] as const;
 
@@ -60,11 +66,44 @@ for (const [running, expected] of listed)
     t.regex(changes.map(({ effect, hint }) => `${effect}: ${hint}`).join('\n'), expected);
   });
 
-test('logger: capnslog is refused from etcd 3.5 on', (t) => {
-  const refusing = (logger: string): string[] =>
-    ['0.8.0', '3.4.23', '3.5.16', '3.7.1'].filter((version) => findRejectedSettings({ logger }, version).length > 0);
-  t.deepEqual([refusing('capnslog'), refusing('zap')], [['3.5.16', '3.7.1'], []]);
-});
+const releases = ['0.8.0', '3.4.23', '3.5.31', '3.5.32', '3.6.12', '3.6.13', '3.7.0', '3.8.0'];
+
+/** Settings, and the releases that exit with them. */
+const rejected = [
+  [{ logger: 'capnslog' }, '3.5.31 3.5.32 3.6.12 3.6.13 3.7.0 3.8.0'],
+  [{ logger: 'zap', 'log-outputs': '/var/log/etcd/etcd.log' }, ''],
+  [{ 'log-outputs': '/var/log/etcd/etcd.log' }, '3.4.23'],
+  [{ 'log-outputs': 'stderr,stdout' }, '3.4.23'],
+  [{ 'log-outputs': 'stderr' }, ''],
+  [{ 'v2-deprecation': 'not-yet' }, '3.6.12 3.6.13 3.7.0 3.8.0'],
+  [{ 'v2-deprecation': 'write-only-skip-check' }, '3.5.31 3.6.12'],
+  [{ 'v2-deprecation': 'write-only' }, ''],
+  [{ 'v2-deprecation': 'writeonly' }, '3.5.31 3.5.32 3.6.12 3.6.13 3.7.0 3.8.0'],
+  [{ 'feature-gates': 'FastLeaseKeepAlive=false' }, '3.6.12 3.6.13'],
+  [{ 'feature-gates': 'InitialCorruptCheck=true, PriorityRequest=true' }, '3.6.12 3.6.13'],
+  [{ 'feature-gates': 'InitialCorruptCheck=true,AllBeta=false' }, ''],
+  [{ 'auth-token': 'jwt,priv-key=/etc/jwt.key,sign-method=EdDSA' }, '3.4.23 3.5.31 3.5.32'],
+  [{ 'auth-token': 'jwt,priv-key=/etc/jwt.key,sign-method=ES256' }, ''],
+] as const;
+
+for (const [settings, expected] of rejected)
+  test(`the releases of etcd that exit with ${JSON.stringify(settings)}`, (t) => {
+    t.is(releases.filter((version) => findRejectedSettings(settings, version).length > 0).join(' '), expected);
+  });
+
+for (const [from, to] of [
+  ['3.4.23', '3.6.14'],
+  ['3.5.30', '3.6.14'],
+  ['3.5.33', '3.7.1'],
+  ['3.6.10', '3.7.1'],
+] as const)
+  test(`from etcd ${from} to ${to}, the hint has the command for a release that causes no warning`, (t) => {
+    const [{ hint = '' } = {}] = checkUpgrade({ from, to, running: [] });
+    const [, via = ''] = /^first upgrade all members to (\S+): quorate deploy --etcd \1,/.exec(hint) ?? [];
+    t.regex(via, /^3\.\d\.\d+$/);
+    t.deepEqual([...versionWarnings(via), ...checkUpgrade({ from, to: via, running: [] })], []);
+    t.deepEqual(checkUpgrade({ from: via, to, running: [] }), []);
+  });
 
 const release = { id: 'etcd', version: '3.7.1' };
 const stage: RolloutStep = { kind: 'stage-release', to: release, member: 'm1', scope: 'version' };

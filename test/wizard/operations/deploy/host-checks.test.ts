@@ -287,7 +287,12 @@ const upgrade = test.macro<[string, string, RegExp]>({
 
 test(upgrade, '3.4.23', '3.5.16', /^$/);
 test(upgrade, '3.5.16', '3.5.9', /^$/);
-test(upgrade, '3.4.23', '3.6.0', /can't be upgraded .*; first upgrade all members to 3\.5\.32 or a later 3\.5$/);
+test(
+  upgrade,
+  '3.4.23',
+  '3.6.0',
+  /can't be upgraded .*; first upgrade all members to 3\.5\.33: quorate deploy --etcd 3\.5\.33, /,
+);
 test(upgrade, '3.6.0', '3.5.32', /can't be downgraded from etcd 3\.6\.0 to 3\.5\.32/);
 test(upgrade, '3.5.31', '3.6.0', /needs 3\.5\.32 or later/);
 test(upgrade, '3.5.32', '3.6.0', /^$/);
