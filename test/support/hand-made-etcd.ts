@@ -53,16 +53,18 @@ export interface HandMade {
 export interface HandMadeOptions {
   /** Whether members ask clients and peers for certificates. */
   readonly asks: boolean;
+  /** The members' names are this, followed by 0, 1 and 2. */
+  readonly prefix?: string;
 }
 
 /** Three members on this machine, whose users and roles are left to the test. */
-export async function handMadeEtcd(t: ExecutionContext, { asks }: HandMadeOptions): Promise<HandMade> {
+export async function handMadeEtcd(t: ExecutionContext, { asks, prefix = 'n' }: HandMadeOptions): Promise<HandMade> {
   const folder = temporaryFolder(t);
   const names = 'DNS:localhost,DNS:etcd.example.org,DNS:*.example.net,IP:127.0.0.1';
   await opensslFiles(folder, { server: names, root: 'DNS:root' });
   const ports = await freePorts(6);
   const url = (at: number): string => `https://127.0.0.1:${ports[at]}`;
-  const peers = [0, 1, 2].map((at) => `n${at}=${url(at + 3)}`).join(',');
+  const peers = [0, 1, 2].map((at) => `${prefix}${at}=${url(at + 3)}`).join(',');
   const served = ['--cert-file', 'server.crt', '--key-file', 'server.key'];
   const guarded = [...served, '--trusted-ca-file', 'ca.crt', '--client-cert-auth'];
   const tls = asks
@@ -71,7 +73,7 @@ export async function handMadeEtcd(t: ExecutionContext, { asks }: HandMadeOption
   const members = [0, 1, 2].map((at) => {
     const urls = ['--listen-client-urls', url(at), '--advertise-client-urls', url(at)];
     const peerUrls = ['--listen-peer-urls', url(at + 3), '--initial-advertise-peer-urls', url(at + 3)];
-    const own = ['--name', `n${at}`, '--data-dir', `data${at}`, '--initial-cluster', peers];
+    const own = ['--name', `${prefix}${at}`, '--data-dir', `data${at}`, '--initial-cluster', peers];
     const member = spawn('etcd', [...own, ...urls, ...peerUrls, ...tls], {
       cwd: folder,
       stdio: 'ignore',

@@ -109,7 +109,9 @@ function hostNameRule(name: string): Finding | undefined {
  */
 export function checkHolderName(holder: CertificateHolder, name: string, plan: Plan): Finding | undefined {
   const rule = holder === 'user' ? userNameRule : hostNameRule;
-  const finding = rule(name);
+  // A member of the plan gets its addresses, and its name only if that is a host name.
+  const isPlanned = holder === 'member' && plan.members.some((member) => member.name === name);
+  const finding = isPlanned ? undefined : rule(name);
   if (finding !== undefined || holder === 'none') return finding;
   const users = usersOf(plan).map((user) => ({ name: user.name, what: 'user' }));
   const members = plan.members.map((member) => ({ name: member.name, what: 'member' }));

@@ -105,7 +105,7 @@ function complete({ asked, plan, found, name, holder }: Checked): AdHocIssueRequ
   return {
     profile: choice,
     commonName: holder === 'none' ? '' : name.slice(0, maxCommonNameLength),
-    names: [...own, ...(holder !== 'user' && !isLabel ? [name] : []), ...names],
+    names: [...own, ...(holder !== 'user' && !isLabel && !isPlanned ? [name] : []), ...names],
     ...(isPlanned && { optionalNames: implicitAltNames(plan, member, choice).filter((each) => !names.includes(each)) }),
     ...(days === undefined ? defaultValidity(choice, plan) : { days: Number(days) }),
     keyType: keyType ?? found.keyType ?? member?.keyType ?? user?.keyType ?? plan.pki.keyType,

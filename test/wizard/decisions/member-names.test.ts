@@ -26,6 +26,20 @@ for (const [fields, server, peer] of names)
     t.is(memberAltNames(plan, member, 'peer').join(' '), `localhost 127.0.0.1 ::1 m1 ${peer}`);
   });
 
+for (const [name, expected] of [
+  ['etcd-10.0.0.1', ''],
+  ['etcd.1', ''],
+  ['1', ''],
+  ['0x1f', ''],
+  ['etcd-10-0-0-1', 'etcd-10-0-0-1 '],
+  ['1.etcd', '1.etcd '],
+] as const)
+  test(`the certificates of the member ${name} have its name only if it is a host name`, (t) => {
+    const [plan, member] = planWith({ name });
+    for (const profile of ['server', 'peer'] as const)
+      t.is(memberAltNames(plan, member, profile).join(' '), `localhost 127.0.0.1 ::1 ${expected}10.0.0.1`);
+  });
+
 test("with pki.peerDomain, etcd's peer certificates have both peer names, and a CA may forbid the default", (t) => {
   const cluster = { name: 'demo', run: 'systemd', engine: 'etcd' };
   const [plan, member] = planWith({}, { cluster, pki: { peerDomain: 'corp.example' } });

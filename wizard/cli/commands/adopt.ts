@@ -9,8 +9,8 @@ import { requireSameCa } from '../../dir/adopted-ca.js';
 import { adoptedHeader, type KnownClient, recordAdoptedMembers, recordAdoptedUsers } from '../../dir/adoption.js';
 import { protectFromGit } from '../../dir/gitignore.js';
 import { kitFiles, kitsFolder, planFile, runFolder } from '../../dir/layout.js';
-import { withLock } from '../../dir/lock.js';
 import { replaceRecord } from '../../dir/record-write.js';
+import { undoOnFailure } from '../../dir/undo.js';
 import { type DoctorFinding, dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
 import { toDoctorReport } from '../../doctor/skipped.js';
 import { examineUnmanagedCluster } from '../../doctor/unmanaged.js';
@@ -93,15 +93,27 @@ async function adoptStore(
   store: StoreHandle,
   ca: OpenedCa | undefined,
 ): Promise<ExitCode> {
-  const { dir, terminal, signal } = context;
+  const { dir, signal } = context;
   const running = { name: given.name ?? 'etcd', ...(await inspectRunningCluster(store.client, store.tls, signal)) };
   if (store.tls.ca !== undefined) await requireSameCa(dir, Buffer.from(store.tls.ca), '--cacert');
   const external = (await detectExternalManager(running, given.cacert)) ?? (given.external === true ? {} : undefined);
   const login = await tryCertificate(context, store);
   const ignoresCertificateNames = login === 'ignored';
-  const { plan, leftOut, lostNames } = buildAdoptionPlan({ ...running, external, ignoresCertificateNames });
+  const adopted = buildAdoptionPlan({ ...running, external, ignoresCertificateNames });
   if (ca !== undefined && given.cert !== undefined) await requireAcceptedCa(context, store, ca);
+  return undoOnFailure(context, () => writeAdoption(context, given, { ...adopted, store, ca, running, login }));
+}
 
+interface Adoption extends ReturnType<typeof buildAdoptionPlan> {
+  readonly store: StoreHandle;
+  readonly ca: OpenedCa | undefined;
+  readonly running: Awaited<ReturnType<typeof inspectRunningCluster>>;
+  readonly login: CertificateLogin;
+}
+
+async function writeAdoption(context: Context, given: Options<'adopt'>, adoption: Adoption): Promise<ExitCode> {
+  const { dir, terminal, signal } = context;
+  const { plan, leftOut, lostNames, store, ca, running, login } = adoption;
   const path = await writePlan(context, plan, store);
   await recordCluster(dir, plan);
   const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
@@ -118,7 +130,7 @@ async function adoptStore(
   printAdoption(context, given, { path, leftOut, unsafe });
   sayWritten(context, plan, leftOut);
 
-  await withLock(dir, context, () => importAndApply(context, given, plan, ca));
+  await importAndApply(context, given, plan, ca);
   await updateAdminKit(context);
   sayLostNames(context, lostNames);
   for (const limit of await describeLimits(openWorkspace(context, plan), login)) terminal.say(`note: ${limit}`);

@@ -1,4 +1,4 @@
-import { chmod, readFile, rename, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withUsers } from '../../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
@@ -126,4 +126,24 @@ withTools.test('a member of the included store is adopted as well', async (t) =>
   t.is(code, 0, stderr);
   const { plan } = parsePlanText(await readFile(join(dir, 'quorate.yaml'), 'utf8'), 'quorate.yaml');
   t.is(plan.cluster.engine, 'included');
+});
+
+withTools.test("an adoption that fails leaves nothing behind, and kubeasz's member names are adopted", async (t) => {
+  const { folder, endpoints } = await handMadeEtcd(t, { asks: true, prefix: 'etcd-10.0.0.' });
+  const dir = join(folder, 'dir');
+  const run = (...words: readonly string[]) => runHere([...words, '--dir', dir]);
+  const ca = ['--cacert', join(folder, 'ca.crt'), '--ca-key', join(folder, 'ca.key')];
+  const adopt = () => run('adopt', '--endpoints', endpoints[0] ?? '', ...ca);
+  // This file takes the place of a folder that is written after the plan and the CA.
+  await mkdir(dir);
+  await writeFile(join(dir, 'members'), '');
+  const failed = await adopt();
+  t.is(failed.code, 1, failed.stderr);
+  t.deepEqual(await readdir(dir), ['members']);
+
+  await rm(join(dir, 'members'));
+  const adopted = await adopt();
+  t.is(adopted.code, 2, `auth is disabled: ${adopted.stderr}`);
+  const saved = await run('snapshot', 'save', join(folder, 'backup.db'));
+  t.is(saved.code, 0, saved.stderr);
 });
