@@ -72,7 +72,7 @@ const { outputFiles: parts, metafile } = await build({
   chunkNames: '[hash]',
   plugins: [shortenLocals, requireHttp],
   // Native, loaded only where the program waits for a person, or not at all.
-  external: ['lmdb', 'bcrypt', '@node-rs/crc32-*', '*.node', 'inquirer', '@grpc/proto-loader'],
+  external: ['lmdb', 'bcrypt', '@node-rs/crc32', 'inquirer', '@grpc/proto-loader'],
   // Bundled CommonJS packages ask for Node's own modules with require().
   banner: {
     js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",
@@ -96,7 +96,7 @@ writeFileSync('dist/metafile.json', JSON.stringify(metafile));
 
 // The packages that a release has to contain. Bundled ones also require() others, for features that are not used.
 const imported = Object.values(metafile.outputs).flatMap(({ imports }) => imports.map(({ path }) => path));
-const isNeeded = (name) => Object.hasOwn(dependencies, name) || name.startsWith('@node-rs/crc32-');
+const isNeeded = (name) => Object.hasOwn(dependencies, name);
 const externals = {
   path: join(outdir, 'externals.json'),
   contents: JSON.stringify([...new Set(imported.filter(isNeeded))].sort()),

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { WizardError } from '../errors/errors.js';
 import type { TarEntry } from './tar.js';
 
 /** A package of the installation. */
@@ -41,14 +42,34 @@ function placedFor(name: string, destination: string, placed: ReadonlyMap<string
   return found !== undefined || destination === '.' ? found : placedFor(name, dirname(destination), placed);
 }
 
+/** Matches a package that holds another package's native code for one platform. */
+export const platformSuffix = /-(linux|darwin|win32|freebsd|android)-[^/]+$/;
+
+/** @throws {@link WizardError} `engine-missing` if a dependency is not installed, or the native code of all platforms */
+function requireInstalled(folder: string, names: readonly string[]): void {
+  const { name: owner, optionalDependencies = {} } = readManifest(folder);
+  const isMissing = (name: string): boolean => findPackage(name, folder) === undefined;
+  const missing = names.filter((name) => !Object.hasOwn(optionalDependencies, name) && isMissing(name));
+  const native = names.filter((name) => platformSuffix.test(name));
+  if (native.length > 0 && native.every(isMissing)) missing.push('its native code');
+  if (missing.length === 0) return;
+  throw new WizardError('engine-missing', `can't build a release: ${owner} lacks ${missing.join(', ')}`, {
+    path: folder,
+    hint: 'install Quorate again, with its optional dependencies',
+  });
+}
+
 /**
- * The runtime dependencies, transitively, in npm's layout: hoisted to the top, or nested if versions conflict. Packages
- * that are not installed are for other platforms.
+ * The runtime dependencies, transitively, in npm's layout: hoisted to the top, or nested if versions conflict.
+ * @throws {@link WizardError} `engine-missing` if the installation lacks one that a member needs
  */
 export function resolveDependencies(root: string, wanted = externalPackageNames(root)): readonly Package[] {
   const placed = new Map<string, string>();
-  const waiting = [{ folder: root, destination: '.', names: wanted }];
-  for (const { folder, destination, names } of waiting) {
+  const waiting = [{ folder: root, destination: '.', names: wanted, isRequired: true }];
+  for (const { folder, destination, names, isRequired } of waiting) {
+    // A package works without an optional dependency, and so also with an incomplete one.
+    if (isRequired) requireInstalled(folder, names);
+    const optional = readManifest(folder).optionalDependencies ?? {};
     for (const name of names) {
       const found = findPackage(name, folder);
       const present = placedFor(name, destination, placed);
@@ -60,6 +81,7 @@ export function resolveDependencies(root: string, wanted = externalPackageNames(
         folder: found,
         destination: goesTo,
         names: Object.keys({ ...dependencies, ...optionalDependencies }),
+        isRequired: isRequired && !Object.hasOwn(optional, name),
       });
     }
   }

@@ -1,6 +1,7 @@
 // Chooses the Node.js and the native packages of a release, for any machine that runs the command.
 
 import { readFileSync } from 'node:fs';
+import { realpath } from 'node:fs/promises';
 import { machine } from 'node:os';
 import { basename } from 'node:path';
 import { WizardError } from '../errors/errors.js';
@@ -31,6 +32,7 @@ import {
   isDevelopmentFile,
   listFileEntries,
   type Package,
+  platformSuffix,
   prefixEntryPaths,
   readManifest,
   resolveDependencies,
@@ -103,7 +105,7 @@ async function namedPlatform(node: string, options: PlatformOptions): Promise<Pl
 }
 
 async function platformOfFile(path: string, options: PlatformOptions): Promise<Platform> {
-  if (path !== process.execPath) return platformOfArchive(path, options);
+  if ((await realpath(path).catch(() => path)) !== process.execPath) return platformOfArchive(path, options);
   const { architecture = ownArchitecture() } = options;
   const reason = checkOwnNode(architecture);
   if (reason === undefined) return ownPlatform();
@@ -156,9 +158,12 @@ async function platformOfArchive(path: string, options: PlatformOptions): Promis
     const hint = 'use a node-vVERSION-linux-CPU.tar.gz from https://nodejs.org';
     throw new WizardError('engine-missing', `${path} can't be used as Node.js: ${why}`, { path, hint, cause });
   };
-  const entries = await readArchive(await readVerified(path), (name) =>
-    /^[^/]+\/(bin\/node|LICENSE)$/.test(name),
-  ).catch((cause) => refuse('it is not a complete .tar.gz', cause));
+  const content = await readVerified(path);
+  if (readElfArchitecture(content) !== undefined)
+    refuse('only an archive is accepted, or the binary that runs this command');
+  const entries = await readArchive(content, (name) => /^[^/]+\/(bin\/node|LICENSE)$/.test(name)).catch((cause) =>
+    refuse('it is not a complete .tar.gz', cause),
+  );
   const [entry, license] = ['/node', '/LICENSE'].map((end) => entries.find((each) => each.path.endsWith(end)));
   if (!(entry?.content instanceof Uint8Array)) return refuse('it has no bin/node');
   const architecture = readElfArchitecture(entry.content) ?? refuse('it is not for Linux');
@@ -217,7 +222,7 @@ async function packageFiles(
   }
   // Packages that napi-rs has built also name the C library.
   const suffix = `-linux-${cpu}${manifest.name.startsWith('@node-rs/') ? '-gnu' : ''}`;
-  const forHosts = (name: string): string => name.replace(/-(linux|darwin|win32)-[^/]+$/, suffix);
+  const forHosts = (name: string): string => name.replace(platformSuffix, suffix);
   const own = forHosts(manifest.name) === manifest.name ? listFileEntries(folder) : [];
   // This needs no npm, which an installation from the Debian package lacks.
   if (own.some(({ path }) => isPortable(path))) {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { appendFileSync, createReadStream, readdirSync } from 'node:fs';
+import { appendFileSync, createReadStream, readdirSync, symlinkSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -84,4 +84,12 @@ test.serial('an outdated Node.js that is named is installed with a warning', asy
   writeNodeMirror(folder, '24.3.0', '/bin/true');
   t.is((await includedRelease({ ...request, node: '24.3.0' })).nodeVersion, '24.3.0');
   t.deepEqual(warnings, [`the release has the outdated Node.js 24.3.0; use ${defaultNodeVersion}`]);
+});
+
+test.serial('a binary is accepted as Node.js only if it is the running one, also through a link', async (t) => {
+  const { folder, request } = await setUp(t);
+  const link = join(folder, 'node');
+  symlinkSync(process.execPath, link);
+  t.is((await choosePlatform({ ...request, node: link })).nodeVersion, process.versions.node);
+  await t.throwsAsync(choosePlatform({ ...request, node: '/bin/true' }), { message: /only an archive is accepted/ });
 });

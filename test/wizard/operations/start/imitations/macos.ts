@@ -4,11 +4,8 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 
-/**
- * Native packages still have to load their Linux binaries. The loader of crc32 is bundled, so only its function names
- * it.
- */
-const isNativeLoader = (caller: string): boolean => /node_modules|\(node:|at node:|requireNative|isMusl/.test(caller);
+/** Native packages still have to load their Linux binaries. */
+const isNativeLoader = (caller: string): boolean => /node_modules|\(node:|at node:/.test(caller);
 
 Object.defineProperty(process, 'platform', {
   get: () => (isNativeLoader(new Error().stack?.split('\n')[2] ?? '') ? 'linux' : 'darwin'),
