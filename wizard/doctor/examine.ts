@@ -122,7 +122,7 @@ function inspectOwn(workspace: Workspace): Promise<DoctorFinding[]> {
     const live = down ? [] : examineOwn(workspace, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
     const found = [...toDoctorFindings(ofFiles).map(markFixable), ...ofServed, ...ofLive, ...notes];
-    return withIntendedRevocations(found, workspace, register);
+    return register === undefined ? found : withIntendedRevocations(found, workspace);
   });
 }
 

@@ -1,12 +1,13 @@
 // A user's certificate is usually revoked on purpose, so the way back to access is only one of two choices.
 
-import { type LedgerLookup, readCertificate } from '#pki';
+import { type RevocationEntry, readCertificate } from '#pki';
 import { issuedVerifyTargets, plannedVerifyTargets, type VerifyTarget } from '../certificates/verify/subject.js';
+import { withDirLedger } from '../dir/authority.js';
 import type { NextStep } from '../errors/hints.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { quoteIfNeeded } from '../util/format.js';
 import type { Workspace } from '../workspace.js';
-import { type DoctorFinding, withHint } from './finding.js';
+import { type DoctorFinding, doctorInfoFinding } from './finding.js';
 
 /** Undefined for the certificates that the cluster depends on: those of members and of root. */
 function choicesFor({ use, maker }: VerifyTarget, { hint }: DoctorFinding): NextStep[] | undefined {
@@ -19,27 +20,38 @@ function choicesFor({ use, maker }: VerifyTarget, { hint }: DoctorFinding): Next
   ];
 }
 
-/** Turns the errors about such certificates into notes. A revoked CA remains an error. */
+/** The ledger also has the revocations of the CAs that a rotation has replaced. */
+async function findRevocation(dir: string, path: string): Promise<RevocationEntry | undefined> {
+  // Another finding reports an unreadable certificate.
+  const certificate = await readCertificate(path).catch(() => undefined);
+  return certificate && withDirLedger({ dir }, (ledger) => ledger.revocationOf(certificate.serial));
+}
+
+/**
+ * Replaces all findings about such a certificate with one note: it no longer matters that it has expired, or that its
+ * CA was replaced. A revoked CA remains an error. Call this only if the ledger can be read.
+ */
 export async function withIntendedRevocations(
   found: readonly DoctorFinding[],
   { plan, dir }: Workspace,
-  ledger: LedgerLookup | undefined,
 ): Promise<DoctorFinding[]> {
-  if (!found.some(({ code }) => code === 'revoked')) return [...found];
-  const targets = [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))];
-  const targetsByPath = new Map(targets.map((target) => [target.certificate, target]));
-  const notedUsers = new Set<string>();
-  const rated: DoctorFinding[] = [];
-  for (const each of found) {
-    const target = each.code === 'revoked' ? targetsByPath.get(each.where) : undefined;
-    const choices = target && choicesFor(target, each);
-    if (choices === undefined || !ledger?.find((await readCertificate(each.where)).serial)?.revocation) {
-      rated.push(each);
-      continue;
-    }
+  let rated = [...found];
+  for (const target of [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))]) {
+    const { certificate: path, title, commonName } = target;
+    const own = found.filter(({ where }) => where === path);
+    const first = own.find(({ code }) => code === 'revoked') ?? own[0];
+    const choices = first && choicesFor(target, first);
+    const revocation = choices && (await findRevocation(dir, path));
+    if (choices === undefined || revocation === undefined) continue;
+    const what = `${title}: revoked at ${revocation.at} (${revocation.reason})`;
+    const isReplaced = ({ code, where }: DoctorFinding): boolean =>
+      where === path ||
+      (code === 'user-without-certificate' &&
+        commonName !== undefined &&
+        where === `user ${quoteIfNeeded(commonName)}`);
     // Neither choice is offered as the command to run.
-    rated.push({ ...withHint(each, choices), severity: 'info', command: undefined });
-    if (target?.commonName !== undefined) notedUsers.add(`user ${quoteIfNeeded(target.commonName)}`);
+    const note = { ...doctorInfoFinding('revoked', path, what, choices), command: undefined };
+    rated = [...rated.filter((each) => !isReplaced(each)), note];
   }
-  return rated.filter(({ code, where }) => !(code === 'user-without-certificate' && notedUsers.has(where)));
+  return rated;
 }
