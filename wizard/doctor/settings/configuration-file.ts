@@ -7,7 +7,7 @@ import { quoteValue } from '../../util/format.js';
 import { asRecord } from '../../util/input.js';
 import { didYouMean } from '../../util/nearest.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
-import { parseFlagValue } from './flag-values.js';
+import { asKey, flagsOf, otherVersionHint, parseFlagValue } from './flag-values.js';
 import type { ConfiguredMember } from './member.js';
 import type { SourceFile, SourceFiles } from './sources/files.js';
 import type { ProcessLaunch, YamlMapping } from './sources/launch.js';
@@ -43,17 +43,16 @@ const yamlTypes: Readonly<Record<FlagType, readonly [type: string, hint: string]
   list: ['object', 'use a list: [a, b]'],
 };
 
-function ignoredHint(key: string, known: readonly string[]): string {
+function ignoredHint({ key, name, known }: Entry, release: EtcdVersion | undefined): string {
+  const flag = etcdFlags.get(name);
+  if (flag !== undefined && !isFlagInRelease(flag, release)) return otherVersionHint(name, flag, release, asKey);
   const inSection = key.replace(/^peer-/, '');
   if (known === sectionKeys && key !== inSection && known.includes(inSection)) return `rename it to ${inSection}`;
   if (known !== sectionKeys && sectionKeys.includes(inSection))
     return `move it to ${inSection === key ? 'client' : 'peer'}-transport-security, as ${inSection}`;
-  return (
-    didYouMean(
-      key,
-      known.filter((each) => each !== key),
-    ) ?? 'remove it'
-  );
+  const present = [...flagsOf(release), ...tlsSections.keys()];
+  const others = known.filter((each) => each !== key && present.includes(each));
+  return didYouMean(key, others) ?? 'remove it';
 }
 
 const tlsFlag = new RegExp(`--(peer-)?(${sectionKeys.join('|')})\\b`, 'g');
@@ -103,9 +102,10 @@ function isReadBy({ program }: ProcessLaunch, release: EtcdVersion | undefined, 
   return known.includes(key) && flag !== undefined && isFlagInRelease(flag, release);
 }
 
-function ignoredKeyFindings({ key, name, value, known }: Entry, where: string): DoctorFinding[] {
+function ignoredKeyFindings(entry: Entry, where: string, release: EtcdVersion | undefined): DoctorFinding[] {
+  const { key, name, value } = entry;
   if (!value || etcdFlags.get(name)?.until === 3) return [];
-  return [doctorWarningFinding('settings-ignored', where, `etcd ignores the key ${key}`, ignoredHint(key, known))];
+  return [doctorWarningFinding('settings-ignored', where, `etcd ignores the key ${key}`, ignoredHint(entry, release))];
 }
 
 const hasYamlType = (value: unknown, yamlType: string): boolean =>
@@ -144,7 +144,7 @@ export function readConfiguration(
   const findings: DoctorFinding[] = [];
   for (const entry of entries) {
     if (!isReadBy(launch, release, entry)) {
-      findings.push(...ignoredKeyFindings(entry, where));
+      findings.push(...ignoredKeyFindings(entry, where, release));
       continue;
     }
     const { setting, refusal } = parseEntry(entry, where);

@@ -7,7 +7,7 @@ import { quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
 import { readConfiguration } from './configuration-file.js';
-import { parseFlagValue, unsupportedFlagFinding } from './flag-values.js';
+import { asVariable, flagsOf, otherVersionHint, parseFlagValue, unsupportedFlagFinding } from './flag-values.js';
 import type { ConfiguredMember } from './member.js';
 import type { SourceFiles } from './sources/files.js';
 import type { ProcessLaunch } from './sources/launch.js';
@@ -100,13 +100,16 @@ class SettingsReader {
     if (text === '') return;
     const flag = this.#flag(name);
     if (flag !== undefined && isFlagInRelease(flag, this.#release)) this.#set(name, flag, text, variable);
-    else if (!this.#isForOthers(variable, text)) this.#warnOfIgnored(variable, flag);
+    else if (!this.#isForOthers(variable, text)) this.#warnOfIgnored(variable, name, flag);
   }
 
   /** @param flag - the one that the variable sets in other versions of etcd */
-  #warnOfIgnored(variable: string, flag: EtcdFlag | undefined): void {
+  #warnOfIgnored(variable: string, name: string, flag: EtcdFlag | undefined): void {
     const what = `${variable} is not a setting of ${flag === undefined ? 'etcd' : 'this version of etcd'}`;
-    const hint = flag === undefined ? didYouMean(variable, [...etcdFlags.keys()].map(flagToEnvName)) : undefined;
+    const hint =
+      flag === undefined
+        ? didYouMean(variable, flagsOf(this.#release).map(flagToEnvName))
+        : otherVersionHint(name, flag, this.#release, asVariable);
     this.findings.push(doctorWarningFinding('settings-ignored', this.#launch.where, what, hint ?? 'remove it'));
   }
 

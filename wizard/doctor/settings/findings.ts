@@ -12,6 +12,7 @@ import {
   doctorWarningFinding,
 } from '../finding.js';
 import { type DoctorReport, toDoctorReport } from '../skipped.js';
+import { bootstrapFindings } from './bootstrap.js';
 import { clientFindings } from './clients.js';
 import { withKeysInHint } from './configuration-file.js';
 import { dataFindings } from './data.js';
@@ -244,7 +245,12 @@ class Examination {
       .map((name) =>
         doctorWarningFinding('no-settings', name, 'it does not start etcd, or its format is not supported'),
       );
-    const findings = dedupeAndSortFindings([...files.findings, ...this.#findings, ...unread]);
+    const findings = dedupeAndSortFindings([
+      ...files.findings,
+      ...this.#findings,
+      ...bootstrapFindings(this.#members),
+      ...unread,
+    ]);
     return { read: files.read, members: this.#verdicts, ...toDoctorReport(findings) };
   }
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import { temporaryFolder } from '../../../support/folders.js';
 import { runHere } from '../../../support/quorate.js';
+import { examine } from './examine.js';
 
 for (const [version, missing] of [
   ['3.4', ['--socket-reuse-port']],
@@ -15,4 +16,25 @@ for (const [version, missing] of [
     const { stdout, stderr } = await runHere(['doctor', unit, '--etcd-version', version]);
     t.regex(stdout + stderr, missing.length === 0 ? /accepts these settings/ : /does not start/);
     t.deepEqual(stdout.match(/--\S+(?= does not exist in etcd)/g) ?? [], [...missing]);
+  });
+
+/** A file with one setting that this minor version lacks, and the hint. */
+const lacking = [
+  [7, 'etcd --experimental-initial-corrupt-check', /: use --feature-gates=InitialCorruptCheck=true$/],
+  [7, 'ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK=true', /: use ETCD_FEATURE_GATES=InitialCorruptCheck=true$/],
+  [7, 'ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL=5s', /: use ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL$/],
+  [7, 'data-dir: /d\nexperimental-compaction-batch-limit: 10', /: use compaction-batch-limit$/],
+  [5, 'ETCD_FEATURE_GATES=InitialCorruptCheck=true', /^it needs etcd 3\.6/],
+  [6, 'data-dir: /d\nproxy-write-timeout: 5000', /^removed in etcd 3\.6: remove it$/],
+  [5, 'data-dir: /d\nproxy-write-timeot: 5000', /^did you mean proxy-write-timeout/],
+  [6, 'data-dir: /d\nproxy-write-timeot: 5000', /^remove it$/],
+  [6, 'ETCD_ENABLE_V3=true', /^(?!.*ETCD_ENABLE_V2)/],
+] as const;
+
+for (const [minor, text, expected] of lacking)
+  test(`the advice for ${JSON.stringify(text)} with etcd 3.${minor}`, async (t) => {
+    const { found } = await examine(t, `${text}\n`, { release: [3, minor] });
+    const hints = found.filter(({ code }) => ['flag-gone', 'settings-ignored'].includes(code)).map(({ hint }) => hint);
+    t.is(hints.length, 1);
+    t.regex(hints[0] ?? '', expected);
   });
