@@ -334,7 +334,7 @@ export async function openAuthority(folder: string, passphrase?: string): Promis
 export async function openLedger(folder: string): Promise<Ledger> {
   const present = await listFolder(folder);
   if (!present.includes(authorityFiles.ledger)) throw authorityAbsentError(folder);
-  return Ledger.open(folder);
+  return Ledger.openEvenIfReadOnly(folder);
 }
 
 export async function rejectExistingAuthority(folder: string): Promise<void> {

@@ -6,6 +6,7 @@ import { PkiError } from '../errors.js';
 import { fileIdOf, readByteRange, realPath, sizeOf } from '../files/read-files.js';
 import { appendZeros, checkFreeSpace, privateMode, writeNewFile } from '../files/write-files.js';
 import { ledgerDamagedError } from './entry.js';
+import { findWriteObstacle, withPrivateCopy } from './read-only.js';
 import { FileSpace, maxPagesPerCertificate, withLedgerErrors } from './room.js';
 
 export type BinaryTable = Database<Buffer, Key>;
@@ -29,6 +30,8 @@ export interface LedgerTables {
   /** Metadata: `format` (the version of the row format), `list` (the `CrlState`), and the list of compromised keys. */
   readonly about: JsonTable;
   readonly room: FileSpace;
+  /** Set if these tables are a copy: why the ledger itself can't be written. */
+  readonly writeError?: PkiError;
 }
 
 /**
@@ -67,8 +70,22 @@ export function openTables(givenPath: string, create: boolean): Promise<LedgerTa
   return opened;
 }
 
+/**
+ * Like `openTables`, but opens a copy of a ledger that can't be written, as on a mounted backup. LMDB writes to its
+ * lock file even in order to read.
+ */
+export async function openTablesOrCopy(givenPath: string): Promise<LedgerTables> {
+  const path = await realPath(givenPath);
+  // This checks the file, so that errors name the ledger and not its copy.
+  await missingBytes(path);
+  const writeError = await findWriteObstacle(path, lockOf(path));
+  if (writeError === undefined) return openTables(givenPath, false);
+  return withPrivateCopy(path, async (copy) => ({ ...(await openFile(copy, false)), path, writeError }));
+}
+
 /** Releases the tables, and closes the file when its last user does so. Call this once for every `openTables`. */
 export async function closeTables(tables: LedgerTables): Promise<void> {
+  if (tables.writeError !== undefined) return tables.root.close();
   const [id, use] = [...shared].find(([, each]) => each.tables === tables) ?? [];
   if (id === undefined || use === undefined) return;
   use.users -= 1;

@@ -23,7 +23,7 @@ import {
   type RevocationEntry,
   type SerialReservation,
 } from './entry.js';
-import { closeTables, type LedgerTables, openTables, placeholderSerial } from './file.js';
+import { closeTables, type LedgerTables, openTables, openTablesOrCopy, placeholderSerial } from './file.js';
 import { findLedgerEntry, type LedgerQuery, queryLedger } from './query.js';
 import {
   beginCrl,
@@ -108,6 +108,11 @@ export class Ledger {
    */
   static async open(folder: string, options?: LedgerOptions): Promise<Ledger> {
     return new Ledger(await openTables(join(folder, ledgerFile), false), options);
+  }
+
+  /** Like `open`, but also for a folder that is read-only. Changes then fail. */
+  static async openEvenIfReadOnly(folder: string): Promise<Ledger> {
+    return new Ledger(await openTablesOrCopy(join(folder, ledgerFile)));
   }
 
   /** The number of certificates. */
@@ -320,7 +325,8 @@ export class Ledger {
    * not throw after its first write.
    */
   async #write<Result>(change: () => Result, pages = maxPagesPerCertificate): Promise<Result> {
-    const { root, path, room } = this.#tables;
+    const { root, path, room, writeError } = this.#tables;
+    if (writeError !== undefined) throw writeError;
     this.#writingPages += pages;
     try {
       await room.reserve(this.#writingPages);

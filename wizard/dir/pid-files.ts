@@ -1,8 +1,8 @@
 // DIR/run/NAME.pid: the process of a member that was started here.
 
-import { realpath, rm } from 'node:fs/promises';
+import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import { listFolder, pathExists, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { listFolder, pathExists, privateMode, readTextIfPresent, removeIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../errors/errors.js';
 import { memberFiles, memberFolder, runFolder } from './layout.js';
@@ -115,7 +115,7 @@ export const recordStarting = (dir: string, name: string): Promise<void> =>
 /** @param logFrom - The size of the member's log before this start, in bytes. */
 export async function recordPid(dir: string, name: string, pid: number, logFrom: number): Promise<void> {
   await replaceFile(pidPath(dir, name), pidText(processIdentity(pid), logFrom), privateMode);
-  await rm(startingPath(dir, name), { force: true });
+  await removeIfPresent(startingPath(dir, name));
 }
 
 /** Returns the offset at which the member's latest start began to log. Earlier versions did not record it. */
@@ -125,7 +125,7 @@ export async function readLogStartOffset(dir: string, name: string): Promise<num
 }
 
 export async function removePidFiles(dir: string, name: string): Promise<void> {
-  for (const path of [pidPath(dir, name), startingPath(dir, name)]) await rm(path, { force: true });
+  for (const path of [pidPath(dir, name), startingPath(dir, name)]) await removeIfPresent(path);
 }
 
 /** Lists the members that have a pid file, including those that the plan no longer has. */

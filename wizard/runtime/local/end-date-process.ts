@@ -1,8 +1,8 @@
 // The background process that ends grants on local members of etcd.
 
-import { open, rm } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ensureFolder, privateMode, replaceFile } from '#pki';
+import { ensureFolder, privateMode, removeIfPresent, replaceFile } from '#pki';
 import { runFolder } from '../../dir/layout.js';
 import { chownTree, foreignOwner } from '../../dir/ownership.js';
 import { processIdentity } from '../../dir/process-identity.js';
@@ -39,5 +39,5 @@ export async function stopEndDateProcess(dir: string): Promise<void> {
   const identity = await findEndDateProcess(dir);
   if (identity === undefined) return;
   await stopProcess('the process for end dates', identity);
-  await rm(endDateProcessPath(dir), { force: true });
+  await removeIfPresent(endDateProcessPath(dir));
 }
