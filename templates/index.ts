@@ -38,10 +38,12 @@ export {
   type KubeadmVersion,
   kubeadmConfiguration,
   kubeadmVersions,
+  podNameMarker,
   type StaticPod,
   staticPod,
   type TlsSecret,
   tlsSecret,
+  unescapePodValue,
 } from './kubernetes.js';
 export { type MemberUnit, memberUnit } from './member-unit.js';
 export { renderDashboard } from './monitoring/dashboard.js';

@@ -40,12 +40,23 @@ export function doubleQuotedScalar(value: string): Scalar {
 export const yamlDocuments = (documents: readonly object[]): string =>
   documents.map((document) => stringify(document, { version: '1.1', lineWidth: 0 })).join('---\n');
 
+/** In a member's variables, this stands for the name of its pod. No setting can contain it. */
+export const podNameMarker = '\0POD_NAME\0';
+
+/** In the value of a variable, Kubernetes expands `$(NAME)`, and reads `$$` as `$`. */
+const escapePodValue = (value: string): string =>
+  value.replaceAll('$', () => '$$').replaceAll(podNameMarker, '$(POD_NAME)');
+
+/** The value that a member gets for one of its variables in a static pod's manifest. */
+export const unescapePodValue = (value: string): string => value.replaceAll('$$', '$');
+
 /**
- * Returns a container's `env` list: the member's variables, followed by the user's.
+ * Returns a container's `env` list: the member's variables, followed by the user's. Only the user's are in the syntax
+ * of Kubernetes already.
  * @internal
  */
 export function containerVariables(variables: Variables, { env = [] }: PodFields): readonly object[] {
-  const own = Object.entries(variables).map(([name, value]) => ({ name, value }));
+  const own = Object.entries(variables).map(([name, value]) => ({ name, value: escapePodValue(value) }));
   return [...own, ...env].map(({ name, value }) => ({ name, value: doubleQuotedScalar(value) }));
 }
 

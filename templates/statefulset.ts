@@ -11,7 +11,7 @@ export interface StatefulSet {
   readonly replicas: number;
   readonly image: string;
   readonly command: readonly [string, ...string[]];
-  /** The member's environment variables. Their values may refer to `$(POD_NAME)`. */
+  /** The member's environment variables. Their values may contain `podNameMarker`. */
   readonly variables: Variables;
   /**
    * Variables that a member reads only at its first start. They are in a ConfigMap, so changing them restarts no pod.

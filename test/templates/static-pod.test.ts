@@ -26,9 +26,10 @@ requires(pyYaml ? 'python3' : 'python3-yaml').test(
     const manifest = staticPod(pod);
     const read = JSON.parse(execFileSync('python3', ['-c', script], { input: manifest, encoding: 'utf8' }));
     t.deepEqual(read, parse(manifest));
+    // Kubernetes reads `$$` as `$`.
     t.deepEqual(
       read.spec.containers[0].env,
-      hostileValues.map((value, index) => ({ name: `ETCD_${index}`, value })),
+      hostileValues.map((value, index) => ({ name: `ETCD_${index}`, value: value.split('$').join('$$') })),
     );
   },
 );

@@ -571,3 +571,20 @@ for (const [cluster, expected] of refusals)
     const { findings } = t.throws(() => createPlan(cluster), { instanceOf: WizardError });
     t.regex(findings.map(({ path, what, hint }) => `${path.join('.')}: ${what}; ${hint}`).join('\n'), expected);
   });
+
+for (const run of ['static-pod', 'statefulset'])
+  test(`with run: ${run}, Kubernetes expands nothing in a setting, but does in the pod's own variables`, (t) => {
+    const own = { env: [{ name: 'MEMBER', value: '$(ETCD_NAME)' }] };
+    const cluster = { name: 'demo', engine: 'etcd', run, pod: own, settings: { cors: '$(POD_NAME),a$$b' } };
+    const members = [{ name: 'demo-0', host: 'demo-0.demo.default.svc' }];
+    const { plan } = parsePlan({ version: 1, cluster, members }, 'a case');
+    const [container] = desiredArtifacts(plan, '/srv/dir')
+      .flatMap((each) => (each.kind === 'file' && each.path.endsWith('.yaml') ? parseAllDocuments(each.content) : []))
+      .map((document) => document.toJS().spec)
+      .flatMap((spec) => (spec?.template?.spec ?? spec)?.containers ?? []);
+    t.like(variablesOf(container), {
+      ETCD_CORS: '$$(POD_NAME),a$$$$b',
+      ETCD_NAME: run === 'statefulset' ? '$(POD_NAME)' : 'demo-0',
+      MEMBER: '$(ETCD_NAME)',
+    });
+  });

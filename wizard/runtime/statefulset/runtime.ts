@@ -2,7 +2,7 @@ import assert from 'node:assert';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
-import { quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
+import { podNameMarker, quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
 import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
 import { command } from '../../errors/hints.js';
@@ -56,7 +56,7 @@ function manifestsOf(plan: Plan): string {
   const [first] = members;
   assert(first, 'a plan has members');
   const engine = engineFor(plan);
-  const pod = { ...first, name: '$(POD_NAME)', host: first.host.replace(first.name, '$(POD_NAME)') };
+  const pod = { ...first, name: podNameMarker, host: first.host.replace(first.name, podNameMarker) };
   const { ETCD_INITIAL_CLUSTER = '', ETCD_INITIAL_CLUSTER_STATE = '', ...variables } = settingsOf(plan, pod);
   return statefulSetManifests({
     name: cluster.name,
