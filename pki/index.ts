@@ -120,7 +120,7 @@ export {
 } from './policy/policy.js';
 export { authorityPublicKey, checkTokenLogin } from './token/key.js';
 export { isTokenUri, tokenUriProblems } from './token/uri.js';
-export { canSignAuthorities } from './verify/chain.js';
+export { canSignAuthorities, missingPathLengths } from './verify/chain.js';
 export { authorityUsageFindings, type CertificateExpectations, type CertificateUse } from './verify/content.js';
 export { daysLeft, earlyRenewalTime, renewalTime } from './verify/dates.js';
 export { type Finding, type FindingCode, findingImpacts } from './verify/finding.js';

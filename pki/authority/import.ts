@@ -17,7 +17,7 @@ import { Ledger } from '../ledger/ledger.js';
 import { fieldFindings, rejectRequest, subjectAttributeProblems } from '../policy/policy.js';
 import { loadSigningModule } from '../signing.js';
 import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken, type TokenLogin } from '../token/key.js';
-import { canSignAuthorities } from '../verify/chain.js';
+import { canSignAuthorities, missingPathLengths } from '../verify/chain.js';
 import {
   type AuthorityChain,
   type Certificate,
@@ -213,7 +213,7 @@ export const authorityNotes = (chain: AuthorityChain): ImportNotes => [
   ...(canSignAuthorities(chain)
     ? []
     : [
-        `the path length allows no CA below ${chain.certificate.commonName}, which rules out the portal (invitations, single sign-on): that needs pathlen:1`,
+        `the path length allows no CA below ${chain.certificate.commonName}, which rules out the portal (invitations, single sign-on): ${missingPathLengths(chain).join(', and ')}`,
       ]),
   ...(canSignCrls(chain.certificate)
     ? []

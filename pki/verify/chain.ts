@@ -171,6 +171,11 @@ export function pathLengthOf(certificate: Certificate): number | undefined {
     : length.readUIntBE(0, length.length);
 }
 
+/** Names each CA whose path length allows no further CA below the signing one: `Corp Root needs pathlen:2`. */
+export const missingPathLengths = (chain: AuthorityChain): readonly string[] =>
+  certificatesOf(chain).flatMap((each, below) =>
+    (pathLengthOf(each) ?? Infinity) > below ? [] : `${each.commonName} needs pathlen:${below + 1}`,
+  );
+
 /** Whether path lengths allow another CA below the signing one. */
-export const canSignAuthorities = (chain: AuthorityChain): boolean =>
-  certificatesOf(chain).every((each, below) => (pathLengthOf(each) ?? Infinity) > below);
+export const canSignAuthorities = (chain: AuthorityChain): boolean => missingPathLengths(chain).length === 0;

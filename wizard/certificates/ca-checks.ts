@@ -14,6 +14,7 @@ import {
   intermediatesOf,
   isCreatedByQuorate,
   isSignedBy,
+  missingPathLengths,
   pathExists,
   peerName,
   permitsName,
@@ -30,8 +31,10 @@ import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { invitedUsersOf, type Plan } from '../plan/plan.js';
+import { defaultPki } from '../plan/values.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { pluralize } from '../util/format.js';
 
 /** Returns the plan with `pki.peerDomain` if the CA forbids the default name of peers; otherwise the same object. */
 export function withNeededPeerDomain(plan: Plan, chain: AuthorityChain): Plan {
@@ -51,11 +54,22 @@ export function findPlanConflicts(plan: Plan, dir: string, chain: AuthorityChain
   const conflicts = [...new Set(findings.map(({ reason }) => reason))];
   if (plan.portal !== undefined && !canSignAuthorities(chain))
     conflicts.push(
-      "the portal needs a CA of its own, but the CA's path length allows none below it: it needs pathlen:1",
+      `the portal needs a CA of its own, but a path length allows none: ${missingPathLengths(chain).join(', and ')}`,
     );
   if (plan.pki.authority !== 'root' && chain.issuers.length === 0)
     conflicts.push(`the plan has pki.authority: ${plan.pki.authority}, but this is a root CA`);
   return conflicts;
+}
+
+/** Warns of a CA that expires before the certificates that it is to issue. Pure. */
+export function shortLifeWarnings(plan: Plan | undefined, chain: AuthorityChain, now: Date): readonly string[] {
+  const wanted = (plan?.pki ?? defaultPki).certDays;
+  const first = certificatesOf(chain).reduce((a, b) => (b.notAfter < a.notAfter ? b : a));
+  const days = Math.ceil((+first.notAfter - +now) / dayMs);
+  if (days >= wanted) return [];
+  return [
+    `${first.commonName} expires in ${pluralize(days, 'day')}, and all certificates of the cluster with it; ask for one that is valid for several years`,
+  ];
 }
 
 export function omittedNameNotes(plan: Plan, chain: AuthorityChain): readonly string[] {

@@ -36,6 +36,12 @@ export async function requireIssuable(dir: string, before: Plan, next: Plan, now
   });
 }
 
+/** Whether the CA of DIR can sign the portal's CA, which invitations need. True if DIR has no CA yet. */
+export async function allowsPortal(dir: string): Promise<boolean> {
+  const ca = await authorityState(join(dir, pkiFolder));
+  return ca.state !== 'whole' || canSignAuthorities(ca);
+}
+
 /** True if DIR has no CA yet. */
 export async function isNameIssuable(dir: string, name: string): Promise<boolean> {
   const ca = await authorityState(join(dir, pkiFolder));

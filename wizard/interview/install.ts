@@ -2,6 +2,7 @@
 
 import { basename, dirname } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
+import { allowsPortal } from '../certificates/plan-edits.js';
 import type { Context } from '../cli/command.js';
 import { suggestUpkeep } from '../cli/commands/next-lines.js';
 import { confirm } from '../cli/prompts/ask.js';
@@ -22,8 +23,9 @@ import { printConnectionSettings } from './connection-settings.js';
 import { attempt } from './run-task.js';
 import { userTable } from './user-table.js';
 
-function suggestInvitation({ terminal }: Context): void {
-  terminal.next('invite a colleague', command('invite NAME'));
+async function suggestNextUser({ terminal, dir }: Context): Promise<void> {
+  if (await allowsPortal(dir)) terminal.next('invite a colleague', command('invite NAME'));
+  else terminal.next('add a user', command('user add NAME --role ROLE'));
 }
 
 interface StartOptions {
@@ -46,7 +48,7 @@ export async function startOnThisMachine(
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
   printSummary(context.terminal, { headline: summary, isDone: isHealthy, table: userTable(context, plan) });
   await printConnection(context, plan, firstAdded);
-  suggestInvitation(context);
+  await suggestNextUser(context);
   await suggestUpkeep(context, plan, started);
   context.terminal.next('stop it', command('down'));
 }
@@ -99,7 +101,7 @@ export async function concludeInstallation(context: Context, plan: Plan, firstAd
       `(umask 077; tar -czf ~/${archive} -C ${parent} ${folder})`,
     );
   }
-  suggestInvitation(context);
+  await suggestNextUser(context);
 }
 
 /**

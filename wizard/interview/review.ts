@@ -51,10 +51,11 @@ function describeCa({ encryptsCa }: Setup, ca: ExistingCa | undefined): string {
 function describeValidity({ pki }: Plan, ca: ExistingCa | undefined, now: Date): string {
   const { longLived, caDays, certDays } = pki;
   const period = certDays === defaultPki.certDays ? 'a year' : pluralize(certDays, 'day');
-  if (!longLived) return `valid for ${period}`;
-  const ends = [+now + caDays * dayMs, ...(ca?.certificates.map(({ notAfter }) => +notAfter) ?? [])];
-  const day = new Date(Math.min(...ends)).toISOString().slice(0, 10);
-  return `valid until ${day}; people's last ${period}`;
+  const end = Math.min(+now + caDays * dayMs, ...(ca?.certificates.map(({ notAfter }) => +notAfter) ?? []));
+  const day = new Date(end).toISOString().slice(0, 10);
+  // No certificate outlasts its CA.
+  if (end < +now + (certDays - 1) * dayMs) return `valid until ${day}, when the CA expires`;
+  return longLived ? `valid until ${day}; people's last ${period}` : `valid for ${period}`;
 }
 
 const describeNode = (source: string): string =>

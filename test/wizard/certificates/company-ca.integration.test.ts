@@ -280,3 +280,12 @@ test('a single certificate follows a rotation to a short-lived CA, and gets its 
   await run(0, 'cert', 'renew', 'web.corp.example');
   t.is(daysLeft(), 200);
 });
+
+test('init suggests no invitation if the CA allows no portal', async (t) => {
+  const { pki, run, importCa } = await setUp(t);
+  pki.issue('first', { pathLength: 0 });
+  await importCa(0, 'first');
+  const output = await run(0, 'init', '--yes');
+  t.regex(output, /add a user:\s+quorate user add NAME/);
+  t.notRegex(output, /quorate invite/);
+});

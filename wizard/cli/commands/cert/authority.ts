@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import {
   authorityFiles,
   authorityPublicKey,
+  authorityState,
   emptyCrlNote,
   isTokenUri,
   pathExists,
@@ -12,6 +13,7 @@ import {
 } from '#pki';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../certificates/ca.js';
+import { shortLifeWarnings } from '../../../certificates/ca-checks.js';
 import { importCaHistory } from '../../../certificates/ca-history.js';
 import { requireAdoptedCa } from '../../../dir/adopted-ca.js';
 import { isAdopted } from '../../../dir/adoption.js';
@@ -22,7 +24,7 @@ import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { requireClientCa, tryImportedRevocations } from '../../../operations/adopt/client-ca.js';
 import { recordClientsNear } from '../../../operations/adopt/clients.js';
-import { hasCluster } from '../../../plan/plan.js';
+import { hasCluster, type Plan } from '../../../plan/plan.js';
 import { openWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
@@ -45,6 +47,7 @@ export async function caImportCommand(context: Context, given: Options<'cert ca-
   } else await requireAdoptedCa(dir, certificates);
   const passphrase = isTokenUri(String(given.key)) ? undefined : (own ?? (await context.passphrases.forNew()));
   const notes = await importCa(context, { certificates, key, passphrase }, checks);
+  await warnOfShortLife(context, plan, folder);
   if (await isAdopted(dir)) await recordClientsNear(dir, [given.certificate], { ca: pemOf(certificates) });
   const history = checks.plan === undefined ? [] : await importCaHistory(context, checks.plan, given.certificate);
   if (plan !== undefined && (await isAdopted(dir))) await tryImportedRevocations(openWorkspace(context, plan));
@@ -78,12 +81,9 @@ export async function caRequestCommand(context: Context): Promise<CommandResult>
 export async function caInstallCommand(context: Context, given: Options<'cert ca-install'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const certificates = await readChain(given.certificate, given);
-  const {
-    certificate: installed,
-    folder,
-    isSuccessor,
-    notes,
-  } = await installCa(context, certificates, await checksOf(context, given));
+  const checks = await checksOf(context, given);
+  const { certificate: installed, folder, isSuccessor, notes } = await installCa(context, certificates, checks);
+  await warnOfShortLife(context, checks.plan, folder);
   const { commonName, issuer, notAfter } = installed;
   const setUp = (await pathExists(join(dir, planFile))) ? 'apply' : 'init';
   const next = isSuccessor ? 'cert rotate-ca' : setUp;
@@ -93,6 +93,11 @@ export async function caInstallCommand(context: Context, given: Options<'cert ca
     json: () => ({ certificate: join(folder, authorityFiles.certificate), commonName, notAfter }),
     summary: { headline, notes },
   };
+}
+
+async function warnOfShortLife({ terminal, now }: Context, plan: Plan | undefined, folder: string): Promise<void> {
+  const ca = await authorityState(folder);
+  if (ca.state === 'whole') for (const warning of shortLifeWarnings(plan, ca, now())) terminal.warn(warning);
 }
 
 async function checksOf(context: Context, given: Options<'cert ca-import' | 'cert ca-install'>) {
