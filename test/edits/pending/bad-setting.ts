@@ -57,7 +57,7 @@ export async function checkBadSetting(t: ExecutionContext, kind: SiteKind, engin
   await startCluster(cluster);
   await cluster.quorate(['snapshot', 'save', snapshot]);
   const [flag, value] = badSetting(cluster);
-  await cluster.edit([set('cluster.settings', { [flag]: value })]);
+  await cluster.edit([set('cluster.settings', { [flag]: value, ...(flag === 'log-outputs' && { logger: 'zap' }) })]);
   await cluster.quorate(['apply', '--yes'], 1);
   await cluster.edit([setWriterPrefix('/')]);
 

@@ -294,7 +294,7 @@ test(
   /can't be upgraded .*; first upgrade all members to 3\.5\.33: quorate deploy --etcd 3\.5\.33, /,
 );
 test(upgrade, '3.6.0', '3.5.32', /can't be downgraded from etcd 3\.6\.0 to 3\.5\.32/);
-test(upgrade, '3.5.31', '3.6.0', /needs 3\.5\.32 or later/);
+test(upgrade, '3.5.31', '3.6.0', /needs a later release of 3\.5; first upgrade all members to 3\.5\.33/);
 test(upgrade, '3.5.32', '3.6.0', /^$/);
 
 const restore = test.macro<[string, string, RegExp]>({
@@ -323,7 +323,7 @@ for (const [what, lines, expected] of [
   test(refuses, `to take over ${what}`, lines, expected, takeOver);
 const otherInPath = `${foreign}program /usr/bin/etcd\nversion 3.5.33\n`;
 test(refuses, 'to take over with another etcd', otherInPath, /in PATH is 3\.5\.33/, { ...keepsEtcd, isAdopted: true });
-test(upgrade, '3.6.4', '3.7.1', /needs 3\.6\.11 or later/);
+test(upgrade, '3.6.4', '3.7.1', /needs a later release of 3\.6; first upgrade all members to 3\.6\.14/);
 
 test('versions of etcd that do not enforce all permissions get a warning', (t) => {
   const engine = engineFor({ ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd' } });

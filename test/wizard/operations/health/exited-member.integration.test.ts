@@ -8,8 +8,9 @@ test('status quotes the log of an etcd that exited without a fatal message', asy
   endsBroken(t, 'm1 has exited');
   const cluster = await appliedCluster(t, { engine: 'etcd', count: 3, keyType: 'ecdsa-p256' });
   await cluster.run(['up', '--detach']);
-  t.like(await cluster.run(['apply', '--set', 'log-outputs=/nonexistent/x.log', '--yes']), { code: 1 });
+  // With the default logger of etcd 3.4, the preflight would refuse a file.
+  const settings = ['--set', 'logger=zap', '--set', 'log-outputs=/nonexistent/x.log'];
+  t.like(await cluster.run(['apply', ...settings, '--yes']), { code: 1 });
   const { stdout, stderr } = await cluster.run(['status']);
-  // etcd 3.4 refuses any file here, and later versions fail to open this one.
   t.regex(stdout + stderr, /not running.*its log .*\/nonexistent\/x\.log/);
 });
