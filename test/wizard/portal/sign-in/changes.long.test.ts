@@ -2,6 +2,8 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import test from 'ava';
 import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
+import { replaceAt, withValue } from '../../../../wizard/plan/yaml-edit.js';
+import { readYamlValue } from '../../../../wizard/plan/yaml-text.js';
 import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/account.js';
 import { testEngine } from '../../../support/engines.js';
 import { rootClient } from '../../../support/local-cluster.js';
@@ -110,6 +112,11 @@ requires('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, 
   for (const kit of [tia, ann, tia]) t.true(await canRenew(kit), kit.name);
   directory.set('impostor', { name: 'ann', groups: ['dev'] });
   t.regex(await signInPage(portal, 'impostor'), /get access here/);
+  t.regex(await signInPage(portal, 'vic'), /get access here/);
+  cluster.writePlan((text) =>
+    withValue(text, replaceAt(readYamlValue(text), ['portal', 'signIn', 'blocked'], undefined)),
+  );
+  await runOk(t, cluster, 'apply', '--yes');
   t.true(await writes(await signedIn(t, portal, 'vic')));
   t.true(await isRejected(vic));
 
