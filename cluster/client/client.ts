@@ -274,6 +274,15 @@ export class EtcdClient implements AsyncDisposable {
   }
 
   /**
+   * Transfers the leadership to a voter.
+   * @param endpoint - the leader's endpoint
+   * @internal
+   */
+  async moveLeader(endpoint: string, id: MemberId, options?: CallOptions): Promise<void> {
+    await this.#calls.at(endpoint, maintenanceMethods.moveLeader, { targetID: bigIntToLong(id) }, options);
+  }
+
+  /**
    * Downloads one member's store as a file that etcd's tools can restore: the database, followed by its SHA-256.
    * `timeoutMs` applies to each piece; the first one is sent after the member has written the whole file.
    */

@@ -4,6 +4,7 @@ import { WizardError } from '../errors/errors.js';
 import { beginWork } from '../errors/work.js';
 import type { Member } from '../plan/plan.js';
 import { peerUrl, quorumSize } from '../plan/plan.js';
+import { successfulResults } from '../util/concurrent.js';
 import { pluralize } from '../util/format.js';
 import { hasPeerUrlOf, listEntryOf, occupantOf } from './member-match.js';
 import { isLeader, respondingMembers } from './survey.js';
@@ -39,6 +40,22 @@ export async function checkQuorumWithout(
       },
     ],
   });
+}
+
+const transferTimeoutMs = 10_000;
+
+/**
+ * If the member leads, hands that over to the most up-to-date voter. Otherwise its removal stops all writes until the
+ * others have noticed it and held an election. That is also all that a failure costs, so it is ignored.
+ */
+export async function handOverLeadership(client: EtcdClient, { id }: MemberInfo, signal: AbortSignal): Promise<void> {
+  const responding = await respondingMembers(client, signal);
+  const leader = responding.find((each) => isLeader(each) && each.status.leader === id);
+  const voters = responding.filter(({ status }) => !status.learner && status.header.memberId !== id);
+  const [successor] = voters.toSorted((a, b) => b.status.index - a.status.index);
+  if (leader === undefined || successor === undefined) return;
+  const options = { signal, timeoutMs: transferTimeoutMs };
+  await successfulResults([client.moveLeader(leader.endpoint, successor.status.header.memberId, options)], signal);
 }
 
 /** Members refuse changes for five seconds after they connect, and an election takes a moment. */

@@ -1,0 +1,49 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { bothEngines } from '../../../support/engines.js';
+import { rootClient } from '../../../support/local-cluster.js';
+import { freePort } from '../../../support/ports.js';
+import { prepared } from '../../../support/prepared-cluster.js';
+import { requires } from '../../../support/required-tools.js';
+
+const rounds = 10;
+
+for (const engine of bothEngines)
+  requires('etcd').serial(`${engine}: removing the leader fails no write with a limit of 2 s`, async (t) => {
+    const { cluster, runOk } = await prepared(t, { engine, count: 3 });
+    await runOk('up -d');
+    const failures: string[] = [];
+    for (let round = 0; round < rounds; round += 1) {
+      const all = rootClient(t, cluster);
+      const statuses = await Promise.all(all.endpoints.map((endpoint) => all.status(endpoint)));
+      const leader = cluster.members[statuses.findIndex(({ header, leader }) => header.memberId === leader)];
+      if (leader === undefined) return t.fail('there is no leader');
+      const writer = rootClient(
+        t,
+        cluster,
+        cluster.members.filter((member) => member !== leader),
+      );
+      let isRemoved = false;
+      const writing = async (): Promise<void> => {
+        for (; !isRemoved; await delay(20))
+          await writer.put('/written', '1', { timeoutMs: 2_000 }).catch((error: Error) => failures.push(error.message));
+      };
+      await Promise.all([
+        writing(),
+        runOk(`member remove ${leader.name} --yes`).finally(() => {
+          isRemoved = true;
+        }),
+      ]);
+      await runOk(`member add ${leader.name} 127.0.0.1:${leader.clientPort},${leader.peerPort}`);
+    }
+    t.deepEqual(failures, []);
+  });
+
+requires('etcd').serial('member add names the member without which etcd takes no other', async (t) => {
+  const { cluster, runOk } = await prepared(t, { engine: 'etcd', count: 3 });
+  await runOk('up -d');
+  await runOk('down m2');
+  const refused = await cluster.run(['member', 'add', 'm4', `127.0.0.1:${await freePort()},${await freePort()}`]);
+  t.is(refused.code, 1);
+  t.regex(refused.stderr, /no member can be added without a response from m2.*\nhint: .*member replace m2/);
+  await runOk('up -d');
+});
