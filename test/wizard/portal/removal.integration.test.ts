@@ -1,4 +1,4 @@
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { keysWithPrefix } from '#cluster';
 import { testEngine } from '../../support/engines.js';
@@ -72,6 +72,18 @@ serial(`${engine}: a user whose line is deleted is revoked, by apply and by prun
   t.deepEqual(await rootClient(t, cluster).auth.userGet('tom'), ['writer']);
   t.deepEqual(await Promise.all([rob, sue, tom].map(isRejected)), [true, true, true]);
   t.deepEqual(await Promise.all([rob, sue, tom].map(canRenew)), [false, false, false]);
+
+  // A portal on another machine has its journal there.
+  await portal.stop();
+  renameSync(cluster.at('portal-state'), cluster.at('../elsewhere'));
+  for (const line of ['cert revoke sue', 'user remove rob']) {
+    const { code, stderr } = await cluster.run([...line.split(' '), '--yes']);
+    t.is(code, 2, line);
+    t.regex(stderr, /the portal did not answer/);
+  }
+  await runOk(t, cluster, 'user', 'remove', 'app', '--yes');
+  renameSync(cluster.at('../elsewhere'), cluster.at('portal-state'));
+  await portal.restart();
 });
 
 requires('curl').serial(

@@ -1,23 +1,26 @@
 // After a restore, only the portal's journal knows the certificates that it has issued since the snapshot.
 
 import type { PortalView } from '../../access/records/synchronize.js';
+import { readRestoreHistory } from '../../dir/restore-history.js';
 import { command } from '../../errors/hints.js';
 import { leaveStep } from '../../errors/work.js';
 import type { Workspace } from '../../workspace.js';
 
-export const portalUnreachableWarning = (): string =>
-  `the portal did not answer, so certificates recorded only by the portal are not revoked yet; once it runs: ${command('apply')}`;
-
-const enrolments: readonly string[] = ['invited', 'approved', 'signed-in', 'device-added'];
-
 /** Leaves a step if the journal was not read, and may have certificates of these users. */
-export function checkPortalRecords(
-  { plan, report }: Workspace,
-  { journalRead, history }: PortalView,
+export async function checkPortalRecords(
+  { plan, dir, report }: Workspace,
+  { journalRead, history, store }: PortalView,
   names: readonly string[],
-): void {
+): Promise<void> {
   if (journalRead) return;
-  const ofJobs = plan.portal?.jobs?.map(({ user }) => user) ?? [];
+  // A store that was never restored would know if an invitation had been used.
+  const knowsAllDevices = store !== undefined && (await readRestoreHistory(dir)).length === 0;
+  const enrolments = ['signed-in', 'device-added', ...(knowsAllDevices ? [] : ['invited', 'approved'])];
   const hasEnrolled = history.some(({ user, kind }) => names.includes(user) && enrolments.includes(kind));
-  if (hasEnrolled || names.some((name) => ofJobs.includes(name))) leaveStep(report, portalUnreachableWarning());
+  const isJob = plan.portal?.jobs?.some(({ user }) => names.includes(user));
+  if (hasEnrolled || isJob)
+    leaveStep(
+      report,
+      `the portal did not answer, so certificates recorded only by the portal are not revoked yet; once it runs: ${command('apply')}`,
+    );
 }

@@ -187,7 +187,7 @@ export function revokeUsers(
       ? await revokeChosen(workspace, choose, now)
       : nothingRevoked;
     await changeRoster(workspace, now, (roster) => ({ ...roster, users: without(roster.users, names) }));
-    checkPortalRecords(workspace, view, names);
+    await checkPortalRecords(workspace, view, names);
     return { ...revoked, names };
   });
 }

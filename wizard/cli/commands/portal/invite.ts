@@ -6,8 +6,6 @@ import { isPortalRunning } from '../../../access/records/synchronize.js';
 import { describeRole, resultingAccess, type UserAccess } from '../../../access/resulting.js';
 import { portalFolder } from '../../../dir/layout.js';
 import { command, renderHint } from '../../../errors/hints.js';
-import { leaveStep } from '../../../errors/work.js';
-import { portalUnreachableWarning } from '../../../operations/credentials/portal-records.js';
 import { startPortalHint } from '../../../operations/health/services.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
@@ -104,7 +102,6 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     );
   if (!invitations.authIsOn)
     terminal.warn(authDisabledWarning((given.from === undefined && invitees[0]?.name) || 'each user'));
-  if (!invitations.complete) leaveStep(terminal, portalUnreachableWarning());
   const access = checkResultingAccess(context, before, invitees, invitations);
 
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
