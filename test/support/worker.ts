@@ -49,6 +49,8 @@ export default async function setUpWorker(): Promise<void> {
   if (node && files.some((file) => copiesNode.test(`/${file}`))) startProgramsWith(node);
   // Otherwise a test on an outdated Node.js would download another one for its releases. This URL opens no connection.
   process.env.NODEJS_ORG_MIRROR ??= 'offline:';
+  // Debian's etcd does not enforce all permissions. Tests of that refusal set this variable to ''.
+  process.env.QUORATE_TEST_ACCEPTED_ETCD ??= '3.4.23';
   const group = process.env.QUORATE_TEST_CGROUP;
   if (group) takeEqualCpuShare(group);
   failOnLeftovers();

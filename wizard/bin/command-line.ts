@@ -54,6 +54,18 @@ function resolveDir(given: string | undefined): string {
   return resolve(given || (isInside ? '.' : defaultDir));
 }
 
+/** The risks that the user has accepted. The wizard's nested commands share its terminal, and do not ask again. */
+const acceptedRisks = new WeakMap<Context['terminal'], Set<string>>();
+
+async function confirmRisk({ terminal }: Invocation, { yes }: GlobalOptions, question: string): Promise<boolean> {
+  const accepted = acceptedRisks.get(terminal) ?? new Set();
+  acceptedRisks.set(terminal, accepted);
+  if (accepted.has(question)) return true;
+  if (yes === true || !terminal.interactive) return false;
+  if (await (await import('../cli/prompts/ask.js')).confirmChange(question)) accepted.add(question);
+  return accepted.has(question);
+}
+
 async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<Context> {
   const { environment, terminal, signal, now } = invocation;
   const dir = given.dir || undefined;
@@ -80,6 +92,7 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
     now,
     passphrases,
     confirm,
+    confirmRisk: (question) => confirmRisk(invocation, given, question),
     environment,
     run,
   };

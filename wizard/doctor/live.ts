@@ -6,6 +6,7 @@ import type { TlsCredentials } from '../client/pages.js';
 import { isReachable, surveyTimeoutMs } from '../client/survey.js';
 import type { Session } from '../dir/session.js';
 import { engineFor } from '../engine/engines.js';
+import { isTestedEtcd } from '../engine/flawed-etcd.js';
 import { command } from '../errors/hints.js';
 import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
 import type { Plan } from '../plan/plan.js';
@@ -133,9 +134,12 @@ const withDisarmHint = (found: DoctorFinding): DoctorFinding =>
     : found;
 
 const versionFindings = (plan: Plan, seen: readonly MemberStatusResponse[]): DoctorFinding[] =>
-  [...new Set(seen.map(({ status }) => status.version))]
-    .flatMap((version) => engineFor(plan).versionWarnings(version))
-    .map(({ what, hint }) => doctorInfoFinding('version-flawed', 'the cluster', what, hint));
+  [...new Set(seen.map(({ status }) => status.version))].flatMap((version) => {
+    const finding = isTestedEtcd(version) ? doctorInfoFinding : doctorErrorFinding;
+    return engineFor(plan)
+      .versionWarnings(version)
+      .map(({ what, hint }) => finding('version-flawed', 'the cluster', what, hint));
+  });
 
 const withStartHint = (found: DoctorFinding, plan: Plan): DoctorFinding =>
   found.code === 'no-quorum'

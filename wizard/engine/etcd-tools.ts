@@ -20,17 +20,20 @@ export async function findEtcdTool(name: string): Promise<string | undefined> {
 }
 
 /**
- * The binaries for this machine.
+ * The binaries for this machine, and their version.
  * @param source - a path, or a version to download
  * @throws {@link WizardError} `engine-missing`
  */
-export async function readLocalEtcd(source: string, options: DownloadOptions): Promise<readonly TarEntry[]> {
+export async function readLocalEtcd(
+  source: string,
+  options: DownloadOptions,
+): Promise<{ readonly binaries: readonly TarEntry[]; readonly version: string }> {
   if (process.platform !== 'linux')
     throw new WizardError('engine-missing', 'there is no etcd in PATH, and Quorate installs it only on Linux', {
       hint: 'use the included store, or install etcd; on macOS: brew install etcd',
     });
   const { readEtcd } = await import('../packaging/etcd.js');
-  return (await readEtcd(source, { ...options, architecture: undefined })).binaries;
+  return readEtcd(source, { ...options, architecture: undefined });
 }
 
 /**
@@ -38,7 +41,7 @@ export async function readLocalEtcd(source: string, options: DownloadOptions): P
  * @throws The errors of `readLocalEtcd`
  */
 export async function installEtcdTools(source: string, options: DownloadOptions): Promise<string> {
-  const binaries = await readLocalEtcd(source, options);
+  const { binaries } = await readLocalEtcd(source, options);
   await ensureFolder(toolsFolder());
   for (const { path, content = '' } of binaries) await replaceFile(join(toolsFolder(), basename(path)), content, 0o755);
   return toolsFolder();

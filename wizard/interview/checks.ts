@@ -8,6 +8,7 @@ import { silentReporter, waitOptions } from '../dir/session.js';
 import { engineFor } from '../engine/engines.js';
 import { readLocalEtcd } from '../engine/etcd-tools.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
+import { refuseFlawedEtcd } from '../engine/flawed-etcd.js';
 import { WizardError } from '../errors/errors.js';
 import type { InstallerRelease, ReleaseOptions } from '../packaging/release.js';
 import { hasHostUpkeep, type Plan } from '../plan/plan.js';
@@ -41,7 +42,7 @@ async function survey(context: Context, servers: string): Promise<readonly Serve
 /** Returns the etcd release to install for local members, or undefined if the plan needs none or etcd is installed. */
 export async function missingLocalEtcd(
   plan: Plan,
-  { etcd = defaultEtcdVersion }: ReleaseOptions,
+  { etcd = plan.cluster.etcdVersion ?? defaultEtcdVersion }: ReleaseOptions,
 ): Promise<string | undefined> {
   if (!runsLocally(plan)) return undefined;
   try {
@@ -77,8 +78,12 @@ export async function fetchInstallerRelease(
 async function preflight(context: Context, plan: Plan, release: ReleaseOptions): Promise<undefined> {
   const { terminal } = context;
   const etcd = await missingLocalEtcd(plan, release);
-  if (etcd !== undefined) await readLocalEtcd(etcd, waitOptions(context));
+  if (etcd !== undefined) {
+    const { version } = await readLocalEtcd(etcd, waitOptions(context));
+    await refuseFlawedEtcd({ ...context, plan }, version, `use --etcd ${defaultEtcdVersion}, or the included store`);
+  }
   if (runsLocally(plan)) {
+    await openWorkspace(context, plan).runtime.driver.checkNewCluster?.(context);
     await checkLocalMembers(plan, context.dir);
     return;
   }

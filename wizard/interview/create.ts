@@ -75,7 +75,9 @@ export async function writeFolder(
   const { terminal, dir, signal, now } = context;
   terminal.holdMessages();
   if (isNew) warnIfNodeOutdated(terminal, now());
-  if (isNew) await openWorkspace(context, chosen).runtime.driver.requireNoOtherInstallation?.(dir);
+  const { driver } = openWorkspace(context, chosen).runtime;
+  if (isNew) await driver.requireNoOtherInstallation?.(dir);
+  await driver.checkNewCluster?.(context);
   const plan = await withLock(dir, { command: 'init', signal }, async () => {
     // Another command may have written or changed the plan since this one looked for it.
     const found = await findPlan(context);

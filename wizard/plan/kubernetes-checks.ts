@@ -48,7 +48,7 @@ const runModesOf = {
   image: ['static-pod', 'statefulset'],
   pod: ['static-pod', 'statefulset'],
   systemd: ['systemd'],
-  etcdVersion: ['systemd', 'static-pod', 'statefulset'],
+  etcdVersion: ['local', 'systemd', 'static-pod', 'statefulset'],
   etcdPath: ['systemd'],
   settings: ['local', 'systemd', 'static-pod', 'statefulset'],
 } as const;

@@ -154,9 +154,11 @@ export const effectiveDirectives = ({ cluster }: Plan, { systemd }: Member): Non
   Service: { ...cluster.systemd?.Service, ...systemd?.Service },
 });
 
-/** The version of etcd that hosts with systemd get. Pods have it in the name of their image. */
+/** The version of etcd that hosts with systemd get, unless they have their own. Pods have it in the name of their image. */
 export const plannedEtcdVersion = ({ cluster }: Plan): string | undefined =>
-  cluster.engine === 'etcd' && cluster.run === 'systemd' ? cluster.etcdVersion : undefined;
+  cluster.engine === 'etcd' && cluster.run === 'systemd' && cluster.etcdPath === undefined
+    ? cluster.etcdVersion
+    : undefined;
 
 /** The path of the etcd that hosts with systemd already have, if the plan names one. */
 export const plannedEtcdPath = ({ cluster }: Plan): string | undefined =>

@@ -94,7 +94,5 @@ function checkEtcdVersion({ run, engine, image, etcdVersion }: PlanParts): PlanF
 function checkEtcdPath({ run, engine, clusterFields }: PlanParts): PlanFinding[] {
   if (run !== 'systemd' || !clusterFields.includes('etcdPath')) return [];
   const path = ['cluster', 'etcdPath'];
-  if (engine === 'included') return [unusedFieldFinding(path, 'with engine: included')];
-  if (!clusterFields.includes('etcdVersion')) return [];
-  return [errorFinding(path, 'cluster.etcdVersion installs another etcd', 'remove one of them')];
+  return engine === 'included' ? [unusedFieldFinding(path, 'with engine: included')] : [];
 }

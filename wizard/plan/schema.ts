@@ -170,7 +170,10 @@ export const clusterSchema = z.strictObject({
   filesOnly: z.boolean().exactOptional(),
   /** The container image of pods; by default the engine's. */
   image: stringWithRule(imageRule).exactOptional(),
-  /** The etcd that hosts and pods get; by default a host keeps the one that it has. */
+  /**
+   * The etcd that hosts and pods get; by default a host keeps the one that it has. For local members and with
+   * `etcdPath`, it only names the etcd that is there.
+   */
   etcdVersion: stringWithRule(etcdVersionRule).exactOptional(),
   /** The etcd binary that the hosts already have. Quorate then installs none. */
   etcdPath: stringWithRule(etcdPathRule).exactOptional(),

@@ -155,6 +155,11 @@ export interface MemberDriver {
    * @throws {@link WizardError} `plan-refused` if there is such a setting.
    */
   checkSettings?(dir: string): Promise<void>;
+  /**
+   * Refuses a new cluster on an etcd that does not enforce permissions. Absent if only a host knows the version.
+   * @throws {@link WizardError} `plan-refused`
+   */
+  checkNewCluster?(session: Session): Promise<void>;
   /** How Quorate can start members: as processes on this machine, over SSH, or not at all. */
   readonly control: 'processes' | 'ssh' | 'none';
   /** Whether members can be restarted with a new CA even if no client can connect to them. */

@@ -496,7 +496,6 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     rejects(`${filesOnly} --set etcdPath=bin/etcd`, /must be an absolute path/),
     rejects(`${filesOnly} --set etcdPath=/home/ann/etcd`, /sandbox hides \/home/),
     rejects(`${filesOnly} --set etcdPath=/opt/$x/etcd`, /other characters/),
-    rejects(`${filesOnly} --set etcdPath=/opt/e etcdVersion=3.6.1`, /installs another etcd/),
     rejects(`${filesOnly} --set pki.certdays=9`, /did you mean pki.certDays\?/),
     rejects(`${filesOnly} --set pki.certDays=soon`, /pki.certDays: must be a number/),
     rejects(`${filesOnly} --set cluster.settings.log-levl=warn`, /did you mean log-level/),

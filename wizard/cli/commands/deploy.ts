@@ -2,12 +2,18 @@ import { resolve } from 'node:path';
 import { type ApplyStep, formatChangeCount } from '../../artifacts/apply.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { listPendingFields } from '../../dir/plan-store.js';
+import { silentReporter } from '../../dir/session.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import type { DeployPlanOptions } from '../../operations/apply/deploy.js';
 import { deployPlan, writeFilesToDeploy } from '../../operations/apply/deploy.js';
 import { findOutdatedMembers } from '../../operations/apply/member-phase/check-first.js';
-import { removeFromHosts, selectMembersByName, writeInstallers } from '../../operations/deploy/deploy.js';
+import {
+  fetchInstallerReleases,
+  removeFromHosts,
+  selectMembersByName,
+  writeInstallers,
+} from '../../operations/deploy/deploy.js';
 import {
   findRevokedUsersAndMembers,
   recoverRevocationsFromCrl,
@@ -119,8 +125,17 @@ export async function deployCommand(session: Context, given: Options<'deploy'>):
   if (given.dryRun !== true && given.script === undefined && edits.length > 0) requireTerminalOrYes(context, given);
   if (given.dryRun !== true) terminal.holdMessages();
   if (given.script === undefined) return deployOverSsh(workspace, options);
-  const release = parseInstallerOptions(given);
+  const release = await checkInstallerRelease(workspace, given);
   return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, release);
+}
+
+/** Refuses a release before DIR's files are written. Its messages are left to the step that writes the installers. */
+async function checkInstallerRelease(workspace: Workspace, given: Options<'deploy'>): Promise<InstallerRelease> {
+  const release = parseInstallerOptions(given);
+  const report = { ...silentReporter, progress: workspace.report.progress };
+  if (given.dryRun !== true && release.etcd !== undefined)
+    await fetchInstallerReleases({ ...workspace, report }, release);
+  return release;
 }
 
 async function deployOverSsh(workspace: Workspace, options: DeployPlanOptions): Promise<CommandResult> {

@@ -4,6 +4,7 @@ import { matchMembers } from '../../client/member-match.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { forgetRun } from '../../dir/has-run.js';
 import { withLock } from '../../dir/lock.js';
+import { fixedEtcdOnHosts, refuseFlawedEtcd } from '../../engine/flawed-etcd.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
@@ -27,6 +28,7 @@ import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { recordInstaller } from '../../runtime/written-installers.js';
 import type { Workspace } from '../../workspace.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
+import { hasRun } from '../member-state/has-run.js';
 import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
 import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
@@ -164,6 +166,7 @@ interface InstallerReleases {
 /**
  * Reads or downloads the releases that installers contain. DIR need not exist yet.
  * @throws {@link WizardError} `engine-missing` if one is unavailable, or `usage` if an option does not fit the plan.
+ * @throws The error of `refuseFlawedEtcd`
  */
 export async function fetchInstallerReleases(
   workspace: Workspace,
@@ -174,6 +177,8 @@ export async function fetchInstallerReleases(
   const request = { ...options, architecture: wanted, ...releaseCallbacks(workspace) };
   const release = await layout.release(request);
   requireArchitecture(release, wanted);
+  if (layout.script === 'systemd' && !(await hasRun(workspace)))
+    await refuseFlawedEtcd(workspace, release?.version, fixedEtcdOnHosts(workspace.plan));
   const chosen = release?.architecture ?? wanted;
   const toolsRelease = await layout.toolsRelease?.({ ...request, architecture: chosen });
   requireArchitecture(toolsRelease, chosen);
@@ -218,6 +223,7 @@ export async function writeInstallers(
       tools,
       requested: options,
       lineage,
+      isNewCluster: !(await hasRun(workspace)),
     });
     await recordInstaller(dir, member.name, path, options);
     paths.push(path);

@@ -27,6 +27,7 @@ import { checkHost, hostWarnings, lacksAddress, startFactsOf } from './host-chec
 import { type DeployTarget, inspectHosts } from './inspection.js';
 import { advanceLineage } from './lineage.js';
 import { downloadData, inspectHostData, readExitReason } from './member-data.js';
+import { refuseFlawedEtcdOnHosts } from './new-cluster.js';
 import { checkNetwork, inspectRestoredData, missingDataError, probeHost, throwFindings } from './preflight.js';
 import { recordChosenReleases, recordNodeVersion } from './programs.js';
 import { writeHostRecord } from './record.js';
@@ -164,6 +165,10 @@ export class HostDriver implements RolloutDriver {
       ...(isExplained ? [] : ofNetwork),
     ]);
     requireStartable(this.#context, verdict);
+    const keepsData = this.#targets.some(
+      ({ state, hasRestoredData }) => state.isForeign || (state.hasData && !hasRestoredData),
+    );
+    if (!keepsData && (await this.isNewCluster())) await refuseFlawedEtcdOnHosts(this.#context, targets);
     for (const warning of new Set(checks.flatMap(hostWarnings))) report.warnOnce(warning);
     const deployed = await deployedMembers(dir);
     // Members that are being taken over are exempt, because their data is still in its old folder.

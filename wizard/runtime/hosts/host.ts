@@ -12,7 +12,7 @@ import { type HostFacts, parseHostFacts } from './facts.js';
 import type { DeploymentContext, FileContents } from './tree.js';
 
 /** The context of operations on hosts, which must run within `withSshPool`. */
-export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'report'> {}
+export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'report' | 'confirmRisk'> {}
 
 /** The actions that `run_action` in templates/host/ssh-actions.sh accepts. */
 type ScriptAction =

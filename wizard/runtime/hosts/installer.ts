@@ -32,6 +32,7 @@ interface InstallerOptions extends DeploymentContext {
   /** The release options that the administrator gave. */
   readonly requested: ReleaseOptions;
   readonly lineage: DirLineage;
+  readonly isNewCluster: boolean;
 }
 
 /**
@@ -168,7 +169,7 @@ const locatePage = (page: string): string => `the page docs/${page}.md of Quorat
  * @returns Its path.
  */
 export async function writeInstaller(member: Member, options: InstallerOptions): Promise<string> {
-  const { plan, folder, layout, release, tools, requested } = options;
+  const { plan, folder, layout, release, tools, requested, isNewCluster } = options;
   const files = [...(await hostFiles(options, member))];
   const reviewable = files.filter(([path]) => isReviewable(path)).map(([path, content]) => [path, content.toString()]);
   const text = installerText({
@@ -188,7 +189,9 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
   });
   const contents = {
     record: await renderHostRecord(member, options),
-    requirements: renderRequirements(hostRequirements({ plan, layout, member, release, tools, locatePage })),
+    requirements: renderRequirements(
+      hostRequirements({ plan, layout, member, release, tools, isNewCluster, locatePage }),
+    ),
     'keep-release': renderRequirements(reasonsToKeep('release', release, requested)),
     'keep-tools': renderRequirements(reasonsToKeep('tools', tools, requested)),
     'owner-requirements': await renderOwnerRequirements(member, options),

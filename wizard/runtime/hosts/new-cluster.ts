@@ -1,11 +1,26 @@
+import { fixedEtcdOnHosts, refuseFlawedEtcd } from '../../engine/flawed-etcd.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { escapeInvisible } from '../../util/format.js';
 import { connectAllOrThrow } from '../ssh/connect.js';
 import { Host, type HostContext } from './host.js';
-import { checkHost, hostWarnings } from './host-checks.js';
+import { checkHost, type HostCheckInput, hostWarnings } from './host-checks.js';
 import { checkNetwork, probeHost, throwFindings } from './preflight.js';
 import { ReleaseResolver } from './releases.js';
+
+/**
+ * Checks the etcd that each host of a new cluster gets or keeps. A pod's version is always that of the plan, or a fixed
+ * one.
+ * @throws The error of `refuseFlawedEtcd`
+ */
+export async function refuseFlawedEtcdOnHosts(
+  context: HostContext,
+  hosts: readonly Pick<HostCheckInput, 'release' | 'facts'>[],
+): Promise<void> {
+  if (context.layout.script !== 'systemd') return;
+  for (const { release, facts } of hosts)
+    await refuseFlawedEtcd(context, (release ?? facts.release)?.version, fixedEtcdOnHosts(context.plan));
+}
 
 /**
  * Runs the preflight checks for a cluster that has no DIR yet. Downloads its releases, and changes no host.
@@ -44,5 +59,6 @@ export async function preflightNewCluster(context: HostContext, options: Release
       plan.members.map(({ name }) => name),
     )),
   ]);
+  await refuseFlawedEtcdOnHosts(context, checks);
   for (const warning of checks.flatMap(hostWarnings)) report.warnOnce(warning);
 }

@@ -4,10 +4,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { flagToEnvName } from '#cluster/settings';
 import { engineFor } from '../../engine/engines.js';
 import { checkUpgrade, preparationReminders, upgradeCautions } from '../../engine/etcd-upgrades.js';
+import { acceptedEtcdVersions, describeFlawedEtcd, fixedEtcdOnHosts } from '../../engine/flawed-etcd.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Release } from '../../packaging/release.js';
 import { effectiveSettings, type Member, type Plan, plannedEtcdPath } from '../../plan/plan.js';
 import {
+  among,
   below,
   type Condition,
   equals,
@@ -47,7 +49,12 @@ function forAnyVersion(key: string, rules: Rules, versions = etcdVersions): Host
   const results = versions.map((from) => {
     // The suffix distinguishes the host's version from other versions in a message, so that it can be replaced below.
     const marked = `${from}+${key}`;
-    const found = rules(marked).map((each) => ({ ...each, what: each.what.replaceAll(marked, `{${key}}`) }));
+    const unmark = (text: string): string => text.replaceAll(marked, `{${key}}`);
+    const found = rules(marked).map((each) => ({
+      ...each,
+      what: unmark(each.what),
+      hint: each.hint && unmark(each.hint),
+    }));
     return { from, found };
   });
   const ranges = results.filter(({ found }, at) => !isDeepStrictEqual(found, results[at - 1]?.found));
@@ -93,6 +100,24 @@ function forAnyBinaryChange(fromKey: string): readonly HostRequirement[] {
   return rules;
 }
 
+function otherVersionAt(path: string, named: string | undefined): HostRequirement[] {
+  if (named === undefined) return [];
+  const what = `cluster.etcdVersion is ${named}, but ${path} is etcd {version}; correct or remove that field`;
+  return [warnIf([has('version'), not(equals('version', named))], what)];
+}
+
+/**
+ * For the installer of a new cluster that contains no etcd: refuses a host's own if that does not enforce permissions.
+ * A member with data is exempt, because the cluster may have run without Quorate seeing it.
+ */
+export function flawedEtcdRequirements(plan: Plan): HostRequirement[] {
+  const rules: Rules = (version) => refusals(describeFlawedEtcd(plan, version, fixedEtcdOnHosts(plan)));
+  return onlyIf(
+    [not(has('data')), not(among('version', acceptedEtcdVersions(plan)))],
+    forAnyVersion('version', rules).map((each) => ({ ...each, hint: `${each.hint}; then write the installers again` })),
+  );
+}
+
 /** The requirements for a host that keeps its own binary. */
 function keptBinaryRequirements({ plan, data = 'own' }: VersionGoal, rules: Rules): HostRequirement[] {
   const engine = engineFor(plan);
@@ -110,6 +135,7 @@ function keptBinaryRequirements({ plan, data = 'own' }: VersionGoal, rules: Rule
     refuseIf([not(has('program'))], `it has no etcd at ${path}`, hint),
     refuseIf([has('program'), not(has('version'))], `${path} does not report a version of etcd`, hint),
     ...forAnyVersion('version', rules),
+    ...otherVersionAt(path, plan.cluster.etcdVersion),
     ...(data === 'foreign' ? forAnyBinaryChange('foreign-version') : ofChange),
   ];
 }

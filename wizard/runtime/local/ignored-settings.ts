@@ -40,5 +40,15 @@ export async function refuseIgnoredSettings(plan: Plan, dir: string): Promise<vo
  */
 export async function ignoredSettingWarnings(plan: Plan, members: readonly Member[]): Promise<readonly string[]> {
   const names = members.flatMap((member) => settingNames(plan, member));
-  return (await findIgnored(plan, names)).map(({ what, hint }) => `${what}; ${hint}`);
+  const findings = [...(await findIgnored(plan, names)), ...(members.length === 0 ? [] : await findOtherVersion(plan))];
+  return findings.map(({ what, hint }) => `${what}; ${hint}`);
+}
+
+/** For local members, `cluster.etcdVersion` installs nothing. It names the etcd in PATH. */
+async function findOtherVersion(plan: Plan): Promise<readonly Finding[]> {
+  const { engine, etcdVersion } = plan.cluster;
+  const version = engine === 'etcd' && etcdVersion !== undefined ? await engineFor(plan).localVersion() : undefined;
+  if (version === undefined || version === etcdVersion) return [];
+  const what = `cluster.etcdVersion is ${etcdVersion}, but the members run the etcd in PATH, which is ${version}`;
+  return [{ what, hint: 'correct or remove that field' }];
 }

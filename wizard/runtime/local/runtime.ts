@@ -27,6 +27,7 @@ import { dataState } from './member-data.js';
 import { describeStopReason, diagnoseUnresponsive, readStopReason } from './member-faults.js';
 import { logPath, readLogTail } from './member-log.js';
 import { stopMember } from './member-process.js';
+import { checkNewLocalCluster } from './new-cluster.js';
 import { unloadedChangeScopes } from './start-record.js';
 
 const localTexts = ({ members }: Plan): RuntimeTexts => ({
@@ -113,6 +114,7 @@ function driverOf(plan: Plan): MemberDriver {
     confirmChange: async () => true,
     describeCrlCopies: async () => [],
     checkSettings: (dir) => refuseIgnoredSettings(plan, dir),
+    checkNewCluster: (session) => checkNewLocalCluster({ ...session, plan }),
     openRollout: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
     readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),
     stoppedMembers,

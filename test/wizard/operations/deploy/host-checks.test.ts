@@ -10,7 +10,7 @@ import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/pla
 import { renderRequirements } from '../../../../wizard/runtime/hosts/conditions.js';
 import { parseHostFacts, parseHostProbe } from '../../../../wizard/runtime/hosts/facts.js';
 import { checkHost, type HostCheckInput, hostWarnings } from '../../../../wizard/runtime/hosts/host-checks.js';
-import { hostRequirements } from '../../../../wizard/runtime/hosts/requirements.js';
+import { type HostGoal, hostRequirements } from '../../../../wizard/runtime/hosts/requirements.js';
 import { peersForRestart } from '../../../../wizard/runtime/restart-quorum.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 
@@ -55,8 +55,8 @@ interface Verdict {
   readonly warnings: readonly string[];
 }
 
-function installerVerdict({ plan, layout, member, release, tools }: HostCheckInput, report: string): Verdict {
-  const requirements = renderRequirements(hostRequirements({ plan, layout, member, release, tools }));
+function installerVerdict(goal: HostGoal, report: string): Verdict {
+  const requirements = renderRequirements(hostRequirements(goal));
   const line = '. "$0"; find_violations <(printf %s "$1") <(printf %s "$2")';
   const output = execFileSync('bash', ['--norc', '-euc', line, script, requirements, report], { encoding: 'utf8' });
   const rows = output.split('\n').map((row) => row.split('\t').filter(Boolean));
@@ -327,6 +327,21 @@ test('versions of etcd that do not enforce all permissions get a warning', (t) =
     versions.filter((version) => engine.versionWarnings(version).length > 0),
     ['3.4.23', '3.5.32', '3.6.13', '3.7.0'],
   );
+});
+
+test("a new cluster's installer refuses the host's own etcd if it is flawed, unless the plan names it", (t) => {
+  const errors = (version: string, cluster: Partial<Plan['cluster']> = {}, lines = '', isNewCluster = true): string => {
+    const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd', ...cluster } };
+    const goal = { plan, layout: runtimeFor(plan).layout.hostLayout(), member, release: undefined, isNewCluster };
+    return installerVerdict(goal, `${plainServer}program /usr/bin/etcd\nversion ${version}\n${lines}`).errors.join();
+  };
+  const etcdPath = '/opt/etcd';
+  t.regex(errors('3.5.30'), /^etcd 3\.5\.30 lets a user .*--etcd 3\.6.*--set cluster\.etcdVersion=3\.5\.30 /);
+  t.regex(errors('3.6.13', { etcdPath, etcdVersion: '3.5.30' }), /^etcd 3\.6\.13 .*install etcd \S+ at \/opt\/etcd/);
+  t.is(errors('3.5.30', { etcdPath, etcdVersion: '3.5.30' }), '');
+  t.is(errors('3.5.33'), '');
+  t.is(errors('3.5.30', {}, 'data member\nsetting ETCD_NAME=m1\nsetting ETCD_INITIAL_CLUSTER_TOKEN=demo\n'), '');
+  t.is(errors('3.5.30', {}, '', false), '');
 });
 
 test("a setting that the host's version of etcd would ignore is refused, with its replacement", (t) => {

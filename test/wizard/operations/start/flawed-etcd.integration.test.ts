@@ -1,0 +1,106 @@
+// A new cluster on this machine, with an etcd that does not enforce permissions.
+
+import { execFileSync } from 'node:child_process';
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { quoteShell } from '#templates';
+import { createCluster } from '../../../../wizard/library/cluster.js';
+import { allowDoctorErrors } from '../../../support/final-checks/index.js';
+import { temporaryFolder } from '../../../support/folders.js';
+import { appliedCluster, checkAndStopAtEnd, plannedCluster } from '../../../support/local-cluster.js';
+import { main, runHere } from '../../../support/quorate.js';
+import { etcdPath, requires, unavailable } from '../../../support/required-tools.js';
+import { answer, openPane } from '../../../support/tmux.js';
+
+const version =
+  /Version: (\S+)/.exec(
+    requires('etcd').present ? execFileSync(etcdPath, ['--version'], { encoding: 'utf8' }) : '',
+  )?.[1] ?? '';
+const flawed = version.startsWith('3.4.')
+  ? requires('etcd', 'tmux')
+  : unavailable('the first etcd in PATH is not 3.4', true);
+
+const refusal = /does not enforce all permissions; nothing was changed\nhint: .*etcd 3\.6.*cluster\.etcdVersion=3\.4/;
+const named = ['--set', `cluster.etcdVersion=${version}`];
+
+function judgeAsForUsers(): void {
+  process.env.QUORATE_TEST_ACCEPTED_ETCD = '';
+}
+
+async function isRefused(t: ExecutionContext, dir: string, ...words: readonly string[]): Promise<void> {
+  const { code, stderr } = await runHere([...words, '--yes', '--dir', dir]);
+  t.regex(stderr, refusal, words.join(' '));
+  t.is(code, 1);
+}
+
+flawed.test('a flawed etcd gets a new cluster only once the plan names it, and doctor reports it', async (t) => {
+  allowDoctorErrors(t, 'version-flawed');
+  judgeAsForUsers();
+  const { dir, run } = await plannedCluster(t, { engine: 'etcd' });
+  const empty = join(temporaryFolder(t), 'new');
+  await isRefused(t, empty, 'init', '--engine', 'etcd');
+  await isRefused(t, empty, 'init', '--answers', join(dir, 'quorate.yaml'));
+  t.false(existsSync(empty));
+  for (const line of ['init', 'apply', 'apply --live']) await isRefused(t, dir, ...line.split(' '));
+  await t.throwsAsync((await createCluster({ dir })).apply(), { code: 'plan-refused', message: /does not enforce/ });
+  t.false(existsSync(join(dir, 'pki')));
+
+  t.like(await run(['apply', '--yes', ...named]), { code: 0 });
+  const doctor = await run(['doctor']);
+  t.regex(doctor.stdout, /^error the cluster: etcd 3\.4\S+ gets no security fixes/m);
+  t.is(doctor.code, 1);
+});
+
+flawed.test('a flawed etcd keeps and restores the cluster that it has, but starts no empty one', async (t) => {
+  allowDoctorErrors(t, 'version-flawed');
+  const { dir, at, run } = await appliedCluster(t, { engine: 'etcd' });
+  judgeAsForUsers();
+  await isRefused(t, dir, 'up', '-d');
+  process.env.QUORATE_TEST_ACCEPTED_ETCD = version;
+  t.like(await run(['up', '-d']), { code: 0 });
+  judgeAsForUsers();
+  for (const words of [['restart', '--yes'], ['snapshot', 'save', at('a.db')], ['down']])
+    t.like(await run(words), { code: 0 });
+  rmSync(at('data'), { recursive: true });
+  await isRefused(t, dir, 'up', '-d', '--new-cluster');
+  for (const words of [
+    ['snapshot', 'restore', at('a.db')],
+    ['up', '-d'],
+  ])
+    t.like(await run(words), { code: 0 });
+});
+
+flawed.test('a restore does not move a cluster to a flawed etcd', async (t) => {
+  judgeAsForUsers();
+  const { dir, at, run, writePlan } = await appliedCluster(t, { engine: 'included' });
+  for (const words of [
+    ['up', '-d'],
+    ['snapshot', 'save', at('a.db')],
+  ])
+    t.like(await run(words), { code: 0 });
+  writePlan((plan) => plan.replace('engine: included', 'engine: etcd'));
+  await isRefused(t, dir, 'snapshot', 'restore', at('a.db'));
+  writePlan((plan) => plan.replace('engine: etcd', 'engine: included'));
+});
+
+flawed.test('at a terminal, the wizard asks once whether to use a flawed etcd, and Enter declines', async (t) => {
+  allowDoctorErrors(t, 'version-flawed');
+  judgeAsForUsers();
+  const dir = join(temporaryFolder(t), 'new');
+  checkAndStopAtEnd(t, dir);
+  const planned = await plannedCluster(t, { engine: 'etcd' });
+  const words = [process.execPath, main, 'init', '--answers', planned.at('quorate.yaml'), '--dir', dir];
+  for (const [reply, code] of [
+    ['', 1],
+    ['y', 0],
+  ] as const) {
+    const pane = openPane(t, words.map(quoteShell).join(' '));
+    await pane.shows(/Create it in .* and start it\?/s);
+    answer(pane, 'y');
+    await pane.shows(/does not enforce all permissions\. Create the cluster with it anyway\?/);
+    answer(pane, reply);
+    t.regex(await pane.shows(/ended with/), new RegExp(`ended with ${code}`));
+    t.is(existsSync(dir), code === 0);
+  }
+});
