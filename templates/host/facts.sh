@@ -79,7 +79,7 @@ probe_without_writing() {
   other_ports | sed 's/^/other-port /'
   [ "$run" = systemd ] || return 0
   noexec_fact "/opt/$unit" 2>/dev/null || true
-  other_store | sed 's/^/other-store /'
+  other_store || true
   systemctl list-units --type=service --state=running --plain --no-legend 2>/dev/null | awk '{print "running-unit", $1}'
 }
 

@@ -1,18 +1,21 @@
 // Hosts that are not fresh get the same verdict from `deploy` and from an installer.
 
-import { copyFile } from 'node:fs/promises';
+import { copyFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { endsBroken } from '../support/final-checks/index.js';
 import { shared } from '../support/shared-fixture.js';
-import { programOf, withCommandHost } from './quorate.js';
+import { adminIn, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { clientOf, copyInstaller, folderWithPlan, refused, stateOf } from './site.js';
 
+const writeUnit = (unit: string, lines: string): string =>
+  `printf '[Service]\\nType=notify\\n${lines}\\n' >/etc/systemd/system/${unit}.service; systemctl daemon-reload`;
+
 /** The commands that start an etcd from a hand-written unit. */
-const startEtcd = (unit: string, flags = ''): string => `
-  printf '[Service]\\nType=notify\\nExecStart=/root/etcd --data-dir /data/etcd ${flags}\\n' >/etc/systemd/system/${unit}.service
-  systemctl daemon-reload
-  systemctl start ${unit}`;
+const startEtcd = (unit: string, flags = ''): string =>
+  `${writeUnit(unit, `ExecStart=/root/etcd --data-dir /data/etcd ${flags}`)}; systemctl start ${unit}`;
+
+const stoppedWithKeys = `${startEtcd('etcd')}; ./etcdctl put a 1; systemctl stop etcd`;
 
 const removeEtcd = 'systemctl stop etcd other; rm -rf /data /etc/systemd/system/etcd.service*; systemctl daemon-reload';
 const clientsAt = (url: string): string => `--listen-client-urls ${url} --advertise-client-urls ${url}`;
@@ -59,6 +62,26 @@ const refusals: readonly Refusal[] = [
     /keys have been written to it/,
   ],
   [
+    'a stopped etcd.service that has keys',
+    stoppedWithKeys,
+    /is stopped; keys have been written to its data in \/data\/etcd/,
+  ],
+  ...[
+    ['an environment file', 'EnvironmentFile=/data/settings\\nExecStart=/root/etcd', 'ETCD_DATA_DIR="/data/etcd"'],
+    ['a configuration file', 'ExecStart=/root/etcd --config-file /data/settings', 'data-dir: /data/etcd'],
+  ].map(
+    ([kind, lines = '', setting]): Refusal => [
+      `a stopped etcd.service whose data folder is in ${kind}`,
+      `${stoppedWithKeys}; echo '${setting}' >/data/settings; ${writeUnit('etcd', lines)}`,
+      /keys have been written to its data in \/data\/etcd/,
+    ],
+  ),
+  [
+    'a stopped etcd.service that runs a script',
+    writeUnit('etcd', 'ExecStart=/root/start.sh'),
+    /is stopped; it may have keys/,
+  ],
+  [
     'an etcd.service with TLS',
     startEtcd('etcd', `--auto-tls ${clientsAt('https://127.0.0.1:2379')}`),
     /it may have keys/,
@@ -89,6 +112,34 @@ for (const [condition, commands, message, undo = removeEtcd] of refusals)
     t.is(await host.run('ls /opt'), '');
   });
 
+onServers.serial("every route refuses a new cluster on Debian's etcd, until the plan names it", async (t) => {
+  endsBroken(t, 'a teardown uninstalls the member');
+  process.env.QUORATE_TEST_ACCEPTED_ETCD = '';
+  t.teardown(() => void Object.assign(process.env, { QUORATE_TEST_ACCEPTED_ETCD: '3.4.23' }));
+  const { host, network } = await siteOf(t);
+  const admin = await folderWithPlan(t, network, { engine: 'etcd' });
+  const message = /does not enforce all permissions.*--etcd 3\.6.*cluster\.etcdVersion=3\.4\.23/s;
+  const given = ['--etcd', '/usr/bin/etcd'];
+  for (const words of [['deploy'], ['deploy', '--script', join(admin.dir, 'scripts')]])
+    t.regex(await refused(t, admin, ...words, '--yes', ...given), message);
+  const empty = await adminIn(t, network);
+  const init = ['init', host.address, '--engine', 'etcd', '--yes'];
+  t.regex(await refused(t, empty, ...init, '--files-only', '--installers', ...given), message);
+
+  await host.run('cp etcd /usr/local/bin/');
+  t.teardown(() => host.run('sh own.sh --uninstall --data; rm -f /usr/local/bin/etcd'));
+  const before = await stateOf(host);
+  t.regex(await refused(t, empty, ...init), message);
+  t.deepEqual(await readdir(empty.dir), []);
+  t.regex(await refused(t, admin, 'apply', '--live', '--yes'), message);
+  await copyInstaller(admin, host, 'own.sh');
+  await t.throwsAsync(host.run('sh own.sh'), { message });
+  t.is(await stateOf(host), before);
+  await admin.runOk('apply', '--yes', '--set', 'cluster.etcdVersion=3.4.23');
+  t.is(await (await clientOf(t, network, admin, 'app'))('put', '/app/a', '1'), 'OK');
+  await copyInstaller(admin, host, 'own.sh', ...given);
+});
+
 onServers.serial('both routes leave an etcd that has keys alone when they install the included store', async (t) => {
   const { host, network } = await siteOf(t);
   const admin = await folderWithPlan(t, network, { engine: 'included' });
@@ -105,7 +156,8 @@ onServers.serial('both routes leave an etcd that has keys alone when they instal
 
 const replaceable = {
   'has no keys': startEtcd('etcd'),
-  'was stopped, as the refusal advises': `${startEtcd('etcd')}; ./etcdctl put a 1; systemctl stop etcd`,
+  'was stopped without keys': `${startEtcd('etcd')}; systemctl stop etcd`,
+  'was stopped and has lost its data folder, as the refusal advises': `${stoppedWithKeys}; mv /data/etcd /data/old`,
 };
 
 for (const [condition, commands] of Object.entries(replaceable))
@@ -125,5 +177,5 @@ for (const [condition, commands] of Object.entries(replaceable))
       const app = await clientOf(t, network, admin, 'app');
       t.is(await app('put', '/app/a', '1'), 'OK');
       t.is(await host.run('cat /etc/systemd/system/etcd.service.before-quorate'), unit);
-      t.is(await host.run('ls /data/etcd'), 'member\n');
+      t.is(await host.run('ls /data/*'), 'member\n');
     });

@@ -194,6 +194,12 @@ test(refuses, 'a peer port in use', 'other-port 2380\n', /^port 2380 is in use/)
 test(refuses, 'a metrics port in use', 'other-port 22\nother-port 2381\n', /^port 2381 is in use/);
 test(passes, 'a port that only begins like its own', 'other-port 23790\n');
 test(refuses, 'an etcd with keys', 'other-store used\n', /keys have been written to it.*adopt/);
+test(
+  refuses,
+  'a stopped etcd with keys',
+  'other-store stopped-used\nother-data /srv/a\n',
+  /stopped.*adopt.*move \/srv\/a away/,
+);
 test(refuses, 'an etcd that may have keys', 'other-store unknown\n', /it may have keys/);
 test(passes, 'an IPv6 address in another spelling', 'address fd00::1\n', { member: { host: 'FD00:0::1' } });
 test(passes, 'its own data, with quoted settings', `data log\n${installed.replace(/=(.*)/g, '="$1"')}`);
@@ -263,7 +269,7 @@ test(warns, "the user of Debian's package", 'package etcd-server\n', /^purging .
 test(warns, "nothing if Debian's package shares nothing with the member", 'package etcd-server\n', /^$/);
 test(warns, 'a slow disk', 'sync 23400\n', /^its disk takes 23\.4 ms/);
 test(warns, 'an etcd without keys', 'other-store empty\n', /without keys: it will be stopped/);
-test(warns, 'a stopped etcd', 'other-store stopped\n', /does not get its keys/);
+test(warns, 'a stopped etcd without keys', 'other-store stopped\n', /which has no keys/);
 test(warns, 'a new etcd 3.4', '', /^etcd 3\.4\.23 gets no security fixes/, getsEtcd('3.4.23'));
 test(warns, "a host's own etcd 3.5.9", etcdAt('3.5.9'), /^etcd 3\.5\.9 lets a user .* 3\.5\.33 or later$/, keepsEtcd);
 test(warns, "nothing in a host's own etcd 3.5.33", etcdAt('3.5.33'), /^$/, keepsEtcd);
