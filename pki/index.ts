@@ -133,6 +133,7 @@ export {
   servedChainFindings,
 } from './verify/inspect.js';
 export { type IgnoredFile, Inventory, type InventoryFile } from './verify/inventory.js';
+export { crlNumberOf, isNewerCrl } from './verify/newer-list.js';
 export {
   inspectCrl,
   type LedgerLookup,

@@ -69,4 +69,4 @@ export { completionScripts, completionSubcommand, shells } from './shell-complet
 export { statefulSetManifests, statefulSetSecret } from './statefulset.js';
 export { type Directives, directiveValues, isSingleUnitLine, type UnitDirectives } from './unit-directives.js';
 export type { ServiceAccount } from './unit-parts.js';
-export { endDateUnits, hostUpkeepUnits, type UpkeepUnits, upkeepUnits } from './upkeep-units.js';
+export { accessJobUnits, hostUpkeepUnits, type UpkeepUnits, upkeepUnits } from './upkeep-units.js';

@@ -135,37 +135,49 @@ WantedBy=timers.target
 `,
 });
 
-interface EndDateUnits extends Pick<HostUpkeepUnits, 'prefix' | 'cluster' | 'command'> {
+interface AccessJobUnits extends Pick<HostUpkeepUnits, 'prefix' | 'cluster' | 'command'> {
   /** The assignment that selects this job, as `NAME=VALUE`. */
   readonly environment: string;
+  /** The folder of the member's revocation list. */
+  readonly crlFolder: string;
+  /** The file that uploads lock. */
+  readonly lockFile: string;
 }
 
-/** The units, by file name, that end grants on etcd. They are separate from upkeep, whose backups can take hours. */
-export const endDateUnits = ({
+/**
+ * The units, by file name, that fetch the revocation list and end grants on etcd. They are separate from upkeep, whose
+ * backups can take hours.
+ */
+export const accessJobUnits = ({
   prefix,
   cluster,
   command,
   environment,
-}: EndDateUnits): Readonly<Record<string, string>> => ({
-  [`${prefix}-upkeep-dates.service`]: `${header('Revokes the roles whose end date has passed, with admin.crt and admin.key. The timer starts it.')}[Unit]
-Description=End dates of the roles in ${escapeUnitValue(cluster)}
+  crlFolder,
+  lockFile,
+}: AccessJobUnits): Readonly<Record<string, string>> => ({
+  [`${prefix}-upkeep-access.service`]: `${header('Fetches a newer revocation list, and on etcd enforces end dates, with admin.crt and admin.key. The timer starts it.')}[Unit]
+Description=Revocations and end dates in ${escapeUnitValue(cluster)}
 StartLimitIntervalSec=0
 
 [Service]
 Type=oneshot
 Environment=${environment}
+ExecStartPre=+touch ${quoteExecArgument(lockFile)}
 ExecStart=${command.map(quoteExecArgument).join(' ')}
 User=root
+UMask=0077
 KillSignal=SIGINT
 TimeoutStartSec=10min
 # The journal gets the revocations and errors, but no line for each start.
 SyslogLevel=notice
 LogLevelMax=notice
+ReadWritePaths=${escapeUnitValue(crlFolder)}
 ProtectSystem=strict
 ProtectHome=read-only
 ${hostUpkeepRestrictions}`,
-  [`${prefix}-upkeep-dates.timer`]: `${header('Checks the end dates of roles every minute.')}[Unit]
-Description=Check of the end dates in ${escapeUnitValue(cluster)}
+  [`${prefix}-upkeep-access.timer`]: `${header('Checks for revocations and end dates every minute.')}[Unit]
+Description=Check of the revocations and end dates in ${escapeUnitValue(cluster)}
 
 [Timer]
 OnCalendar=minutely

@@ -30,7 +30,7 @@ boot_defect() {
 }
 
 timer_defects() {
-  for timer in "$upkeep.timer" "$upkeep-dates.timer"; do
+  for timer in "$upkeep.timer" "$upkeep-access.timer"; do
     boot_defect "$timer"
     [ ! -e "$units/$timer" ] || systemctl is-active --quiet "$timer" || echo "defect $units/$timer is not active"
   done

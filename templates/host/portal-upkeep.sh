@@ -48,7 +48,7 @@ remove_portal() {
 
 # Its backups stay.
 remove_upkeep() {
-  for job in "$upkeep" "$upkeep-dates"; do
+  for job in "$upkeep" "$upkeep-access"; do
     systemctl disable --quiet --now "$job.timer" 2>/dev/null || true
     systemctl stop "$job.service" 2>/dev/null || true
     rm -f "$units/$job".*

@@ -70,7 +70,7 @@ runtime_facts() {
   # Settings may have been installed since it started.
   tr '\0' '\n' 2>/dev/null <"/proc/$(main_pid 2>/dev/null)/environ" |
     sed -n 's/^ETCD_\(INITIAL_\)*ADVERTISE_\(.*\)_URLS=/runs-at \2 /p' || true
-  file_facts "$units/$unit.service" "$units/$portal.service" "$units/$prefix-certificates"* "$units/$upkeep".* "$units/$upkeep-dates".*
+  file_facts "$units/$unit.service" "$units/$portal.service" "$units/$prefix-certificates"* "$units/$upkeep".* "$units/$upkeep-access".*
   program=${etcd_path:-$(linked_program)}
   [ "$command" != etcd ] || unit_version_fact "$program"
   if [ -f "$program" ] && [ -x "$program" ]; then
@@ -169,7 +169,11 @@ install_files() {
     systemctl is-active --quiet "$unit" "$prefix-certificates.path"; then
     systemctl restart "$prefix-certificates.service" 2>/dev/null || true
   fi
-  for timer in "$upkeep.timer" "$upkeep-dates.timer"; do
+  # The job writes the list to the store, for the hosts that are down. A failure here leaves that to its timer.
+  if was_installed "^$etc-crl/" && systemctl is-active --quiet "$upkeep-access.timer"; then
+    systemctl start --no-block "$upkeep-access.service" 2>/dev/null || true
+  fi
+  for timer in "$upkeep.timer" "$upkeep-access.timer"; do
     if was_installed "/$timer\$"; then systemctl enable --quiet --now "$timer"; fi
   done
   # The portal reads its files when it starts.

@@ -123,7 +123,7 @@ onServers.serial(`${engine}: the generated README alone installs, changes and re
   await untilHealthy();
   const timers: number[] = [];
   for (const machine of network.servers) timers.push(await fireTimers(machine));
-  t.deepEqual(timers, engine === 'etcd' ? [0, 0, 0, 0, 1] : [1, 1, 1, 0, 0]);
+  t.deepEqual(timers, engine === 'etcd' ? [0, 0, 0, 0, 1] : [2, 2, 2, 0, 0]);
   await isSecuredAndIntact();
   const status = await quorate('status');
   t.regex(status, /last good backup: \d/);

@@ -1,12 +1,14 @@
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
+import { bothEngines, testEngine } from '../support/engines.js';
+import { connectionFlags, kitIn } from '../support/etcdctl.js';
+import { startProgram } from '../support/programs.js';
 import { until } from '../support/wait.js';
 import { type Admin, programOf } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
-import { clientOf, folderWithPlan, refused, stateOf } from './site.js';
+import { clientOf, folderWithPlan, leavesSteps, refused, stateOf } from './site.js';
 
 // etcd reads the revocation list from a copy on each host.
 const engine = testEngine('etcd');
@@ -74,7 +76,7 @@ onServers.serial(
     await root('user', 'revoke-role', 'app', 'writer');
     await h3.stop();
     start = performance.now();
-    const revoking = refused(t, admin, 'cert', 'revoke', 'eve', '--yes');
+    const revoking = leavesSteps(t, admin, 'cert', 'revoke', 'eve', '--yes');
     const copy = (server: Server) => readFile(join(server.disk, 'etc/quorate-crl/ca.crl.der'), 'base64');
     const oldList = await copy(h1);
     await until('the hosts have the list', async () => (await copy(h1)) !== oldList && (await copy(h2)) !== oldList);
@@ -99,3 +101,68 @@ onServers.serial(
     await checkPendingEdits(t, booted, admin);
   },
 );
+
+const job = 'quorate-upkeep-access';
+const listKey = 'quorate/revocation-list/demo';
+
+for (const engine of bothEngines)
+  onServers.serial(`a host that was down fetches the revocation list from the store: ${engine}`, async (t) => {
+    const booted = await bootServers(t, 3);
+    const [h1, , h3] = booted.servers;
+    const admin = await folderWithPlan(t, booted, { engine });
+    const { dir, runOk, quorate } = admin;
+    await appendFile(join(dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
+    await runOk('deploy', '--yes', ...programOf(engine));
+    const root = await clientOf(t, booted, admin, 'root');
+    const eve = await clientOf(t, { ...booted, servers: [h3] }, admin, 'eve');
+    const listOn = ({ disk }: Server) => readFile(join(disk, 'etc/quorate-crl/ca.crl.der'), 'base64');
+    const stored = async () => JSON.parse(await root('get', listKey, '-w', 'json')).kvs?.[0].value;
+    await h1.run(`systemctl start ${job}`);
+    t.is(await stored(), undefined);
+
+    // The timer stays off after the boot, until a connection is open.
+    await h3.run(`systemctl disable --quiet ${job}.timer && sync`);
+    await h3.stop();
+    const revoked = await leavesSteps(t, admin, 'cert', 'revoke', 'eve', '--yes');
+    t.regex(revoked, /work at m3 until the host fetches the list.*quorate apply/);
+    t.regex(await runOk('user', 'add', 'ann', '--role', 'writer', '--yes'), /warning: m3: the revocation list/);
+    const list = await listOn(h1);
+    await until('the list is in the store', async () => (await stored()) === list);
+    await root('del', '--prefix', '/');
+    t.is(await stored(), list);
+    for (const damage of [
+      ['del', '--prefix', ''],
+      ['put', listKey, 'forged'],
+    ]) {
+      await root(...damage);
+      await h1.run(`systemctl start ${job}; systemctl start ${job}`);
+      t.deepEqual([await stored(), await listOn(h1)], [list, list]);
+    }
+
+    await h3.boot();
+    await until('m3 accepts the revoked certificate', async () => (await eve('put', '/app/a', '1')) === 'OK');
+    const kit = { ...kitIn(join(dir, 'users/eve'), 'eve'), endpoints: [`https://${h3.address}:2379`] };
+    const watched = startProgram(t, booted.admin('etcdctl', ...connectionFlags(kit), 'watch', '/app/w').flat());
+    const isWatching = async (value: string): Promise<boolean> => {
+      await root('put', '/app/w', value);
+      return until(value, () => watched().includes(value), 3000).catch(() => false);
+    };
+    await until('the watch is open', () => isWatching('before'));
+    t.regex((await quorate('doctor', '--json')).stdout, /"revocation-not-enforced"/);
+    const process = () => h3.run(`systemctl show -P InvocationID ${serviceName({ engine })}`);
+    const running = await process();
+    await h3.run(`systemctl enable --quiet --now ${job}.timer`);
+    await until('m3 has the list', async () => (await listOn(h3)) === list, 120_000);
+    await until('m3 rejects the certificate', async () => (await eve('put', '/app/a', '2')) === 'refused');
+    t.is(await process(), running);
+    t.notRegex((await quorate('doctor', '--json')).stdout, /host-outdated|revocation-not-enforced/);
+
+    const planned = await quorate('plan', '--json');
+    const subjects = JSON.parse(planned.stdout).changes.map(({ subject }: { subject: string }) => subject);
+    t.deepEqual(subjects, engine === 'etcd' ? ['connections of eve'] : []);
+    t.is(await isWatching('fetched'), engine === 'etcd');
+    await runOk('apply', '--yes');
+    t.false(await isWatching('applied'));
+    t.is(await listOn(h3), list);
+    await runOk('plan');
+  });

@@ -87,18 +87,18 @@ upkeep: { onHosts: true }
     t.is(await host.run(`systemctl is-active ${timer}; systemctl is-enabled ${timer}`), 'active\nenabled\n');
   }
   t.regex(await runOk('deploy'), /up to date/);
-  await host.run('systemctl stop quorate-upkeep.timer quorate-upkeep-dates.timer');
+  await host.run('systemctl stop quorate-upkeep.timer quorate-upkeep-access.timer');
   await runOk('user', 'grant', 'bob', 'root', '--until', '10s');
   await runOk('user', 'grant', 'bob', 'root', '--until', '1h');
   await runOk('user', 'grant', 'ann', 'root', '--until', '10s');
   await runOk('kv', 'del', '/', '--prefix', '--yes');
   await delay(10_000);
   t.regex((await quorate('user', 'list')).stdout, /^ann +root \(until .*, overdue\)/m);
-  await host.run('systemctl start quorate-upkeep-dates.timer');
+  await host.run('systemctl start quorate-upkeep-access.timer');
   const revoked = /revoked role root from user ann: its end date has passed/;
   await until(
     'the revocation',
-    async () => revoked.test(await host.run('journalctl -u quorate-upkeep-dates')),
+    async () => revoked.test(await host.run('journalctl -u quorate-upkeep-access')),
     120_000,
   );
   const writes = async (name: string) => (await quorate('kv', 'put', '/x', '1', '--as', name)).code === 0;

@@ -1,7 +1,7 @@
 import { testEngine } from '../support/engines.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
-import { refused } from './site.js';
+import { leavesSteps, refused } from './site.js';
 
 const engine = testEngine();
 
@@ -30,7 +30,7 @@ onServers.serial(`a blocked peer port is found first, and SSH is enough to reach
 
   await h1.stop();
   await admin.runOk('kv', 'put', '/app/a', '2', '--as', 'ann');
-  t.regex(await refused(t, admin, 'user', 'remove', 'ann', '--yes'), /changes stay pending for m1/);
+  t.regex(await leavesSteps(t, admin, 'user', 'remove', 'ann', '--yes'), /changes stay pending for m1/);
   await h1.boot();
   await h1.run(blockPort('add', 2379, '10.78.0.1'));
   t.regex(

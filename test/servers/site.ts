@@ -86,6 +86,20 @@ export async function refused(t: ExecutionContext, { quorate }: Admin, ...args: 
   return stderr;
 }
 
+/**
+ * Asserts that a command ends with steps that remain.
+ * @returns what it says on stderr
+ */
+export async function leavesSteps(
+  t: ExecutionContext,
+  { quorate }: Admin,
+  ...args: readonly string[]
+): Promise<string> {
+  const { code, stderr } = await quorate(...args);
+  t.is(code, 2, `${args.join(' ')}: ${stderr}`);
+  return stderr;
+}
+
 /** The files of a member on its host, and its process. */
 export const stateOf = (server: Server): Promise<string> =>
   server.run(

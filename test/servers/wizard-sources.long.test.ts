@@ -87,7 +87,7 @@ async function assertSecuredWithBackups(t: ExecutionContext, { network, admin }:
   const app = await clientOf(t, network, admin, 'app');
   t.is(await app('put', '/app/a', '1'), 'OK');
   t.is(await app('put', '/other', '1'), 'refused');
-  for (const host of network.servers) t.is(await fireTimers(host), 1);
+  for (const host of network.servers) t.is(await fireTimers(host), 2);
   const backups = await Promise.all(network.servers.map((host) => host.run('ls /var/backups/quorate')));
   t.regex(backups.join(''), /\.db$/m);
   t.regex((await admin.quorate('status')).stdout, /last good backup: \d/);

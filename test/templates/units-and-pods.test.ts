@@ -302,6 +302,11 @@ for (const installation of installations) {
         NoNewPrivileges: noNewPrivileges,
         ProtectSystem: noNewPrivileges && 'strict',
       });
+      t.like(readUnit(files, `${prefix}-upkeep-access.service`), {
+        ExecStartPre: `+touch /run/${prefix}-deploy.lock`,
+        ProtectSystem: 'strict',
+        ReadWritePaths: `/etc/${prefix}-crl`,
+      });
       for (const name of ['upkeep.json', 'admin.crt', 'admin.key']) t.true(files.has(`/etc/${prefix}/${name}`), name);
     }
   });

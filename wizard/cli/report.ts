@@ -59,6 +59,6 @@ export function reportError(terminal: Terminal, error: unknown): ExitCode {
   if (hint !== undefined) terminal.say(hintLine(terminal, hint));
   if (error.code === 'cancelled') return exitCodes.cancelled;
   if (error.code === 'member-removed') return exitCodes.removed;
-  if (error.code === 'connections-open') return exitCodes.pending;
+  if (error.code === 'connections-open' || error.code === 'upload-pending') return exitCodes.pending;
   return usageCodes.has(error.code) ? exitCodes.usage : exitCodes.failed;
 }

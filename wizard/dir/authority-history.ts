@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import {
   type AuthorityChain,
   authorityFiles,
+  crlNumberOf,
   haveSameKey,
   issuersOf,
   type Ledger,
@@ -36,16 +37,12 @@ export interface KnownAuthority {
   readonly list: CrlSummary | undefined;
 }
 
-const crlNumberOid = '2.5.29.20';
-
 /** @throws {@link PkiError} `list-unreadable`, or a file error */
 export async function readCrlSummary(path: string): Promise<CrlSummary> {
   const { issuer, revoked = [], extensions } = await readRevocationList(path);
-  // A DER INTEGER: tag, length, value.
-  const number = extensions?.find(({ oid }) => oid === crlNumberOid)?.value.subarray(2);
   return {
     issuer: issuer.toString('hex'),
-    number: number === undefined ? 0 : Number.parseInt(number.toString('hex'), 16),
+    number: crlNumberOf({ extensions }),
     serials: new Set(revoked.map(({ serial }) => serial)),
   };
 }

@@ -17,6 +17,8 @@ type WizardErrorCode =
   | 'unverified'
   /** Access has ended, but etcd may still serve connections from before. */
   | 'connections-open'
+  /** Certificates or revocations have reached some hosts, and the others did not respond. */
+  | 'upload-pending'
   | 'member-failed'
   | 'unhealthy'
   /** A host can't be reached, or a command failed there. */

@@ -1,6 +1,8 @@
 import type { RevocationResult } from '../certificates/revoking.js';
 import type { Session } from '../dir/session.js';
+import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import type { Plan } from '../plan/plan.js';
 import type { PendingChange } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { pluralize } from '../util/format.js';
@@ -36,13 +38,58 @@ export async function uploadCertificates(workspace: Workspace): Promise<void> {
   await printPendingHostChanges(workspace);
 }
 
+const fetchingMembers = (pending: readonly PendingChange[]): string =>
+  pending.flatMap(({ member, isFetched }) => (isFetched ? member : [])).join(', ');
+
+/**
+ * Uploads certificates as the last step of a command. A host that is down then leaves a step, and is no failure.
+ * @param isOwn - Whether the command's job needs this upload. Otherwise such a host only gets a warning.
+ * @throws {@link WizardError} `upload-pending`, or the error of the upload if no host has it.
+ */
+async function uploadAtEnd(workspace: Workspace, isOwn: boolean): Promise<void> {
+  try {
+    await uploadCertificates(workspace);
+  } catch (error) {
+    const { UnreachedHostsError } = await import('../rollout/deliver.js');
+    if (!(error instanceof UnreachedHostsError)) throw error;
+    if (!isOwn) return printPendingHostChanges(workspace);
+    if (!error.isPartial) throw error;
+    const names = fetchingMembers(await workspace.runtime.driver.pendingChanges(workspace.dir));
+    const closes = workspace.engine.closesRevokedConnections ? '' : ', and closes their connections';
+    const ofFetch = `revoked certificates work at ${names} until the host fetches the list, within two minutes of rejoining; once it is back, ${command('apply')} verifies that${closes}`;
+    throw new WizardError('upload-pending', error.message, { hint: names === '' ? error.hint : ofFetch, cause: error });
+  }
+}
+
+/** The commands whose job is not done while a host lacks certificates, even if an earlier run has written them. */
+const deliversCertificates = /^(apply|cert (renew|crl|revoke))$/;
+
+/**
+ * Notes what is pending before a command.
+ * @returns The function that uploads certificates after the command.
+ */
+export async function prepareUpload(
+  name: string,
+  dir: string,
+  plan: Plan | undefined,
+): Promise<(workspace: Workspace) => Promise<void>> {
+  // A command may repair what can't be read now.
+  const earlier = (await (plan && runtimeFor(plan).driver.pendingChanges(dir))?.catch(() => [])) ?? [];
+  const isNew = ({ scope, digest }: PendingChange): boolean =>
+    scope === 'certificates' && !earlier.some((each) => each.digest === digest);
+  return async (workspace) => {
+    const pending = await workspace.runtime.driver.pendingChanges(dir);
+    await uploadAtEnd(workspace, deliversCertificates.test(name) || pending.some(isNew));
+  };
+}
+
 /**
  * Uploads the revocation list if the user confirms, so that the caller can test whether members enforce it.
  * @returns The error if the upload failed. The caller throws it after reporting its other results.
  */
 export async function deliverRevocations(workspace: Workspace): Promise<Error | undefined> {
   try {
-    await uploadCertificates(workspace);
+    await uploadAtEnd(workspace, true);
     return undefined;
   } catch (error) {
     if (workspace.signal.aborted || !(error instanceof Error)) throw error;
@@ -53,7 +100,15 @@ export async function deliverRevocations(workspace: Workspace): Promise<Error | 
 export async function printPendingHostChanges(workspace: Workspace): Promise<void> {
   const { report, dir } = workspace;
   const pending = await workspace.runtime.driver.pendingChanges(dir);
-  const certificates = membersWith(pending, 'certificates');
+  const certificates = membersWith(
+    pending.filter(({ isFetched }) => !isFetched),
+    'certificates',
+  );
+  const fetching = fetchingMembers(pending);
+  if (fetching !== '')
+    report.warnOnce(
+      `${fetching}: the revocation list was not uploaded, so the host has to fetch it; ${command('apply')} verifies that`,
+    );
   const settings = membersWith(pending, 'settings');
   if (certificates.length > 0)
     report.warnOnce(

@@ -41,7 +41,7 @@ async function hasHostWithTimer({ plan, dir, runtime: { driver } }: Workspace): 
   const pending = await driver.pendingChanges(dir);
   const found = await mapConcurrent(plan.members, async ({ name }) => {
     const isCurrent = !pending.some(({ member, scope }) => member === name && scope === 'settings');
-    return isCurrent && pathExists(join(dir, memberTree(name), commonLayout(plan).endDateTimer));
+    return isCurrent && pathExists(join(dir, memberTree(name), commonLayout(plan).accessTimer));
   });
   return found.includes(true);
 }

@@ -1,10 +1,22 @@
 // What commands other than `deploy` and `up` do to members: a rollout that is limited to their own scope.
 
+import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import type { ReleaseOptions } from '../packaging/release.js';
 import type { ChangeScope } from '../runtime/driver.js';
 import type { Workspace } from '../workspace.js';
 import { blockedSteps, incompleteRolloutError, type PlannedRollout, retryHint, rollOut } from './rollout.js';
+
+/** A delivery that lacks nothing but the hosts that could not be used. */
+export class UnreachedHostsError extends WizardError {
+  /** Whether any host has the changes. */
+  readonly isPartial: boolean;
+
+  constructor({ code, message, hint }: WizardError, isPartial: boolean) {
+    super(code, message, { hint });
+    this.isPartial = isPartial;
+  }
+}
 
 /**
  * Delivers the changes in these scopes to the members that Quorate manages. Unreachable hosts do not block the others.
@@ -29,8 +41,12 @@ export async function deliverChanges(
     ? `${runtime.texts.start}, then run the same command again`
     : `${retryHint(failed)}; ${command('upkeep')} and ${command('deploy --certificates')} also deliver certificates`;
   const error = incompleteRolloutError(failed, blocked, hint);
-  if (error !== undefined) throw error;
-  return rollout;
+  if (error === undefined) return rollout;
+  if (error.code !== 'host-failed' || blocked.some(({ reason }) => reason !== 'host')) throw error;
+  throw new UnreachedHostsError(
+    error,
+    rollout.facts.some(({ failure }) => failure === undefined),
+  );
 }
 
 /**

@@ -5,7 +5,6 @@ import { type InstalledFile, type InstallSteps, markdownCode, quoteShellIfNeeded
 import { memberFiles, portalFiles, upkeepFiles } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { defaultEtcdVersion } from '../engine/etcd-versions.js';
-import { enforcerOf } from '../plan/enforcer.js';
 import { hasHostUpkeep, type Plan, plannedEtcdPath, plannedEtcdVersion } from '../plan/plan.js';
 import { customAccount, serviceAccount } from '../plan/service-account.js';
 import { imageName, version } from '../version.js';
@@ -48,8 +47,13 @@ function memberUnitRows(plan: Plan, { etc, service, prefix }: HostLayout): Insta
   ];
 }
 
-const upkeepRows = ({ etc, prefix, upkeepTimer }: HostLayout): InstalledFile[] => [
+const upkeepRows = ({ etc, prefix, upkeepTimer, accessTimer }: HostLayout): InstalledFile[] => [
   row('back up and defragment the store', upkeepTimer, `${prefix}-upkeep.service`),
+  row(
+    'fetch a newer revocation list from the store, and on etcd revoke roles at their end date',
+    accessTimer,
+    `${prefix}-upkeep-access.service`,
+  ),
   row('the settings of the upkeep service', `${etc}/${upkeepFiles.settings}`),
   row(
     "a certificate and **private key of the store's `root`** for the upkeep service. With it, the host's root account has full access to the store. To remove it, set `upkeep.onHosts: false` in the plan",
@@ -162,13 +166,11 @@ function healthCommand(plan: Plan, { etc }: HostLayout): string {
 }
 
 export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: number): InstallSteps {
-  const { service, prefix, upkeepTimer, endDateTimer, portalUnit } = layout;
-  const endsGrants = enforcerOf(plan) === 'hosts';
+  const { service, upkeepTimer, accessTimer, portalUnit } = layout;
   const portalMember = plan.portal?.member;
   const enabled = [
     `${service}.service`,
-    ...(hasHostUpkeep(plan) ? [basename(upkeepTimer)] : []),
-    ...(endsGrants ? [basename(endDateTimer)] : []),
+    ...(hasHostUpkeep(plan) ? [basename(upkeepTimer), basename(accessTimer)] : []),
   ];
   return {
     ...releaseSteps(plan),
@@ -177,7 +179,6 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
       ...memberUnitRows(plan, layout),
       ...certificateRows(plan, layout),
       ...(hasHostUpkeep(plan) ? upkeepRows(layout) : []),
-      ...(endsGrants ? [row('revoke roles at their end date', endDateTimer, `${prefix}-upkeep-dates.service`)] : []),
       ...(portalMember === undefined ? [] : portalRows(layout, portalMember)),
       ...(plannedEtcdPath(plan) === undefined ? [releaseRow(layout)] : []),
       ...(layout.toolsRelease === undefined ? [] : [toolsRow(layout)]),

@@ -37,8 +37,8 @@ interface CommonLayout {
   /** The path of the portal's unit. */
   readonly portalUnit: string;
   readonly upkeepTimer: string;
-  /** The timer that ends grants on etcd. It is installed and removed together with the upkeep timer. */
-  readonly endDateTimer: string;
+  /** The timer that fetches the revocation list, and ends grants on etcd. It is installed and removed together with the upkeep timer. */
+  readonly accessTimer: string;
   /** The folder that holds the host's copy of DIR and, by default, the backups. */
   readonly backupFolder: string;
   /** The link to a separate Quorate release for the portal and upkeep, used if the member's release lacks Quorate. */
@@ -94,7 +94,7 @@ export function commonLayout({ cluster }: Plan): CommonLayout {
     dataLink: `/etc/${prefix}/.data`,
     recordFile: `/etc/${prefix}/deployment`,
     portalUnit: `${unitFolder}/${prefix}-portal.service`,
-    endDateTimer: `${unitFolder}/${prefix}-upkeep-dates.timer`,
+    accessTimer: `${unitFolder}/${prefix}-upkeep-access.timer`,
     upkeepTimer: `${unitFolder}/${prefix}-upkeep.timer`,
     backupFolder: `/var/backups/${prefix}`,
     toolsLink: `/opt/${prefix}-tools/current`,

@@ -7,9 +7,15 @@ import { commonLayout } from './host-layout.js';
 /** The folder from which Prometheus' node exporter reads metrics files. */
 export const exporterFolder = '/var/lib/prometheus/node-exporter';
 
-/** With this value in this variable, `quorate upkeep` only ends grants. Quorate sets it for the jobs that it starts. */
+/**
+ * With this value in this variable, `quorate upkeep` only ends grants and exchanges the revocation list.
+ * Quorate sets it for the jobs that it starts.
+ */
 export const jobVariable = 'QUORATE_JOB';
-export const endDateJob = 'end-dates';
+export const accessJob = 'access';
+
+/** The file that `lock` in templates/host/common.sh locks. */
+export const deployLockPath = (prefix: string): string => `/run/${prefix}-deploy.lock`;
 
 export const hostUpkeepSchema = z.object({
   version: z.literal(1),

@@ -26,6 +26,13 @@ export interface MemberFault {
 export interface PendingChange {
   readonly member: string;
   readonly scope: 'certificates' | 'settings';
+  /** Identifies the files that the host is to get. */
+  readonly digest?: string;
+  /**
+   * Set if only the revocation list is missing, and the host fetches it from the store. It may have done so by now,
+   * which only the host or its member can show.
+   */
+  readonly isFetched?: true;
 }
 
 export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {

@@ -159,16 +159,18 @@ export function memberProblems(health: Health): DoctorFinding[] {
 
 /**
  * Reports hosts with outdated files. Outdated certificates are an error, because a member accepts revoked certificates
- * until its host has the revocation list.
+ * until its host has the revocation list. If the host fetches the list, `revocationProblems` shows whether it has.
  */
 export const hostProblems = ({ pendingOnHosts, outdatedControlPlane }: Health): DoctorFinding[] => [
-  ...pendingOnHosts.map(({ member, scope }) =>
-    scope === 'certificates'
-      ? doctorErrorFinding('host-outdated', member, 'its host lacks certificates or the revocation list', [
-          { command: ['deploy', '--certificates'] },
-        ])
-      : doctorWarningFinding('host-outdated', member, 'its host lacks changed settings', applyLive),
-  ),
+  ...pendingOnHosts
+    .filter(({ isFetched }) => !isFetched)
+    .map(({ member, scope }) =>
+      scope === 'certificates'
+        ? doctorErrorFinding('host-outdated', member, 'its host lacks certificates or the revocation list', [
+            { command: ['deploy', '--certificates'] },
+          ])
+        : doctorWarningFinding('host-outdated', member, 'its host lacks changed settings', applyLive),
+    ),
   ...outdatedControlPlane.map((host) =>
     doctorWarningFinding('control-plane-outdated', host, 'it lacks the current files of the API server', [
       { command: ['kubeadm', '--yes'] },

@@ -34,7 +34,7 @@ const isIncidentalLine = (line: string): boolean => /^[-+]\s*#|INITIAL_CLUSTER|v
 function showsEdit({ action, artifact, diff }: ApplyStep): boolean {
   if (action === 'renew' || action === 'restrict' || artifact.kind === 'folder' || artifact.kind === 'crl')
     return false;
-  if (/\.(md|sh|ps1)$|-upkeep-dates\.\w+$/.test(artifact.path)) return false;
+  if (/\.(md|sh|ps1)$|-upkeep-access\.\w+$/.test(artifact.path)) return false;
   // Releases up to 0.9.0 left dated roles out of the initial users. `accessDiffers` finds edits of these.
   if (artifact.kind === 'access' && diff?.some((line) => line.startsWith('+') && line.includes(endDatePrefix)))
     return false;

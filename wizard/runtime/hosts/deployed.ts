@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { memberFiles, portalFiles } from '../../dir/layout.js';
 import { StateSection } from '../../dir/state.js';
 import type { Member } from '../../plan/plan.js';
+import { hostCrlPath } from '../host-layout.js';
 import type { PendingChange } from '../runtime.js';
 import { stripInitialCluster } from '../settings-text.js';
 import { backupRecipientsIn, isCertificateFile, isInitialAccessFile } from './changes.js';
@@ -18,6 +19,8 @@ import { type DeploymentContext, hostFiles, readMemberTree, sha256 } from './tre
 const recordSchema = z.object({
   certificates: z.string(),
   settings: z.string(),
+  /** The digest of the certificates without the revocation list. Present if the host has the job that fetches it. */
+  exceptList: z.string().exactOptional(),
   /** The version of the host's release. */
   release: z.string().exactOptional(),
   /** `-INSTANCE`, or empty. */
@@ -25,7 +28,7 @@ const recordSchema = z.object({
 });
 
 type HostRecord = z.infer<typeof recordSchema>;
-type Digests = Pick<HostRecord, PendingChange['scope']>;
+type Digests = Pick<HostRecord, PendingChange['scope'] | 'exceptList'>;
 
 /** The records, by member name. Earlier releases stored a string instead: see `legacyDigest`. */
 const section = new StateSection('hosts', z.record(z.string(), z.union([z.string(), recordSchema])));
@@ -36,9 +39,9 @@ async function digestsOf(site: DeploymentContext, member: Member, withPortal = t
   const files = [...(await hostFiles(site, member))].filter(
     ([path]) => !isInitialAccessFile(path) && (withPortal || !path.startsWith(`${site.layout.etc}/portal/`)),
   );
-  const digest = (isCertificate: boolean): string => {
+  const digest = (isCertificate: boolean, except?: string): string => {
     const lines = files
-      .filter(([path]) => isCertificateFile(path) === isCertificate)
+      .filter(([path]) => isCertificateFile(path) === isCertificate && path !== except)
       .map(([path, content]) => {
         const isExact = isCertificate || basename(path) === portalFiles.settings;
         return `${path} ${sha256(isExact ? content : stripInitialCluster(content.toString()))}\n`;
@@ -46,7 +49,9 @@ async function digestsOf(site: DeploymentContext, member: Member, withPortal = t
     const recipients = isCertificate ? files.map(([path, content]) => backupRecipientsIn(path, content)) : [];
     return sha256([...lines, ...recipients].join(''));
   };
-  return { certificates: digest(true), settings: digest(false) };
+  const hasJob = files.some(([path]) => path === site.layout.accessTimer);
+  const ofJob = hasJob && { exceptList: digest(true, hostCrlPath(site.layout)) };
+  return { certificates: digest(true), settings: digest(false), ...ofJob };
 }
 
 /** Computes the single digest of all of a member's files that earlier releases recorded. */
@@ -72,6 +77,7 @@ export async function recordDeployed(site: DeploymentContext, outcomes: readonly
   for (const { member, pending, release } of outcomes) {
     const digests = await digestsOf(site, member);
     for (const scope of pending) digests[scope] = '';
+    if (pending.length > 0) delete digests.exceptList;
     records[member.name] = { ...digests, ...(release ? { release } : {}), suffix: site.layout.suffix };
   }
   if (outcomes.length > 0) await section.update(site.dir, (known) => ({ ...known, ...records }));
@@ -126,28 +132,60 @@ export async function deployedReleases(dir: string): Promise<ReadonlyMap<string,
 export const hasUnrecordedRelease = async (dir: string): Promise<boolean> =>
   [...(await readRecords(dir)).values()].some((record) => typeof record === 'string');
 
+/** The digests with which a host's record is compared. */
+async function wantedDigests(site: DeploymentContext, member: Member, record: HostRecord): Promise<Digests> {
+  const digests = await digestsOf(site, member);
+  if (member.name !== site.plan.portal?.member) return digests;
+  // If the portal is not installed yet, its certificates count as settings and not as pending certificates.
+  const { certificates } = await digestsOf(site, member, false);
+  return record.certificates === certificates ? { ...digests, certificates } : digests;
+}
+
+const scopes = ['certificates', 'settings'] as const;
+
+interface HostComparison {
+  readonly changes: readonly PendingChange[];
+  /** Whether the host has the job that exchanges the revocation list, and all of its other certificates. */
+  readonly exchangesList?: boolean;
+}
+
+async function compareHost(
+  site: DeploymentContext,
+  member: Member,
+  record: HostRecord | string | undefined,
+): Promise<HostComparison> {
+  const { name } = member;
+  if (typeof record !== 'object') {
+    const isSame = record !== undefined && record === (await legacyDigest(site.dir, member));
+    const digests = await digestsOf(site, member);
+    return { changes: isSame ? [] : scopes.map((scope) => ({ member: name, scope, digest: digests[scope] })) };
+  }
+  const digests = await wantedDigests(site, member, record);
+  return {
+    changes: scopes
+      .filter((scope) => record[scope] !== digests[scope])
+      .map((scope) => ({ member: name, scope, digest: digests[scope] })),
+    exchangesList: record.exceptList !== undefined && record.exceptList === digests.exceptList,
+  };
+}
+
+const isOfCertificates = ({ scope }: PendingChange): boolean => scope === 'certificates';
+
 /** Lists the changes in DIR that the hosts have not received. Empty if the cluster was not installed by `deploy`. */
 export async function pendingHostChanges(site: DeploymentContext): Promise<readonly PendingChange[]> {
   const { plan, dir } = site;
   const deployed = await deployedMembers(dir);
   if (deployed.size === 0) return [];
   const records = await readRecords(dir);
-  const scopes = ['certificates', 'settings'] as const;
-  const pending = plan.members.map(async (member): Promise<readonly PendingChange[]> => {
-    const record = records.get(member.name);
-    if (!deployed.has(member.name)) return [{ member: member.name, scope: 'settings' }];
-    const isSame = typeof record === 'string' && record === (await legacyDigest(dir, member));
-    const digests = await digestsOf(site, member);
-    // If the portal is not installed yet, its certificates count as settings and not as pending certificates.
-    if (
-      typeof record === 'object' &&
-      member.name === plan.portal?.member &&
-      record.certificates === (await digestsOf(site, member, false)).certificates
-    )
-      digests.certificates = record.certificates;
-    return scopes
-      .filter((scope) => (typeof record === 'object' ? record[scope] !== digests[scope] : !isSame))
-      .map((scope) => ({ member: member.name, scope }));
-  });
-  return (await Promise.all(pending)).flat();
+  const compare = async (member: Member): Promise<HostComparison> =>
+    deployed.has(member.name)
+      ? compareHost(site, member, records.get(member.name))
+      : { changes: [{ member: member.name, scope: 'settings' }] };
+  const hosts = await Promise.all(plan.members.map(compare));
+  const isPublished = hosts.some(({ changes, exchangesList }) => exchangesList && !changes.some(isOfCertificates));
+  return hosts.flatMap(({ changes, exchangesList }) =>
+    changes.map((change) =>
+      isPublished && exchangesList && isOfCertificates(change) ? { ...change, isFetched: true as const } : change,
+    ),
+  );
 }

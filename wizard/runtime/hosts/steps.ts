@@ -69,7 +69,7 @@ async function takeOver(layout: HostLayout, target: DeployTarget): Promise<void>
   const { host, files, state } = target;
   const changed = state.changes.map(({ path }) => path);
   if (changed.includes(layout.toolsLink)) await upload(layout, target, [layout.toolsLink]);
-  const services = [layout.portalUnit, layout.upkeepTimer, layout.endDateTimer];
+  const services = [layout.portalUnit, layout.upkeepTimer, layout.accessTimer];
   await host.send('take_over', await packFiles(new Map([...files].filter(([path]) => !services.includes(path)))));
   await upload(
     layout,

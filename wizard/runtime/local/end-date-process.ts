@@ -8,7 +8,7 @@ import { chownTree, foreignOwner } from '../../dir/ownership.js';
 import { processIdentity } from '../../dir/process-identity.js';
 import { endDateProcessPath, findEndDateProcess } from '../../dir/process-records.js';
 import { mainScriptPath } from '../../version.js';
-import { endDateJob, jobVariable } from '../host-upkeep.js';
+import { accessJob, jobVariable } from '../host-upkeep.js';
 import { spawnDetached, stopProcess } from '../processes.js';
 
 const logPath = (dir: string): string => join(dir, runFolder, 'end-dates.out');
@@ -25,7 +25,7 @@ export async function startEndDateProcess(dir: string): Promise<void> {
     const owner = await foreignOwner(dir);
     if (owner !== undefined) await chownTree(owner);
     const args = [mainScriptPath, 'upkeep', '--dir', dir];
-    const environment = { ...process.env, [jobVariable]: endDateJob };
+    const environment = { ...process.env, [jobVariable]: accessJob };
     const child = await spawnDetached({ file: process.execPath, args, environment }, dir, log.fd, owner);
     child.unref();
     await replaceFile(endDateProcessPath(dir), JSON.stringify(processIdentity(child.pid ?? 0)), privateMode);

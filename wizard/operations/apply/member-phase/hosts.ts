@@ -8,6 +8,7 @@ import { command } from '../../../errors/hints.js';
 import type { Member } from '../../../plan/plan.js';
 import type { PlannedRollout } from '../../../rollout/rollout.js';
 import type { MemberFacts, RolloutStep } from '../../../runtime/driver.js';
+import type { PendingChange } from '../../../runtime/runtime.js';
 import type { Workspace } from '../../../workspace.js';
 import { deploy, describeDowngrades } from '../../deploy/deploy.js';
 import { findDataLeftBehind } from '../../deploy/left-behind.js';
@@ -35,20 +36,31 @@ function awaitedBy({ deferred, facts, observed }: PlannedRollout, kind: RolloutS
   return observed.flatMap(({ name, role, isServing }) => (role === 'voter' && !isServing ? name : []));
 }
 
-/** Returns the members whose hosts have outdated files, judging from DIR alone. */
-async function findOutdatedHosts({ plan, dir, runtime }: Workspace, steps: readonly ApplyStep[]): Promise<string[]> {
-  const pending = (await runtime.driver.pendingChanges(dir)).map(({ member }) => member);
-  return plan.members
-    .map(({ name }) => name)
-    .filter((name) => pending.includes(name) || stepsOfMember(steps, name).length > 0);
-}
-
 /** How DIR differs from the plan, and from its record of the hosts. */
 interface DirState {
   readonly steps: readonly ApplyStep[];
   /** The members whose hosts have outdated files, judging from DIR alone. */
   readonly outdated: readonly string[];
+  /** Those of them whose hosts lack only the revocation list, and may have fetched it. */
+  readonly fetching: readonly string[];
 }
+
+async function readDirState(
+  { plan, dir, runtime }: Workspace,
+  steps: readonly ApplyStep[],
+  added: readonly Member[],
+): Promise<DirState> {
+  const pending = await runtime.driver.pendingChanges(dir);
+  const names = plan.members.map(({ name }) => name).filter((name) => !added.some((member) => member.name === name));
+  const among = (changes: readonly PendingChange[], name: string): boolean =>
+    changes.some(({ member }) => member === name) || stepsOfMember(steps, name).length > 0;
+  const outdated = names.filter((name) => among(pending, name));
+  const certain = pending.filter(({ isFetched }) => !isFetched);
+  return { steps, outdated, fetching: outdated.filter((name) => !among(certain, name)) };
+}
+
+const surelyOutdated = ({ outdated, fetching }: DirState): string[] =>
+  outdated.filter((name) => !fetching.includes(name));
 
 /** Returns the files that a host gets. DIR's record counts only for a host that can't be inspected. */
 function uploadsTo(
@@ -70,8 +82,9 @@ function uploadsTo(
 }
 
 /** Lists a record in DIR that the hosts contradict, as after an edit was undone. `status` relies on that record. */
-function outdatedRecord({ dir }: Workspace, { steps, outdated }: DirState): Change[] {
-  if (steps.length > 0 || outdated.length === 0) return [];
+function outdatedRecord({ dir }: Workspace, state: DirState): Change[] {
+  const outdated = surelyOutdated(state);
+  if (state.steps.length > 0 || outdated.length === 0) return [];
   const effect = `records that the files of ${outdated.join(', ')} are up to date`;
   return [automaticChange('files', 'change', `state in ${basename(dir)}`, effect)];
 }
@@ -141,14 +154,12 @@ export const hostMembers: MemberPhase = {
       });
       return { changes: plan.members.map(install), unknown: [] };
     }
-    const outdated = (await findOutdatedHosts(workspace, steps)).filter(
-      (name) => !added.some((member) => member.name === name),
-    );
-    const ofDir = { changes: listUploads(outdated.map((member) => ({ member, files: [] }))), unknown: [] };
+    const state = await readDirState(workspace, steps, added);
+    const ofDir = { changes: listUploads(surelyOutdated(state).map((member) => ({ member, files: [] }))), unknown: [] };
     const { changes, unknown } =
       depth === 'quick'
         ? ofDir
-        : await previewRollout(workspace, live, { steps, outdated }, observed).catch((error: unknown) => {
+        : await previewRollout(workspace, live, state, observed).catch((error: unknown) => {
             if (error instanceof WizardError && error.code === 'host-failed') return { ...ofDir, unknown: [error] };
             const refused = error instanceof WizardError ? findDataLeftBehind(workspace, live, error) : [];
             if (refused.length === 0) throw error;

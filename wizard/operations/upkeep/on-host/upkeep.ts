@@ -32,9 +32,9 @@ import { formatMegabytes } from '../../../util/format.js';
 import { uploadDirCopy } from '../backups.js';
 import { compactOldHistory } from '../compact.js';
 import { failOnAlarm } from '../defragment.js';
+import { endGrantsOnHost } from './access.js';
 import { backUpOnHost, goodBackup, type HostBackupContext, newestBackupTime } from './backup.js';
 import { announceCaExpiry, checkExpiry, checkFreeSpace } from './checks.js';
-import { endGrantsOnHost } from './end-dates.js';
 import { certificatePaths, type HostInstallation, readHostAuthority, readHostCa } from './installation.js';
 
 export interface HostUpkeepJob extends Pick<Session, 'signal' | 'now'> {
