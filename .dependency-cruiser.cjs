@@ -89,7 +89,7 @@ const layersByFolder = {
     ['apply'],
     ['recovery'],
     ['guard'],
-    ['migrations'],
+    ['migrations', 'may-grant'],
     ['upkeep', 'members', 'takeover'],
     ['kubernetes'],
     ['users'],

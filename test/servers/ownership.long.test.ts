@@ -118,7 +118,18 @@ async function oldCopiesAreRefused(site: Site): Promise<void> {
   const text = await readFile(plan, 'utf8');
   await writeFile(plan, text.replace('ssh: {', 'ssh: { port: 23,'));
   await recordPlan(diverged.dir);
-  t.regex(await diverged.runOk('user', 'add', 'bob', '--role', 'writer'), /warning: no host can confirm/);
+  const unconfirmed = /no host can confirm .* so it can't grant access; nothing was changed.*cluster\.filesOnly/s;
+  await admin.runOk('user', 'revoke', 'eve', 'writer', '--yes');
+  for (const line of ['user add bob --role writer', 'user grant eve writer', 'invite bob', 'access apply', 'bootstrap'])
+    t.regex(await refused(t, diverged, ...line.split(' '), '--yes'), unconfirmed);
+  await refused(t, diverged, 'apply', '--yes');
+  t.is(await eve('put', '/app/x', 'again'), 'refused');
+  await admin.runOk('user', 'grant', 'eve', 'writer');
+  await diverged.runOk('access', 'apply', '--yes');
+  await diverged.runOk('snapshot', 'save', join(diverged.dir, 'a.db'));
+  t.regex(await diverged.runOk('user', 'revoke', 'app', 'writer', '--no-restart'), /warning: no host can confirm/);
+  await diverged.quorate('apply', '--yes', '--no-restart', '--set', 'cluster.filesOnly=true');
+  await diverged.runOk('user', 'grant', 'app', 'writer');
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('port: 23,', ''));
   t.regex(await refused(t, diverged, 'deploy', '--yes'), outdated);
 

@@ -43,6 +43,8 @@ export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
    */
   readonly hosts: 'check' | 'read' | 'deploy' | 'none';
   readonly replaceCa: boolean;
+  /** Whether the command is refused if no host can confirm that DIR is the newest copy. */
+  readonly mayGrant: () => Promise<boolean>;
   readonly warn: (text: string) => void;
   /** Rereads the plan after the command has run. Resolves to undefined if it is invalid. */
   readonly readPlan: () => Promise<Plan | undefined>;

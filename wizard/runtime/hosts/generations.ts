@@ -2,6 +2,7 @@
 // hosts are skipped.
 
 import { isRefusedEdit, WizardError } from '../../errors/errors.js';
+import { command } from '../../errors/hints.js';
 import { isBeforeWork } from '../../errors/work.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { GuardOptions } from '../runtime.js';
@@ -64,9 +65,16 @@ export async function recordGeneration(
   return failures.filter((failure) => failure !== undefined);
 }
 
+const unconfirmedError = (what: string, failure: WizardError): WizardError =>
+  new WizardError('host-failed', `${what}, so it can't grant access; nothing was changed:\n  ${failure.message}`, {
+    hint: `${failure.hint ?? 'make one host reachable'}; to manage the cluster without SSH from now on: ${command('apply --set cluster.filesOnly=true')}`,
+    cause: failure,
+  });
+
 /**
- * Runs a command unless the hosts show that DIR is outdated. With `hosts: 'check'`, the hosts then record DIR's new
- * generation, even if none of their files changed, so that other copies of DIR are rejected.
+ * Runs a command unless the hosts show that DIR is outdated, or it may grant access and no host responds.
+ * With `hosts: 'check'`, the hosts then record DIR's new generation,
+ * even if none of their files changed, so that other copies of DIR are rejected.
  */
 export async function withHostsChecked<Result>(
   options: GuardOptions & DeploymentContext,
@@ -82,8 +90,11 @@ export async function withHostsChecked<Result>(
   // A deployment reports unreachable hosts and records the generation itself.
   if (options.hosts !== 'check') return run();
   const [failure] = unreachable;
-  if (hosts.length === 0 && failure !== undefined)
-    warn(`no host can confirm that ${dir} is the newest copy: ${failure.message}`);
+  if (own.length === 0 && failure !== undefined) {
+    const what = `no host can confirm that ${dir} is the newest copy`;
+    if (await options.mayGrant()) throw unconfirmedError(what, failure);
+    warn(`${what}: ${failure.message}`);
+  }
   let wasRefused = false;
   try {
     return await run();

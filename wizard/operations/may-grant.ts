@@ -1,0 +1,46 @@
+// Which commands need the newest copy of DIR. From an outdated one, they could give back access that was revoked.
+
+import { endOf } from '../access/difference.js';
+import { readLiveAccess } from '../access/drift.js';
+import { formatPermissions } from '../access/format-keys.js';
+import { toPasswordChanges } from '../access/passwords.js';
+import { previewAccess } from '../access/preview.js';
+import { withPendingEdits } from '../dir/plan-store.js';
+import { reopenWorkspace, type Workspace } from '../workspace.js';
+
+const grantsNothing = ['doctor', 'member remove', 'monitoring'];
+
+/** Whether the edited plan has access that the store lacks. True if that can't be read. */
+async function exceedsStore(applied: Workspace): Promise<boolean> {
+  const workspace = await reopenWorkspace(await withPendingEdits(applied));
+  const access = await readLiveAccess(workspace, workspace.plan.access.users);
+  if ('unknown' in access) return true;
+  const { roles, users } = previewAccess(access.facts, { passwords: toPasswordChanges(access.passwords) });
+  return (
+    roles.some(({ gained }) => formatPermissions(gained).length > 0) ||
+    users.some(
+      ({ gained, redated, password }) =>
+        gained.length > 0 ||
+        password === 'set' ||
+        redated.some(({ until, previousUntil }) => endOf(until) > endOf(previousUntil)),
+    )
+  );
+}
+
+interface Effects {
+  readonly name: string;
+  readonly applies?: 'plan' | 'part' | undefined;
+  readonly changesDir?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** Whether a command may give anyone more access, while no host responds. */
+export async function mayGrantAccess(
+  workspace: Workspace,
+  { name, applies, changesDir, dryRun }: Effects,
+): Promise<boolean> {
+  if (workspace.isUrgent || dryRun || grantsNothing.includes(name)) return false;
+  // Without a host, `apply` stops before it writes users and roles. It still revokes the users whom the plan lacks.
+  if (applies === 'plan') return false;
+  return applies === 'part' && changesDir ? exceedsStore(workspace) : true;
+}
