@@ -4,6 +4,7 @@
 // list than the store writes it there, which repairs the key after a deletion or a restore.
 
 import { execFile } from 'node:child_process';
+import { hash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -13,7 +14,6 @@ import { responseTimeoutMs } from '../../../client/health.js';
 import { readCrlSummary } from '../../../dir/authority-history.js';
 import { crlFileName, maxCrlBytes, memberFiles } from '../../../dir/layout.js';
 import { deployLockPath } from '../../../runtime/host-upkeep.js';
-import { sha256 } from '../../../runtime/hosts/tree.js';
 import type { HostInstallation } from './installation.js';
 
 /** It has no leading slash, so a revoked user with access to `/` can't keep deleting it through the outdated member. */
@@ -24,7 +24,7 @@ async function install(folder: string, path: string, present: Buffer, offered: B
   const staged = `${path}.fetched`;
   await replaceFile(staged, offered, publicMode);
   const script = '[ "$(sha256sum <"$1")" != "$2  -" ] || mv -f "$3" "$1"';
-  const words = [deployLockPath(basename(folder)), 'sh', '-c', script, 'sh', path, sha256(present), staged];
+  const words = [deployLockPath(basename(folder)), 'sh', '-c', script, 'sh', path, hash('sha256', present), staged];
   await promisify(execFile)('flock', words).finally(() => rm(staged, { force: true }));
 }
 
