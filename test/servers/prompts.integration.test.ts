@@ -1,12 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { quoteShell } from '#templates';
 import { main } from '../support/quorate.js';
-import { openPane } from '../support/tmux.js';
+import { answer, openPane } from '../support/tmux.js';
 import { adminIn } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
+import { clientOf, folderWithPlan } from './site.js';
 
 /** Several frames of the spinner. */
 const redrawMs = 400;
@@ -49,4 +50,29 @@ Host 10.78.0.11
     pane.press('Enter');
   }
   t.regex(await pane.shows(/ended with/), /no host was changed/);
+});
+
+onServers.test('declining a question of deploy revokes nobody, and agreeing is not followed by another', async (t) => {
+  const booted = await bootServers(t, 1);
+  const admin = await folderWithPlan(t, booted, { engine: 'included' });
+  await admin.runOk('deploy', '--yes');
+  const eve = await clientOf(t, booted, admin, 'eve');
+  const plan = join(admin.dir, 'quorate.yaml');
+  writeFileSync(plan, readFileSync(plan, 'utf8').replace(/.*name: eve.*\n/, ''));
+  const files = () => ['pki/ca.crl.der', 'applied.yaml'].map((name) => readFileSync(join(admin.dir, name), 'base64'));
+  const before = files();
+  const command = booted.admin(process.execPath, main, 'deploy', '--dir', admin.dir).flat().map(quoteShell).join(' ');
+  const deploy = async (reply: string): Promise<string> => {
+    const pane = openPane(t, command);
+    await pane.shows(/Remove them, and revoke their certificates\?/);
+    answer(pane, 'y');
+    await pane.shows(/Run these steps over SSH, as root\?/);
+    answer(pane, reply);
+    return pane.shows(/ended with/);
+  };
+  t.regex(await deploy('n'), /ended with 130/);
+  t.deepEqual(files(), before);
+  t.is(await eve('put', '/app/a', '1'), 'OK');
+  t.regex(await deploy('y'), /ended with 0/);
+  t.is(await eve('put', '/app/a', '2'), 'refused');
 });

@@ -2,7 +2,7 @@
 
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
-import type { RolloutPreview } from '../../operations/apply/member-phase/check-first.js';
+import type { CheckOptions, RolloutPreview } from '../../operations/apply/member-phase/check-first.js';
 import { describeDowngrades } from '../../operations/deploy/deploy.js';
 import { formatFields } from '../../plan/differences.js';
 import type { Member } from '../../plan/plan.js';
@@ -19,8 +19,34 @@ interface DeployPreview extends RolloutPreview {
   readonly edits: readonly string[];
 }
 
+/**
+ * Creates the callbacks of a deployment. At a terminal, it asks about the preview, so that declining changes nothing.
+ * @param outdated - The members whose files in DIR are outdated when the rollout is reviewed.
+ */
+export function createReviews(
+  context: Context,
+  given: Options<'deploy'>,
+  edits: readonly string[],
+  outdated: () => readonly Member[],
+): Pick<CheckOptions, 'checkPreview' | 'confirmPreview' | 'review'> {
+  let isConfirmed = false;
+  const confirmPreview = async (preview: RolloutPreview): Promise<void> => {
+    if (!needsAgreement(given, { ...preview, edits })) return;
+    await reviewRollout(context, given, { ...preview, edits });
+    isConfirmed = true;
+  };
+  return {
+    checkPreview: (preview) => checkPreview(context, given, { ...preview, edits }),
+    confirmPreview: given.yes !== true && context.terminal.interactive ? confirmPreview : undefined,
+    async review(rollout, added) {
+      if (!isConfirmed)
+        await reviewRollout(context, given, { rollout, added, outdated: outdated(), revoke: [], edits });
+    },
+  };
+}
+
 /** Prints the steps and fails if they need `--yes` or `--allow-downgrade`, and that option is missing. */
-export function checkPreview(context: Context, given: Options<'deploy'>, preview: DeployPreview): void {
+function checkPreview(context: Context, given: Options<'deploy'>, preview: DeployPreview): void {
   const refusal = needsAgreement(given, preview) ? findRefusal(context, given, preview.rollout) : undefined;
   if (refusal === undefined) return;
   printSteps(context, given, preview);
@@ -28,7 +54,7 @@ export function checkPreview(context: Context, given: Options<'deploy'>, preview
 }
 
 /** Prints the steps, and asks for confirmation if they change anything and this is not a dry run. */
-export async function reviewRollout(context: Context, given: Options<'deploy'>, preview: DeployPreview): Promise<void> {
+async function reviewRollout(context: Context, given: Options<'deploy'>, preview: DeployPreview): Promise<void> {
   checkPreview(context, given, preview);
   printSteps(context, given, preview);
   if (needsAgreement(given, preview)) await askForAgreement(context, given, preview.rollout);

@@ -37,7 +37,7 @@ import { adviseInstead } from '../suggestions/explain.js';
 import { formatApplySteps } from './apply.js';
 import { authOptions } from './bootstrap.js';
 import { requireConfirmation, revocationPrompt } from './confirm.js';
-import { checkPreview, requireTerminalOrYes, reviewRollout } from './deploy-review.js';
+import { createReviews, requireTerminalOrYes } from './deploy-review.js';
 import { suggestRunningInstallers } from './installation-steps.js';
 import { readPlan, withEditedPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
@@ -112,8 +112,7 @@ export async function deployCommand(session: Context, given: Options<'deploy'>):
     auth: authOptions(context, plan, { yes: given.yes }),
     reviewRevocations: revocationPrompt(context, given),
     allowsDowngrade: true,
-    checkPreview: (preview) => checkPreview(context, given, { ...preview, edits }),
-    review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated, revoke: [], edits }),
+    ...createReviews(context, given, edits, () => outdated),
     onPendingFiles(steps, revoke) {
       outdated = findOutdatedMembers(workspace, members, steps, revoke);
       printPendingFiles(context, steps, revoke);

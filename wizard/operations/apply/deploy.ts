@@ -91,8 +91,9 @@ function partsOf({ onlyCertificates, keepAccess }: DeployPlanOptions): readonly 
 export async function deployPlan(before: Workspace, options: DeployPlanOptions): Promise<readonly string[]> {
   const revoke = await checkDeployment(before, options);
   if (options.dryRun === true) return previewDeployment(before, options).then(() => []);
-  if (options.onlyCertificates !== true) await checkHostsFirst(before, options, revoke);
+  const preview = options.onlyCertificates === true ? undefined : await checkHostsFirst(before, options, revoke);
   if (revoke.length > 0) await options.reviewRevocations(revoke);
+  if (preview !== undefined) await options.confirmPreview?.(preview);
   const review = startAuthReview(before, options.auth);
   let deployed: readonly string[] = [];
   const { workspace, access, hasMembers, incomplete } = await applyPlan(before, {

@@ -20,6 +20,8 @@ export interface RolloutPreview {
 export interface CheckOptions extends DeployOptions {
   /** Throws the errors that `review` would throw, but never prompts the user. */
   readonly checkPreview?: (preview: RolloutPreview) => void;
+  /** Set if the user is to be asked. It is called before DIR's files are written. Throw to abort. */
+  readonly confirmPreview?: ((preview: RolloutPreview) => Promise<void>) | undefined;
 }
 
 /** Lists the member's pending files that a dry run misses. A dry run renders only settings, units and manifests. */
@@ -41,26 +43,33 @@ export const findOutdatedMembers = (
 
 /**
  * Runs the rollout as a dry run before DIR's files are written, so that a refusal leaves DIR unchanged. It is skipped
- * if there is nothing to write, because the rollout's own checks are then early enough.
+ * if there is nothing to write or to ask, because the rollout's own checks are then early enough.
+ * @returns The preview, unless it was skipped, or no host responds.
  */
 export async function checkHostsFirst(
   workspace: Workspace,
-  { checkPreview, ...options }: CheckOptions,
+  { checkPreview, confirmPreview, ...options }: CheckOptions,
   revoke: readonly string[] = [],
-): Promise<void> {
+): Promise<RolloutPreview | undefined> {
   const { plan, dir, now, runtime } = workspace;
   const steps = await computePendingSteps(plan, dir, now());
-  if (steps.length + revoke.length === 0 && options.replaceCa !== true) return;
+  if (steps.length + revoke.length === 0 && options.replaceCa !== true && confirmPreview === undefined)
+    return undefined;
+  let preview: RolloutPreview | undefined;
   const outdated = findOutdatedMembers(workspace, options.members, steps, revoke);
   try {
     await deployWithTakeover(workspace, {
       ...options,
       dryRun: true,
-      review: async (rollout, added) => checkPreview?.({ rollout, added, outdated, revoke }),
+      async review(rollout, added) {
+        preview = { rollout, added, outdated, revoke };
+        checkPreview?.(preview);
+      },
     });
   } catch (error) {
     // Removed users have to be revoked even while SSH fails.
     const isUnreachable = error instanceof WizardError && error.code === 'host-failed';
     if (!isUnreachable || (await runtime.driver.manager(dir)) !== 'ssh') throw error;
   }
+  return preview;
 }
