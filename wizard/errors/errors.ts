@@ -19,6 +19,8 @@ type WizardErrorCode =
   | 'connections-open'
   /** A part of the job has not taken effect, and needs a step that the message names. */
   | 'steps-remain'
+  /** Certificates or revocations have reached some hosts, and the others did not respond. */
+  | 'upload-pending'
   | 'member-failed'
   | 'unhealthy'
   /** A host can't be reached, or a command failed there. */

@@ -26,6 +26,13 @@ export interface MemberFault {
 export interface PendingChange {
   readonly member: string;
   readonly scope: 'certificates' | 'settings';
+  /** Identifies the files that the host is to get. */
+  readonly digest?: string;
+  /**
+   * Set if only the revocation list is missing, and the host fetches it from the store. It may have done so by now,
+   * which only the host or its member can show.
+   */
+  readonly isFetched?: true;
 }
 
 export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
@@ -36,6 +43,8 @@ export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
    */
   readonly hosts: 'check' | 'read' | 'deploy' | 'none';
   readonly replaceCa: boolean;
+  /** Whether the command is refused if no host can confirm that DIR is the newest copy. */
+  readonly mayGrant: () => Promise<boolean>;
   readonly warn: (text: string) => void;
   /** Rereads the plan after the command has run. Resolves to undefined if it is invalid. */
   readonly readPlan: () => Promise<Plan | undefined>;
@@ -155,6 +164,11 @@ export interface MemberDriver {
    * @throws {@link WizardError} `plan-refused` if there is such a setting.
    */
   checkSettings?(dir: string): Promise<void>;
+  /**
+   * Refuses a new cluster on an etcd that does not enforce permissions. Absent if only a host knows the version.
+   * @throws {@link WizardError} `plan-refused`
+   */
+  checkNewCluster?(session: Session): Promise<void>;
   /** How Quorate can start members: as processes on this machine, over SSH, or not at all. */
   readonly control: 'processes' | 'ssh' | 'none';
   /** Whether members can be restarted with a new CA even if no client can connect to them. */

@@ -2,13 +2,19 @@ import { resolve } from 'node:path';
 import { type ApplyStep, formatChangeCount } from '../../artifacts/apply.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { listPendingFields } from '../../dir/plan-store.js';
+import { silentReporter } from '../../dir/session.js';
 import { command } from '../../errors/hints.js';
 import { usageError } from '../../errors/usage.js';
 import { leaveStep } from '../../errors/work.js';
 import type { DeployPlanOptions } from '../../operations/apply/deploy.js';
 import { deployPlan, writeFilesToDeploy } from '../../operations/apply/deploy.js';
 import { findOutdatedMembers } from '../../operations/apply/member-phase/check-first.js';
-import { removeFromHosts, selectMembersByName, writeInstallers } from '../../operations/deploy/deploy.js';
+import {
+  fetchInstallerReleases,
+  removeFromHosts,
+  selectMembersByName,
+  writeInstallers,
+} from '../../operations/deploy/deploy.js';
 import {
   findRevokedUsersAndMembers,
   recoverRevocationsFromCrl,
@@ -32,7 +38,7 @@ import { adviseInstead } from '../suggestions/explain.js';
 import { formatApplySteps } from './apply.js';
 import { authOptions } from './bootstrap.js';
 import { requireConfirmation, revocationPrompt } from './confirm.js';
-import { checkPreview, requireTerminalOrYes, reviewRollout } from './deploy-review.js';
+import { createReviews, requireTerminalOrYes } from './deploy-review.js';
 import { suggestRunningInstallers } from './installation-steps.js';
 import { readPlan, withEditedPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
@@ -107,8 +113,7 @@ export async function deployCommand(session: Context, given: Options<'deploy'>):
     auth: authOptions(context, plan, { yes: given.yes }),
     reviewRevocations: revocationPrompt(context, given),
     allowsDowngrade: true,
-    checkPreview: (preview) => checkPreview(context, given, { ...preview, edits }),
-    review: (rollout, added) => reviewRollout(context, given, { rollout, added, outdated, revoke: [], edits }),
+    ...createReviews(context, given, edits, () => outdated),
     onPendingFiles(steps, revoke) {
       outdated = findOutdatedMembers(workspace, members, steps, revoke);
       printPendingFiles(context, steps, revoke);
@@ -120,8 +125,17 @@ export async function deployCommand(session: Context, given: Options<'deploy'>):
   if (given.dryRun !== true && given.script === undefined && edits.length > 0) requireTerminalOrYes(context, given);
   if (given.dryRun !== true) terminal.holdMessages();
   if (given.script === undefined) return deployOverSsh(workspace, options);
-  const release = parseInstallerOptions(given);
+  const release = await checkInstallerRelease(workspace, given);
   return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, release);
+}
+
+/** Refuses a release before DIR's files are written. Its messages are left to the step that writes the installers. */
+async function checkInstallerRelease(workspace: Workspace, given: Options<'deploy'>): Promise<InstallerRelease> {
+  const release = parseInstallerOptions(given);
+  const report = { ...silentReporter, progress: workspace.report.progress };
+  if (given.dryRun !== true && release.etcd !== undefined)
+    await fetchInstallerReleases({ ...workspace, report }, release);
+  return release;
 }
 
 async function deployOverSsh(workspace: Workspace, options: DeployPlanOptions): Promise<CommandResult> {

@@ -10,7 +10,7 @@ import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/pla
 import { renderRequirements } from '../../../../wizard/runtime/hosts/conditions.js';
 import { parseHostFacts, parseHostProbe } from '../../../../wizard/runtime/hosts/facts.js';
 import { checkHost, type HostCheckInput, hostWarnings } from '../../../../wizard/runtime/hosts/host-checks.js';
-import { hostRequirements } from '../../../../wizard/runtime/hosts/requirements.js';
+import { type HostGoal, hostRequirements } from '../../../../wizard/runtime/hosts/requirements.js';
 import { peersForRestart } from '../../../../wizard/runtime/restart-quorum.js';
 import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 
@@ -55,8 +55,8 @@ interface Verdict {
   readonly warnings: readonly string[];
 }
 
-function installerVerdict({ plan, layout, member, release, tools }: HostCheckInput, report: string): Verdict {
-  const requirements = renderRequirements(hostRequirements({ plan, layout, member, release, tools }));
+function installerVerdict(goal: HostGoal, report: string): Verdict {
+  const requirements = renderRequirements(hostRequirements(goal));
   const line = '. "$0"; find_violations <(printf %s "$1") <(printf %s "$2")';
   const output = execFileSync('bash', ['--norc', '-euc', line, script, requirements, report], { encoding: 'utf8' });
   const rows = output.split('\n').map((row) => row.split('\t').filter(Boolean));
@@ -194,6 +194,12 @@ test(refuses, 'a peer port in use', 'other-port 2380\n', /^port 2380 is in use/)
 test(refuses, 'a metrics port in use', 'other-port 22\nother-port 2381\n', /^port 2381 is in use/);
 test(passes, 'a port that only begins like its own', 'other-port 23790\n');
 test(refuses, 'an etcd with keys', 'other-store used\n', /keys have been written to it.*adopt/);
+test(
+  refuses,
+  'a stopped etcd with keys',
+  'other-store stopped-used\nother-data /srv/a\n',
+  /stopped.*adopt.*move \/srv\/a away/,
+);
 test(refuses, 'an etcd that may have keys', 'other-store unknown\n', /it may have keys/);
 test(passes, 'an IPv6 address in another spelling', 'address fd00::1\n', { member: { host: 'FD00:0::1' } });
 test(passes, 'its own data, with quoted settings', `data log\n${installed.replace(/=(.*)/g, '="$1"')}`);
@@ -263,7 +269,7 @@ test(warns, "the user of Debian's package", 'package etcd-server\n', /^purging .
 test(warns, "nothing if Debian's package shares nothing with the member", 'package etcd-server\n', /^$/);
 test(warns, 'a slow disk', 'sync 23400\n', /^its disk takes 23\.4 ms/);
 test(warns, 'an etcd without keys', 'other-store empty\n', /without keys: it will be stopped/);
-test(warns, 'a stopped etcd', 'other-store stopped\n', /does not get its keys/);
+test(warns, 'a stopped etcd without keys', 'other-store stopped\n', /which has no keys/);
 test(warns, 'a new etcd 3.4', '', /^etcd 3\.4\.23 gets no security fixes/, getsEtcd('3.4.23'));
 test(warns, "a host's own etcd 3.5.9", etcdAt('3.5.9'), /^etcd 3\.5\.9 lets a user .* 3\.5\.33 or later$/, keepsEtcd);
 test(warns, "nothing in a host's own etcd 3.5.33", etcdAt('3.5.33'), /^$/, keepsEtcd);
@@ -332,6 +338,21 @@ test('versions of etcd that do not enforce all permissions get a warning', (t) =
     versions.filter((version) => engine.versionWarnings(version).length > 0),
     ['3.4.23', '3.5.32', '3.6.13', '3.7.0'],
   );
+});
+
+test("a new cluster's installer refuses the host's own etcd if it is flawed, unless the plan names it", (t) => {
+  const errors = (version: string, cluster: Partial<Plan['cluster']> = {}, lines = '', isNewCluster = true): string => {
+    const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd', ...cluster } };
+    const goal = { plan, layout: runtimeFor(plan).layout.hostLayout(), member, release: undefined, isNewCluster };
+    return installerVerdict(goal, `${plainServer}program /usr/bin/etcd\nversion ${version}\n${lines}`).errors.join();
+  };
+  const etcdPath = '/opt/etcd';
+  t.regex(errors('3.5.30'), /^etcd 3\.5\.30 lets a user .*--etcd 3\.6.*--set cluster\.etcdVersion=3\.5\.30 /);
+  t.regex(errors('3.6.13', { etcdPath, etcdVersion: '3.5.30' }), /^etcd 3\.6\.13 .*install etcd \S+ at \/opt\/etcd/);
+  t.is(errors('3.5.30', { etcdPath, etcdVersion: '3.5.30' }), '');
+  t.is(errors('3.5.33'), '');
+  t.is(errors('3.5.30', {}, 'data member\nsetting ETCD_NAME=m1\nsetting ETCD_INITIAL_CLUSTER_TOKEN=demo\n'), '');
+  t.is(errors('3.5.30', {}, '', false), '');
 });
 
 test("a setting that the host's version of etcd would ignore is refused, with its replacement", (t) => {
