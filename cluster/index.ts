@@ -30,7 +30,7 @@ export { withTimeout } from './deadline.js';
 export { ClusterError, type ClusterErrorCode, hasCode } from './errors.js';
 export { findPortOwner } from './listener/port-holder.js';
 export { formatHexId, type Revision, revision } from './numbers.js';
-export type { Access, Permission } from './operations/action.js';
+export type { Access, AccessDeclaration, Permission } from './operations/action.js';
 export { type EndDate, endDatePrefix, endDateRole, parseEndDateRole } from './operations/end-dates.js';
 export {
   containsKey,

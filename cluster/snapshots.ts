@@ -24,6 +24,7 @@ export {
 } from './member/data/inspection.js';
 export { readEtcdStorageVersion, restoreEtcdSnapshot } from './member/restore/etcd.js';
 export { commitWholeLog, type LogPatch } from './member/restore/etcd-commit.js';
+export { createEtcdFirstData, type FirstDataIds } from './member/restore/etcd-first-data.js';
 export { hasV2Keys, readReplayedV2Requests, type V2Request } from './member/restore/etcd-v2.js';
 export { readLastWalEntry, readWalClusterId, readWalLearners } from './member/restore/etcd-wal.js';
 export {

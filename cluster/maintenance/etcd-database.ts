@@ -1,18 +1,28 @@
-// Converts a snapshot to the database of a new etcd cluster, member/snap/db.
+// Writes the database of a new etcd cluster, member/snap/db.
 
 import { open } from 'node:fs/promises';
 import type { Row } from '../bolt/index.js';
 import { encodeUint64 } from '../bytes.js';
-import { revision } from '../numbers.js';
+import { type ClusterId, revision } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import { byKey, memberRows, metaKeys } from './buckets.js';
 import { encodeRevision } from './key-value.js';
 import { writeBuckets } from './maintenance.js';
-import { batchRows, type SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.js';
+import { batchRows, type SnapshotReadOptions } from './snapshot-reader.js';
 import { yieldToEventLoop } from './view.js';
 
-/** The Raft state that a restored cluster starts with. */
+/** The contents of a database: those of a snapshot, or only users and roles. */
+export interface EtcdContents {
+  readonly buckets: Iterable<string>;
+  /** The total for progress reports. */
+  readonly bytes: number;
+  /** Sorted by key. */
+  rows(bucket: string): Iterable<Row>;
+}
+
+/** The Raft state that a cluster starts with. */
 export interface EtcdRaftState {
+  readonly clusterId: ClusterId;
   /** Sorted by ID. */
   readonly members: readonly Member[];
   readonly index: number;
@@ -24,8 +34,8 @@ interface DatabaseOptions extends SnapshotReadOptions {
   readonly raiseTo: number | undefined;
 }
 
-function metaRows(snapshot: SnapshotReader, state: EtcdRaftState, compactAt: Uint8Array | undefined): readonly Row[] {
-  const rows = new Map([...snapshot.file.rows('meta')].map(([key, value]) => [Buffer.from(key).toString(), value]));
+function metaRows(contents: EtcdContents, state: EtcdRaftState, compactAt: Uint8Array | undefined): readonly Row[] {
+  const rows = new Map([...contents.rows('meta')].map(([key, value]) => [Buffer.from(key).toString(), value]));
   const voters = state.members.map(({ id }) => id).join(',');
   rows.set(metaKeys.index, encodeUint64(state.index));
   rows.set(metaKeys.term, encodeUint64(state.term));
@@ -39,7 +49,7 @@ function metaRows(snapshot: SnapshotReader, state: EtcdRaftState, compactAt: Uin
  * @throws {@link ClusterError} `snapshot-damaged`, `cancelled`
  */
 export async function writeEtcdDatabase(
-  snapshot: SnapshotReader,
+  contents: EtcdContents,
   target: string,
   state: EtcdRaftState,
   { raiseTo, signal, progress }: DatabaseOptions,
@@ -50,19 +60,19 @@ export async function writeEtcdDatabase(
     ['cluster', []],
     ['members', memberRows(state.members)],
     ['members_removed', []],
-    ['meta', metaRows(snapshot, state, raised)],
+    ['meta', metaRows(contents, state, raised)],
   ]);
   let copiedBytes = 0;
   async function* rowsOf(bucket: string): AsyncGenerator<readonly Row[]> {
-    for (const batch of batchRows(replaced.get(bucket) ?? snapshot.file.rows(bucket))) {
+    for (const batch of batchRows(replaced.get(bucket) ?? contents.rows(bucket))) {
       yield batch;
       for (const [key, value] of batch) copiedBytes += key.length + value.length;
-      progress?.(copiedBytes, snapshot.file.bytes);
+      progress?.(copiedBytes, contents.bytes);
       await yieldToEventLoop(signal);
     }
     if (bucket === 'key' && raised !== undefined) yield [[raised, new Uint8Array()]];
   }
-  const names = new Set([...snapshot.file.buckets, ...replaced.keys(), 'key']);
+  const names = new Set([...contents.buckets, ...replaced.keys(), 'key']);
   const buckets = [...names].map((name) => ({ name, lots: rowsOf(name) }));
   const file = await open(target, 'wx', 0o600);
   await writeBuckets(file, buckets).finally(() => file.close());

@@ -1,7 +1,7 @@
 export { AutoCompactor, type Retention } from './auto-compaction.js';
 export { memberJson, storageVersion } from './buckets.js';
 export { CorruptionChecker, HashKvResponder } from './corruption.js';
-export { type EtcdRaftState, writeEtcdDatabase } from './etcd-database.js';
+export { type EtcdContents, type EtcdRaftState, writeEtcdDatabase } from './etcd-database.js';
 export type { KvHash } from './hash-kv.js';
 export { Maintenance } from './maintenance.js';
 export { readSnapshotRange } from './snapshot-range.js';

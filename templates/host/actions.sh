@@ -40,11 +40,11 @@ upload_files() {
 
 run_shared_action() {
   case $action in
-    log | probe_host | test_release | await_started | await_portal | has_bad_settings) "$action" "$@" ;;
+    log | first_start | probe_host | test_release | await_started | await_portal | has_bad_settings) "$action" "$@" ;;
     # These take the lock once their input is complete.
-    record | upload_release | upload_tools | upload_files) "$action" "$@" ;;
+    record | upload_release | upload_tools | upload_files | use_first_data) "$action" "$@" ;;
     switch_release | roll_back | confirm | archive_data | remove | remove_data) lock; "$action" "$@" ;;
-    start_portal | remove_portal | remove_upkeep) lock; "$action" ;;
+    start_portal | remove_portal | remove_upkeep | join_at_first_start) lock; "$action" ;;
     start | restart) lock; link_data; start "$action"; rm -f "$due" "$left" "$left".* ;;
     *) fail "unknown action: $action" ;;
   esac

@@ -6,8 +6,25 @@ data_except() {
   find "$data/" -mindepth 1 -maxdepth 1 | sed 's,.*/,,' | sort | grep -vxE "$1|lost.found|default|[.]removed.*" || true
 }
 
+# The SHA-256 of the database in the first data of a new etcd cluster, until the member's first start is confirmed.
+first_digest=$etc/.first-data
+
+# etcd writes to its database before it contacts any peer. Until then, the data can be replaced, as after a correction of the plan.
+has_unused_first_data() {
+  [ -e "$first_digest" ] && [ -e "$data/member/snap/db" ] && [ "$(sha256sum <"$data/member/snap/db")" = "$(cat "$first_digest")" ]
+}
+
+drop_unused_first_data() {
+  has_unused_first_data || return 0
+  rm -rf "$data/restored"
+  mv "$data/member" "$data/restored"
+  rm -rf "$data/restored"
+  unlink_data
+  rm "$first_digest"
+}
+
 # Without what was moved aside.
-used_data() { data_except 'retired-.*|restored'; }
+used_data() { if has_unused_first_data; then data_except 'retired-.*|restored|member'; else data_except 'retired-.*|restored'; fi; }
 
 # Points to the member's Raft log once it has one. The unit and the pod do not start while the link dangles, as when a disk is
 # not mounted: the member would create a new, empty cluster. Before that, the kubelet creates an empty folder in its place.
@@ -31,6 +48,7 @@ link_data() {
 
 # Moves the data aside. It stays in the same folder, which may be a disk of its own.
 archive_data() {
+  drop_unused_first_data
   [ -n "$(used_data)" ] || [ -e "$data/default" ] || return 0
   old=$data/retired-$(date -u +%Y%m%dT%H%M%SZ)
   mkdir -p "$old"

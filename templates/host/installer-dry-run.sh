@@ -37,6 +37,7 @@ describe_installation() {
   if lacks_release || lacks_tools; then value commands | sed -n 's/^./would link the commands from &/p'; fi
   describe_account
   [ -d "$data" ] || echo "would create the data folder $data"
+  [ "$first_start" != found ] || echo "would create the first data of $member: the plan's users and roles, with auth enabled"
   fact foreign-unit | sed 's/.*/would rename & and its drop-ins to *.before-quorate/'
   changed_files >"$files/changed"
   while read -r path; do describe_file "$path"; done <"$files/changed"

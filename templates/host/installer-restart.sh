@@ -63,8 +63,7 @@ give_up() {
     # What this start has written belongs to the old member ID, and would keep its replacement from starting.
     has "data .*" || host archive_data
     echo "error: $member has run in this cluster before, but this host does not have its data, so it was stopped" >&2
-    echo "hint: if the host was reinstalled, run this on the machine with the cluster's folder:" \
-      "quorate member replace $member $(value "host $member")" >&2
+    echo "hint: $(replacement_hint)" >&2
   elif has "upgrade unconfirmed"; then
     host roll_back
     echo "error: the member failed with the new release, and was restarted with its previous one" >&2

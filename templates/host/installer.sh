@@ -189,6 +189,7 @@ install_files() {
   if differs read-at-start; then send upload_files changed.tar settings; else send upload_files changed.tar; fi
 }
 
+. ./installer-first-start.sh
 . ./installer-restart.sh
 . ./installer-dry-run.sh
 
@@ -252,6 +253,8 @@ if has "unmounted .*"; then
     "mount $(fact unmounted). If that disk is gone, remove its mount from /etc/fstab or systemd"
 fi
 
+check_first_start
+
 # With another CA, it can't be healthy before most other members have that one too.
 if [ "$option" != --replace-ca ] && is_healthy; then was_healthy=true; else was_healthy=false; fi
 restart=false
@@ -267,11 +270,13 @@ host record <"$files/record"
 if drops_portal; then host remove_portal; fi
 if drops_upkeep; then host remove_upkeep; fi
 install_files
+prepare_first_start
 inspect
 if $restart || ! is_running || has_pending_restart; then restart_member
 else echo "$member needs no restart"
 fi
 host confirm
+finish_first_start
 if [ "$(value portal)" = true ]; then
   host start_portal
   host await_portal || { echo "error: $member is installed, but its portal is not running" >&2; exit 1; }

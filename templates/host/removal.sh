@@ -17,6 +17,7 @@ remove() {
     mv "$left.new" "$left"
   fi
   uninstall
+  drop_unused_first_data
   [ -n "$(data_except default)" ] || { rm -f "$left" "$left".*; rmdir "$data" 2>/dev/null || true; }
   # In one step: a part of the files would not say whose they are.
   rm -rf "/etc/.$prefix-removed"

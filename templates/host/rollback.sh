@@ -46,6 +46,6 @@ roll_back() {
 confirm() {
   forget_previous
   rm -f "$saved_settings"
-  [ -z "$(used_data)" ] || rm -f "$unstarted"
+  [ -z "$(used_data)" ] || rm -f "$unstarted" "$first_digest"
   link_data
 }

@@ -16,6 +16,7 @@ v2_keys() {
 run_action() {
   case $action in
     identify | process | lost_data | v2_keys | package_facts | probe_peers | free_kilobytes) "$action" "$@" ;;
+    starts_empty) ! would_start_empty || echo yes ;;
     lease | end_lease | copy_header | list_backups | send_backup | send_release) "$action" "$@" ;;
     foreign_process | foreign_unit | foreign_file) "$action" "$@" ;;
     # These take the lock once their input is complete.

@@ -20,6 +20,7 @@ pod=$unit-$(echo "$name" | tr '[:upper:]' '[:lower:]')
 . ./facts.sh
 . ./listeners.sh
 . ./data.sh
+. ./first-data.sh
 . ./rollback.sh
 . ./owner.sh
 . ./removal.sh
@@ -32,6 +33,8 @@ release_folders() { echo /var/lib; }
 start_files() { echo "$uploaded_manifest"; }
 
 next_settings() { pod_settings "$uploaded_manifest"; }
+
+set_setting() { sed -i "/name: $1\$/ { n; s|value: .*|value: $2|; }" "$uploaded_manifest"; }
 
 member_pids() { grep -lsF "ETCD_PEER_CERT_FILE=$etc/peer.crt" /proc/[0-9]*/environ | cut -d / -f 3; }
 
@@ -183,6 +186,8 @@ stop() {
   fi
   await_pod_exit "^$pod-" || fail "the kubelet did not stop the pod within 100 s"
 }
+
+own_data() { chown -R root:root "$data"; }
 
 uninstall() {
   # A manifest of that name may be another installation of etcd.

@@ -15,6 +15,7 @@ previous=/opt/$unit/.previous
 . ./listeners.sh
 . ./by-hand.sh
 . ./data.sh
+. ./first-data.sh
 . ./rollback.sh
 . ./owner.sh
 . ./removal.sh
@@ -38,6 +39,8 @@ main_pid() { systemctl show --value --property=MainPID "$unit"; }
 start_files() { printf '%s\n' "$etc/member.env" "$units/$unit.service"; }
 
 next_settings() { cat "$etc/member.env"; }
+
+set_setting() { sed -i "s|^$1=.*|$1=$2|" "$etc/member.env"; }
 
 member_pids() { unit_pids "$unit"; }
 

@@ -5,8 +5,6 @@
 . ./backups.sh
 . ./take-over.sh
 
-set_setting() { sed -i "s|^$1=.*|$1=$2|" "$etc/member.env"; }
-
 # Starts the member as the only one of its cluster. Only this process gets the setting.
 start_alone() {
   forced=/run/systemd/system/$unit.service.d/force-new-cluster.conf

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { listSubfolders } from '#pki';
+import { mergePermissionsByRange } from '../client/permissions.js';
 import { kitsFolder } from '../dir/layout.js';
 import { StateSection } from '../dir/state.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { accessTypes } from '../plan/values.js';
-import { mergePermissionsByRange } from './steps.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
 
 // Records everything that the plan has ever granted. If the store grants more than the plan, this record shows whether

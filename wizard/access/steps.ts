@@ -2,9 +2,12 @@ import {
   arePermissionsEqual,
   coversPermissions,
   type EffectivePermissions,
+  mergePermissionsByRange,
   type Permission,
+  rangeOf,
   toEffectivePermissions,
   unionPermissions,
+  widened,
 } from '../client/permissions.js';
 import { type Access as Kind, rootUserAndRole } from '../plan/plan.js';
 import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
@@ -98,8 +101,6 @@ export type AccessPhase = readonly (readonly AccessStep[])[];
 
 export const flattenPhases = (phases: readonly AccessPhase[]): AccessStep[] => phases.flat(2);
 
-const rangeOf = ({ key, end }: Permission): string => JSON.stringify([key, end]);
-
 /**
  * Returns the steps that change a role's permissions, or none if both sets allow the same. Missing permissions are
  * granted before excess ones are revoked, so the role never lacks a permission that it keeps. The store has only one
@@ -149,15 +150,3 @@ export function planUserSteps(
 
 const kindAtRange = (permissions: readonly Permission[]): ReadonlyMap<string, Kind> =>
   new Map(permissions.map((permission) => [rangeOf(permission), permission.access]));
-
-const widened = (permission: Permission, kept: Kind | undefined): Permission =>
-  kept === undefined || kept === permission.access ? permission : { ...permission, access: 'readwrite' };
-
-/** Merges permissions for the same range into one, because the store keeps only one per range. */
-export function mergePermissionsByRange(permissions: readonly Permission[]): Permission[] {
-  const byRange = new Map<string, Permission>();
-  for (const permission of permissions) {
-    byRange.set(rangeOf(permission), widened(permission, byRange.get(rangeOf(permission))?.access));
-  }
-  return [...byRange.values()];
-}

@@ -105,3 +105,17 @@ export async function readFirstKey(client: EtcdClient, { from, to }: Interval, o
   const end = to === undefined ? Buffer.of(0) : keyFromLatin1(to);
   await client.range({ key, end, limit: 1, keysOnly: true, serializable: true }, options);
 }
+
+export const rangeOf = ({ key, end }: Permission): string => JSON.stringify([key, end]);
+
+export const widened = (permission: Permission, kept: Access | undefined): Permission =>
+  kept === undefined || kept === permission.access ? permission : { ...permission, access: 'readwrite' };
+
+/** Merges permissions for the same range into one, because the store keeps only one per range. */
+export function mergePermissionsByRange(permissions: readonly Permission[]): Permission[] {
+  const byRange = new Map<string, Permission>();
+  for (const permission of permissions) {
+    byRange.set(rangeOf(permission), widened(permission, byRange.get(rangeOf(permission))?.access));
+  }
+  return [...byRange.values()];
+}

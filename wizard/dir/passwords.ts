@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { pathExists, readTextIfPresent } from '#pki';
 import type { Finding } from '../errors/finding.js';
 
-// Passwords are stored in the client kit in clear and in the initial-access file as a hash, nowhere else.
+// Passwords are stored in the client kit in clear and in a new cluster's first users as a hash, nowhere else.
 
 // The default of etcd's --bcrypt-cost.
 const bcryptCost = 10;
@@ -26,9 +26,12 @@ export async function readPassword(path: string): Promise<string | undefined> {
   return (await readTextIfPresent(path))?.replace(/\r?\n$/, '');
 }
 
-export async function hashPassword(password: string): Promise<string> {
+/** @param salt - At least 17 bytes, for a hash that has to be reproducible. By default, the salt is random. */
+export async function hashPassword(password: string, salt?: Buffer): Promise<string> {
   const { hash } = await import('bcrypt');
-  return hash(password, bcryptCost);
+  if (salt === undefined) return hash(password, bcryptCost);
+  // bcrypt's alphabet has a dot where base64 has a plus.
+  return hash(password, `$2b$${bcryptCost}$${salt.toString('base64').replaceAll('+', '.').slice(0, 22)}`);
 }
 
 export async function passwordMatches(password: string, hash: string): Promise<boolean> {

@@ -91,12 +91,9 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
     await writeInstallers(workspace, plan.members, folder, withoutPlannedEtcd(plan, installers));
   }
   await warnOfOutdatedInstallers(terminal, dir);
-  const lacksInstallers = await suggestInstallation(terminal, workspace);
+  await suggestInstallation(terminal, workspace);
   const notes = [...describeHostEtcd(plan, installers)];
-  // With etcd, writing the installers, running them and enabling auth leave no room for another step.
-  const hasThreeSteps = lacksInstallers && !workspace.engine.readsInitialAccess;
   if (hasHostUpkeep(plan)) notes.push("each host saves backups, and holds a key of the store's root user for that");
-  else if (hasThreeSteps) notes.push(`to schedule backups once the cluster runs: ${command('upkeep --install')}`);
   else terminal.next('schedule backups', command('upkeep --install'));
   const guide = join(dir, installGuideFile);
   printSummary(terminal, {

@@ -4,7 +4,6 @@
 import { crc32c } from '@node-rs/crc32';
 import { Writer } from 'protobufjs/minimal.js';
 import { type EtcdRaftState, memberJson } from '../../maintenance/index.js';
-import { initialClusterId } from '../../members/members.js';
 import { formatHexId, type MemberId } from '../../numbers.js';
 import { bigIntToLong } from '../../wire/fields.js';
 
@@ -47,7 +46,7 @@ export function encodeEtcdWal(state: EtcdRaftState, self: MemberId): Buffer {
     checksum = crc32c(data, checksum);
     frames.push(frame(message(type, checksum, data)));
   };
-  append(recordTypes.metadata, message(self, initialClusterId(ids)));
+  append(recordTypes.metadata, message(self, state.clusterId));
   append(recordTypes.snapshot, message(0, 0));
   for (const [position, member] of members.entries()) {
     const change = message(0, addNode, member.id, memberJson(member));

@@ -5,13 +5,14 @@ import { dirname, join } from 'node:path';
 import { syncPath } from '../../disk.js';
 import { ClusterError } from '../../errors.js';
 import {
+  type EtcdContents,
   type EtcdRaftState,
   SnapshotReader,
   type SnapshotReadOptions,
   type SnapshotSummary,
   writeEtcdDatabase,
 } from '../../maintenance/index.js';
-import { initialMembers } from '../../members/members.js';
+import { initialClusterId, initialMembers } from '../../members/members.js';
 import { encodeEtcdRaftSnapshot, encodeEtcdWal } from './etcd-raft-files.js';
 import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.js';
 import { missingDigestError, type SnapshotRestoreOptions } from './restore.js';
@@ -48,23 +49,36 @@ export async function restoreEtcdSnapshot(
 ): Promise<void> {
   await checkTargetsEmpty(order.targets);
   if (!summary.hasDigest && !order.skipHashCheck) throw missingDigestError(order.file);
-  const members = initialMembers(order.members, order.token).toSorted((a, b) => Number(a.id - b.id));
+  const members = sortedMembers(order);
   const start = order.supersedesAt === undefined ? { index: members.length, term: 1 } : positionAt(order.supersedesAt);
-  const state = { members, ...start };
+  const state = { clusterId: initialClusterId(members.map(({ id }) => id)), members, ...start };
   const raiseTo = order.bump > 0 ? summary.revision + order.bump : undefined;
   const snapshot = SnapshotReader.open(order.file);
-  await populateDataDirs(order.targets, async (targets) => {
+  await writeDataDirs(order.targets, snapshot.file, state, { ...reading, raiseTo }).finally(() => snapshot.close());
+}
+
+export const sortedMembers = ({ members, token }: Pick<SnapshotRestoreOptions, 'members' | 'token'>) =>
+  initialMembers(members, token).toSorted((a, b) => Number(a.id - b.id));
+
+/** Gives each target the same database, and a log that ends at `state`. */
+export function writeDataDirs(
+  targets: readonly RestoreTarget[],
+  contents: EtcdContents,
+  state: EtcdRaftState,
+  options: Parameters<typeof writeEtcdDatabase>[3],
+): Promise<void> {
+  return populateDataDirs(targets, async (temporary) => {
     let first: string | undefined;
-    for (const target of targets) {
+    for (const target of temporary) {
       const database = databasePath(target.dataDir);
       await mkdir(dirname(database), { recursive: true, mode: 0o700 });
-      if (first === undefined) await writeEtcdDatabase(snapshot, database, state, { ...reading, raiseTo });
+      if (first === undefined) await writeEtcdDatabase(contents, database, state, options);
       else await copyFile(first, database);
       first ??= database;
       await syncPath(database);
       await writeRaftFiles(target, state);
     }
-  }).finally(() => snapshot.close());
+  });
 }
 
 async function writeRaftFiles({ name, dataDir, walDir }: RestoreTarget, state: EtcdRaftState): Promise<void> {

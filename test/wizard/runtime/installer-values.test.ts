@@ -21,7 +21,17 @@ async function writeInstallers(t: ExecutionContext, sections: object) {
   await writeDir(dir, plan);
   const layout = testWorkspace(dir, plan).runtime.layout.hostLayout();
   const lineage = await readLineage(dir);
-  const options = { plan, dir, folder, layout, lineage, release: undefined, tools: undefined, requested: {} };
+  const options = {
+    plan,
+    dir,
+    folder,
+    layout,
+    lineage,
+    release: undefined,
+    tools: undefined,
+    requested: {},
+    firstData: undefined,
+  };
   return Promise.all(
     plan.members.map(async (member) => {
       const text = readFileSync(await writeInstaller(member, options), 'utf8');

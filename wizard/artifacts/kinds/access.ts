@@ -3,14 +3,12 @@ import { isUtf8 } from 'node:buffer';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { endDateRole } from '#cluster';
+import type { Permission as StoredPermission } from '#cluster';
 import { changeTimeOf, privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { mergePermissionsByRange } from '../../access/steps.js';
-import { fromPlanPermission, type Permission, toStoredPermission } from '../../client/permissions.js';
+import { declareAccess } from '../../client/declared-access.js';
 import { hashPassword, passwordMatches, readPassword } from '../../dir/passwords.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
+import type { Plan } from '../../plan/plan.js';
 import type { DeepReadonly } from '../../plan/schema.js';
-import { plannedEndDates } from '../../plan/until.js';
 import { accessTypes } from '../../plan/values.js';
 import { memoizeRecent } from '../../util/cached.js';
 import { mapConcurrent } from '../../util/concurrent.js';
@@ -165,26 +163,18 @@ type KeyText = z.output<typeof keySchema>;
 export const encodeKeyForJson = (key: Uint8Array): KeyText =>
   isUtf8(key) ? Buffer.from(key).toString() : { base64: Buffer.from(key).toString('base64') };
 
-function initialPermission(permission: Permission) {
-  const { key, end } = toStoredPermission(permission);
-  return {
-    access: permission.access,
-    key: encodeKeyForJson(key),
-    ...(end === undefined ? {} : { end: encodeKeyForJson(end) }),
-  };
-}
+const initialPermission = ({ access, key, end }: StoredPermission) => ({
+  access,
+  key: encodeKeyForJson(key),
+  ...(end === undefined ? {} : { end: encodeKeyForJson(end) }),
+});
 
 /** The plan's users and roles for the first start of the included store, without password hashes. */
 export function initialAccess(plan: Plan): InitialAccess {
+  const { roles, users, enable } = declareAccess(plan);
   return {
-    roles: [
-      ...plan.access.roles.map(({ name, permissions }) => ({
-        name,
-        permissions: mergePermissionsByRange(permissions.map(fromPlanPermission)).map(initialPermission),
-      })),
-      ...plannedEndDates(plan.access.users).map((date) => ({ name: endDateRole(date), permissions: [] })),
-    ],
-    users: usersOf(plan).map(({ name, roles }) => ({ name, roles, passwordHash: '' })),
-    enable: true,
+    roles: roles.map((role) => ({ ...role, permissions: role.permissions.map(initialPermission) })),
+    users,
+    enable,
   };
 }

@@ -209,7 +209,7 @@ async function writeScripts(
   const what = `the installers of ${members.map(({ name }) => name).join(', ')} to ${terminal.path(folder)}`;
   if (given.dryRun === true) return { footer: [`would write ${what}`] };
   for (const path of await writeInstallers(workspace, members, folder, release)) terminal.resultForScripts(path);
-  await suggestRunningInstallers(terminal, workspace, members);
+  suggestRunningInstallers(terminal, members);
   const pending = workspace.edited === undefined ? [] : await listPendingFields(workspace);
   if (pending.length > 0) terminal.next(`then, for the edits of ${formatFields(pending)}`, command('apply --yes'));
   const notes = ['with --dry-run, an installer only prints what it would change'];

@@ -15,13 +15,9 @@ import { hintLine } from '../report.js';
 import type { Terminal } from '../terminal.js';
 
 /** Suggests the steps that follow once the installers of these members are written. */
-export async function suggestRunningInstallers(
-  terminal: Terminal,
-  workspace: Workspace,
-  members: readonly Member[],
-): Promise<void> {
+export function suggestRunningInstallers(terminal: Terminal, members: readonly Member[]): void {
   terminal.next('copy each install-NAME.sh to its host, run it there as root, and delete it: it holds private keys');
-  const last = await stepAfterInstallers(workspace, members);
+  const last = stepAfterInstallers(members);
   if (last !== undefined) terminal.next(last.why, last.command);
 }
 
@@ -37,17 +33,15 @@ async function writeCommand(terminal: Terminal, { dir, runtime }: Workspace, isF
 /**
  * Suggests the steps from the files in DIR to a running cluster with auth. They begin with writing the installers,
  * unless every member has a current one.
- * @returns Whether the installers have to be written.
  */
-export async function suggestInstallation(terminal: Terminal, workspace: Workspace): Promise<boolean> {
+export async function suggestInstallation(terminal: Terminal, workspace: Workspace): Promise<void> {
   const { plan, dir } = workspace;
   const installers = await findWrittenInstallers(dir);
   const isCurrent = ({ name }: Member): boolean =>
     installers.some(({ member, isOutdated }) => member === name && !isOutdated);
-  const lacksInstallers = !plan.members.every(isCurrent);
-  if (lacksInstallers) terminal.next('write the installers', await writeCommand(terminal, workspace, true));
-  await suggestRunningInstallers(terminal, workspace, plan.members);
-  return lacksInstallers;
+  if (!plan.members.every(isCurrent))
+    terminal.next('write the installers', await writeCommand(terminal, workspace, true));
+  suggestRunningInstallers(terminal, plan.members);
 }
 
 /** Suggests the steps that deliver changed files to a cluster that is installed. */

@@ -18,6 +18,7 @@ import {
   rollOut,
 } from '../../rollout/rollout.js';
 import { type ChangeScope, changeScopes } from '../../runtime/driver.js';
+import { firstDataPacker, needsFirstData } from '../../runtime/first-data.js';
 import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
 import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
@@ -206,6 +207,7 @@ export async function writeInstallers(
   if (release !== undefined) await remindOfPreparations(workspace, release.version);
   await ensureFolder(folder);
   const lineage = await advanceLineage(plan, dir);
+  const packFirstData = firstDataPacker(workspace);
   const paths: string[] = [];
   for (const member of members) {
     const tools = hasHostUpkeep(plan) || member.name === plan.portal?.member ? toolsRelease : undefined;
@@ -218,6 +220,7 @@ export async function writeInstallers(
       tools,
       requested: options,
       lineage,
+      firstData: needsFirstData(plan) && member.joins !== true ? await packFirstData(member) : undefined,
     });
     await recordInstaller(dir, member.name, path, options);
     paths.push(path);

@@ -34,16 +34,10 @@ interface FinalStep {
   readonly command: string;
 }
 
-export async function stepAfterInstallers(
-  workspace: Workspace,
-  [first, ...others]: readonly Member[],
-): Promise<FinalStep | undefined> {
-  if (first?.joins === true && others.length === 0)
-    return {
-      why: `if ${first.name} is still a learner, then promote it`,
-      command: command('member add', first.name, first.host),
-    };
-  const needsBootstrap = !workspace.engine.readsInitialAccess && !(await hasRun(workspace));
-  const why = 'when all run, enable auth; until then, etcd enforces no permissions';
-  return needsBootstrap ? { why, command: command('bootstrap') } : undefined;
+export function stepAfterInstallers([first, ...others]: readonly Member[]): FinalStep | undefined {
+  if (first?.joins !== true || others.length > 0) return undefined;
+  return {
+    why: `if ${first.name} is still a learner, then promote it`,
+    command: command('member add', first.name, first.host),
+  };
 }

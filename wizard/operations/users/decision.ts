@@ -5,10 +5,10 @@ import { currentUsername } from '#pki';
 import { byName } from '../../access/desired/facts.js';
 import type { NewAccessEvent } from '../../access/history/events.js';
 import type { RoleGrant } from '../../access/history/grants.js';
-import { mergePermissionsByRange } from '../../access/steps.js';
 import {
   coversPermissions,
   fromPlanPermission,
+  mergePermissionsByRange,
   noPermissions,
   type Permission,
   toEffectivePermissions,

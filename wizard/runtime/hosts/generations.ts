@@ -24,7 +24,10 @@ interface Identification {
  * Reads which member each reachable host has, and whether that conflicts with DIR.
  * @param mayAsk - Whether ssh and sudo may prompt.
  */
-export async function identifyHosts(context: Omit<HostContext, 'report'>, mayAsk: boolean): Promise<Identification> {
+export async function identifyHosts(
+  context: Omit<HostContext, 'report' | 'now'>,
+  mayAsk: boolean,
+): Promise<Identification> {
   const all = context.plan.members.map((member) => new Host(context, member));
   const failures = await connectAll(all, context.signal, mayAsk);
   const identify = async (host: Host) => ({

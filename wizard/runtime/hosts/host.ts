@@ -12,7 +12,7 @@ import { type HostFacts, parseHostFacts } from './facts.js';
 import type { DeploymentContext, FileContents } from './tree.js';
 
 /** The context of operations on hosts, which must run within `withSshPool`. */
-export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'report'> {}
+export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'report' | 'now'> {}
 
 /** The actions that `run_action` in templates/host/ssh-actions.sh accepts. */
 type ScriptAction =
@@ -60,6 +60,10 @@ type ScriptAction =
   | 'archive_data'
   | 'receive_data'
   | 'use_data'
+  | 'starts_empty'
+  | 'first_start'
+  | 'use_first_data'
+  | 'join_at_first_start'
   | 'remove'
   | 'remove_data'
   | 'start_alone';
@@ -75,7 +79,7 @@ export class Host {
   readonly #args: readonly string[];
   readonly #signal: AbortSignal;
 
-  constructor({ plan, dir, layout, signal }: Omit<HostContext, 'report'>, member: Member) {
+  constructor({ plan, dir, layout, signal }: Omit<HostContext, 'report' | 'now'>, member: Member) {
     this.member = member;
     this.connection = connectionTo(plan, member, dir);
     this.#script = hostScript(layout.script);

@@ -10,8 +10,9 @@ import { engineFor } from '../../engine/engines.js';
 import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { streamTar } from '../../packaging/tar.js';
 import { isUnspecified } from '../../plan/address.js';
-import { hasHostUpkeep, listenAddress, type Member, metricsPort } from '../../plan/plan.js';
+import { hasHostUpkeep, listenAddress, type Member, metricsPort, peerUrl } from '../../plan/plan.js';
 import { formatAccount } from '../../plan/service-account.js';
+import type { PackedFirstData } from '../first-data.js';
 import { type HostLayout, hostCrlPath } from '../host-layout.js';
 import { hostCommand } from '../planned-release.js';
 import { peersForRestart } from '../restart-quorum.js';
@@ -32,6 +33,8 @@ interface InstallerOptions extends DeploymentContext {
   /** The release options that the administrator gave. */
   readonly requested: ReleaseOptions;
   readonly lineage: DirLineage;
+  /** For a member that founds an etcd cluster. Its host decides whether it is used. */
+  readonly firstData: PackedFirstData | undefined;
 }
 
 /**
@@ -89,7 +92,7 @@ async function renderOwnerRequirements(
 }
 
 /** Renders the `NAME VALUE` lines that `value` in templates/host/installer.sh reads. */
-function valuesText(member: Member, { plan, layout, release, tools }: InstallerOptions): string {
+function valuesText(member: Member, { plan, layout, release, tools, firstData }: InstallerOptions): string {
   const engine = engineFor(plan);
   const listen = listenAddress(member);
   const values = {
@@ -107,6 +110,9 @@ function valuesText(member: Member, { plan, layout, release, tools }: InstallerO
     'written-at': Math.floor(Date.now() / 1000),
     'peers-for-restart': peersForRestart(plan.members, member),
     joins: member.joins === true,
+    'first-ids': firstData?.ids ?? [],
+    'peer-url': plan.members.filter(({ name }) => name !== member.name).map(peerUrl),
+    certificates: layout.etc,
     portal: plan.portal?.member === member.name,
     upkeep: hasHostUpkeep(plan),
     tools: tools?.id ?? '',
@@ -147,6 +153,9 @@ function describeEffects(member: Member, paths: readonly string[], options: Inst
       : []),
     ...(ofUnit ?? []),
     `- creates the data folder ${layout.dataFolder(member)}, and a link into it, ${layout.dataLink}`,
+    ...(options.firstData
+      ? ["- in a new cluster, fills that folder with the plan's users and roles, with auth enabled"]
+      : []),
     '- writes these files:',
     ...[...paths, layout.recordFile].sort().map((path) => `    ${path}`),
     `- ${layout.startSummary(member)}`,
@@ -195,6 +204,7 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     'tree.tar': (await packFiles(new Map(files.filter(([path]) => !isReviewable(path))))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),
     ...(tools?.archive && { tools: (await tools.archive()).bytes }),
+    ...(options.firstData && { 'first-data': options.firstData.archive.bytes }),
     // A last entry lets the installer detect truncation, since tar accepts an archive that is cut off between files.
     end: '',
   };

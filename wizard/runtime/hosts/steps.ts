@@ -9,6 +9,7 @@ import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { ChangeScope, HostStep } from '../driver.js';
 import { type HostLayout, unitFolder } from '../host-layout.js';
+import { prepareFirstStarts } from './first-start.js';
 import { type HostContext, packFiles } from './host.js';
 import type { DeployTarget } from './inspection.js';
 
@@ -23,6 +24,10 @@ interface Task {
  */
 export async function performSteps(context: HostContext, tasks: readonly Task[]): Promise<void> {
   if (tasks[0]?.step.kind === 'stage-release') return stageReleases(tasks.map(({ target }) => target));
+  await prepareFirstStarts(
+    context,
+    tasks.flatMap(({ step, target }) => (step.kind === 'start' || step.kind === 'restart' ? target : [])),
+  );
   await mapConcurrent(tasks, (task) => perform(context, task));
 }
 

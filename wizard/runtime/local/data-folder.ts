@@ -67,9 +67,14 @@ export class DataFolder {
    * complete until all members have theirs.
    */
   async receiveRestored(): Promise<void> {
+    await cp(join(this.#dir, restoredFolder, this.#name), await this.emptyIncoming(), { recursive: true });
+  }
+
+  /** Returns an empty folder, whose contents `useRestored` moves into place. */
+  async emptyIncoming(): Promise<string> {
     await rm(this.#incoming, { recursive: true, force: true });
     await ensureFolder(this.#incoming);
-    await cp(join(this.#dir, restoredFolder, this.#name), this.#incoming, { recursive: true });
+    return this.#incoming;
   }
 
   /** Moves the received data into the data folder. Call `archive` first. */

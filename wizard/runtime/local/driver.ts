@@ -23,6 +23,7 @@ import { requirePeerDomainApplied } from '../peer-domain.js';
 import { checkPorts } from '../ports.js';
 import { checkNewPorts, hasDifferentAddress } from './addresses.js';
 import { DataFolder } from './data-folder.js';
+import { prepareFirstStart } from './first-start.js';
 import { refuseIgnoredSettings } from './ignored-settings.js';
 import { knownAddress, rememberMembers } from './known-members.js';
 import { buildLaunchCommand, localDataFolder, localSettings } from './launch.js';
@@ -168,6 +169,8 @@ export class LocalDriver implements RolloutDriver {
   async begin(): Promise<void> {}
 
   async perform(steps: readonly HostStep[]): Promise<void> {
+    if (steps.some(({ kind, scope }) => kind === 'start' && scope !== 'membership'))
+      await prepareFirstStart(this.#session, this.#plan);
     // Wait for all steps even if one fails, so that the caller knows every process that was started.
     for (const outcome of await Promise.allSettled(steps.map((step) => this.#perform(step))))
       if (outcome.status === 'rejected') throw outcome.reason;

@@ -9,14 +9,18 @@ import { fallbackLogin } from '../../../../wizard/dir/admin-login.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
+import { startForbiddenWriter } from '../../../support/first-answers.js';
 import { appliedCluster, plannedCluster, rootClient } from '../../../support/local-cluster.js';
 import { requires } from '../../../support/required-tools.js';
 import { testWorkspace } from '../../../support/workspace.js';
 
-requires('etcd').test('up applies users and roles to etcd, and bootstrap recreates deleted ones', async (t) => {
+requires('etcd').test('etcd starts with its users and auth, and bootstrap recreates deleted ones', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd' });
+  const endpoints = cluster.members.map(({ clientPort }) => `https://127.0.0.1:${clientPort}`);
+  const firstAnswers = await startForbiddenWriter(t, cluster.dir, endpoints);
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
+  t.deepEqual(new Set(await firstAnswers()), new Set(['denied']));
   const done = async () => {
     const { code, stdout, stderr } = await cluster.run(['bootstrap', '--json']);
     t.is(code, 0, stderr);

@@ -1,0 +1,60 @@
+// Creates the data on which a new etcd cluster starts: no keys, but its users and roles, and auth enabled. Without
+// data, etcd would serve every client until someone enables auth.
+
+import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
+import { applyAccessDeclaration } from '../../auth/declaration.js';
+import { AuthStore } from '../../auth/directory.js';
+import type { Row } from '../../bolt/index.js';
+import { byKey } from '../../maintenance/buckets.js';
+import type { EtcdContents } from '../../maintenance/index.js';
+import { initialClusterId } from '../../members/members.js';
+import { type ClusterId, type MemberId, memberId } from '../../numbers.js';
+import type { AccessDeclaration } from '../../operations/action.js';
+import type { Table } from '../../tables.js';
+import { sortedMembers, writeDataDirs } from './etcd.js';
+import { checkTargetsEmpty } from './folders.js';
+import type { SnapshotRestoreOptions } from './restore.js';
+
+interface FirstDataOptions extends Pick<SnapshotRestoreOptions, 'members' | 'token' | 'targets'> {
+  readonly access: AccessDeclaration;
+  /**
+   * Becomes part of the cluster ID, so that members with different marks reject each other. Set it unless the data of
+   * all members is created at once: etcd compares only log positions, and would not notice different users.
+   */
+  readonly mark?: string | undefined;
+}
+
+export interface FirstDataIds {
+  readonly clusterId: ClusterId;
+  /** By name. */
+  readonly memberIds: ReadonlyMap<string, MemberId>;
+}
+
+/** A table that starts empty, and appends what is put to `rows`. */
+const collectingTable = (rows: Row[]): Table => ({
+  get: () => undefined,
+  range: () => [],
+  put: (key, value) => void rows.push([key, value]),
+  delete: () => assert.fail('a declaration deletes nothing'),
+});
+
+function contentsOf(access: AccessDeclaration): EtcdContents {
+  const tables = new Map(['auth', 'authRoles', 'authUsers', 'lease'].map((name): [string, Row[]] => [name, []]));
+  applyAccessDeclaration(new AuthStore((name) => collectingTable(tables.get(name) ?? [])), access);
+  return { buckets: [...tables.keys()], bytes: 0, rows: (name) => tables.get(name)?.toSorted(byKey) ?? [] };
+}
+
+/** @throws {@link ClusterError} `data-dir-refused` (a folder is not empty), `disk-full`, or for invalid `access` */
+export async function createEtcdFirstData(options: FirstDataOptions): Promise<FirstDataIds> {
+  const { targets, access, mark } = options;
+  await checkTargetsEmpty(targets);
+  const members = sortedMembers(options);
+  const marks = mark === undefined ? [] : [memberId(hash('sha256', mark, 'buffer').readBigUInt64BE())];
+  const clusterId = initialClusterId([...members.map(({ id }) => id), ...marks]);
+  // A member that starts without data has one log entry per member. This position is beyond that, so that the leader
+  // sends it the whole database, and not only the later entries.
+  const state = { clusterId, members, index: members.length + 1, term: 2 };
+  await writeDataDirs(targets, contentsOf(access), state, { raiseTo: undefined });
+  return { clusterId, memberIds: new Map(members.map(({ name, id }) => [name, id])) };
+}
