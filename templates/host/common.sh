@@ -6,8 +6,8 @@ set -eu
 umask 077
 # The PATH of sudo may lack /usr/local/bin.
 export PATH="/usr/local/sbin:/usr/local/bin:${PATH:-/usr/bin}:/usr/sbin:/usr/bin:/sbin:/bin" LC_ALL=C
-# shellcheck disable=SC2034 # Not every script uses the member's name and port.
-command=$1 suffix=$2 data=$3 member=$4 port=$5 action=$6
+# shellcheck disable=SC2034 # Not every script uses the port.
+command=$1 suffix=$2 data=$3 port=$5 action=$6
 shift 6
 # shellcheck disable=SC2034 # Only members that systemd runs have such a path.
 case $command in /*) etcd_path=$command command=etcd ;; *) etcd_path= ;; esac

@@ -4,48 +4,57 @@
 # Fails if nothing responds there. The peer's own certificate is not verified: the response can only keep this host from using
 # the first data.
 ask_peer() {
+  is_silent=false
   if has_command curl; then
-    said=$(curl -q -sik --noproxy '*' --max-time 5 --cert "$1/peer.crt" --key "$1/peer.key" "$2/members") ||
-      case $? in 6 | 7 | 28) return 1 ;; esac
+    said=$(curl -q -sik --http1.0 --no-alpn --noproxy '*' --max-time 5 --cert "$1/peer.crt" --key "$1/peer.key" "$2/members") ||
+      case $? in 6 | 7 | 28) is_silent=true ;; esac
   else
     said=$(printf 'GET /members HTTP/1.0\r\n\r\n' |
       timeout 5 openssl s_client -quiet -connect "${2#https://}" -cert "$1/peer.crt" -cert_chain "$1/peer.crt" -key "$1/peer.key" 2>&1) ||
-      case "$? $said" in 124* | 143* | *connect:errno*) return 1 ;; esac
+      case "$? $said" in 124* | 143* | *connect:errno*) is_silent=true ;; esac
   fi
+  # etcd may keep the connection open after its response.
+  case $said in *HTTP/1.*) ;; *) ! $is_silent || return 1 ;; esac
   echo "$said" | tr -d '\r'
 }
 
-# What the response on standard input says about this member. $1 is the cluster ID of its first data, and $2 its member ID.
+# What the response on standard input says about this member. etcd lists a member's client URLs once it has served.
 judge_peer() {
   response=$(cat)
-  if ! echo "$response" | grep -qi '^x-etcd-cluster-id: '; then echo rejected
-  elif echo "$response" | grep -qF "\"name\":\"$member\",\"clientURLs\":[\""; then echo lost
-  elif echo "$response" | grep -qix "x-etcd-cluster-id: $1" && echo "$response" | grep -qF "\"id\":$2,"; then echo found
-  else echo join
+  entry=$(echo "$response" | tr '{' '\n' | grep -F "\"$own_url\"" || true)
+  if echo "$response" | grep -qix "x-etcd-cluster-id: $cluster_id"; then is_same=true; else is_same=false; fi
+  if ! echo "$response" | grep -q '^\[{.*}\]$'; then echo rejected
+  elif [ -z "$entry" ]; then if $is_same; then echo lost; else echo found; fi
+  elif echo "$entry" | grep -qF '"clientURLs":["'; then echo lost
+  elif $is_same && echo "$entry" | grep -qF "\"id\":$member_id,"; then echo found
+  elif echo "$response" | grep -qF '"clientURLs":["'; then echo join
+  else echo waiting
   fi
 }
 
 # etcd checks whether a member has run before only if it starts without data, so this asks the peers as etcd would.
-# Arguments: the folder with the peer certificate, the cluster ID, the member ID, and the peers' URLs. Prints one of:
+# Arguments: the folder with the peer certificate, the first data's cluster ID, member ID and peer URL, and the peers' URLs.
+# Prints one of:
 #   lost URL      the member has run in that peer's cluster, and could vote twice if it started again
 #   rejected URL  that peer does not accept the member's certificate
-#   join URL      that peer began with other data, so the member has to get its data from there
+#   join URL      that peer's cluster began with other data, so the member has to get its data from there
+#   waiting URL   likewise, but that cluster has never had a quorum, and etcd can't join it before
 #   found         the member starts on the first data
 #   unasked       this host has no program to ask with
 first_start() {
-  certificates=$1 cluster_id=$2 member_id=$3
-  shift 3
+  certificates=$1 cluster_id=$2 member_id=$3 own_url=$4
+  shift 4
   if [ $# -gt 0 ] && ! has_command curl && ! { has_command openssl && has_command timeout; }; then echo unasked; return; fi
   verdicts=$(for url in "$@"; do
     # A peer that is being stopped also closes the connection.
     for _ in 1 2 3; do
-      if response=$(ask_peer "$certificates" "$url"); then verdict=$(echo "$response" | judge_peer "$cluster_id" "$member_id"); else verdict=found; fi
+      if response=$(ask_peer "$certificates" "$url"); then verdict=$(echo "$response" | judge_peer); else verdict=found; fi
       [ "$verdict" = rejected ] || break
       sleep 1
     done
     echo "$verdict $url"
   done)
-  for verdict in lost rejected join; do
+  for verdict in lost rejected join waiting; do
     if echo "$verdicts" | grep -m 1 "^$verdict "; then return; fi
   done
   echo found

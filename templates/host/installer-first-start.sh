@@ -14,6 +14,8 @@ check_first_start() {
     lost*) refuse "$member has run in this cluster before, but this host does not have its data" "$(replacement_hint)" ;;
     rejected*) refuse "the peer at ${first_start#* } rejects the certificate of $member" \
       "write the installers again, and add any other address of this host to the plan. If an earlier cluster still runs there, uninstall it" ;;
+    waiting*) refuse "the member at ${first_start#* } is from installers with other users, and waits for its first start" \
+      "use those installers here too. Or run its new installer there with --uninstall --data, and then without" ;;
     unasked) refuse "this host can't ask the other members whether $member has run before" "install openssl or curl" ;;
   esac
 }

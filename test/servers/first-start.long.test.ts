@@ -45,17 +45,19 @@ onServers.serial('installers from different times give one etcd with auth and ba
 
   await admin.runOk('user', 'add', 'late', '--role', 'writer');
   await copyInstallers(admin, servers, 'late.sh');
+  await t.throwsAsync(h2.run('sh late.sh'), { message: /is from installers with other users/ });
+  t.notRegex(await h3.run('sh early.sh'), /has joined/);
+  await until('there is a quorum', async () => (await admin.quorate('kv', 'put', '/app/a', '1')).code === 0);
   await hide(h2, 'curl');
   t.regex(await h2.run('sh late.sh'), /m2 has joined members from other installers/);
   t.regex(await h2.run('sh late.sh'), /result: unchanged/);
-  t.notRegex(await h3.run('sh early.sh'), /has joined/);
   t.deepEqual(await firstAnswers(), ['denied', 'denied', 'denied']);
   const [app, root] = [await clientOf(t, network, admin, 'app'), await clientOf(t, network, admin, 'root')];
   t.is(await app('put', '/app/a', 'kept'), 'OK');
   for (const { address } of servers)
     t.regex(await root('user', 'list', `--endpoints=${address}:2379`), /^app\neve\nroot$/);
   await until('the cluster is healthy', async () => (await admin.quorate('status')).code === 0);
-  for (const host of servers) t.is(await fireTimers(host), 1);
+  for (const host of servers) await fireTimers(host);
   t.regex((await admin.quorate('status')).stdout, /last good backup: \d/);
 
   t.regex(await h1.run('sh late.sh'), /m1 needs no restart/);

@@ -25,5 +25,5 @@ async function firstAnswer(endpoint: string): Promise<string> {
   }
 }
 
-console.log('trying');
-console.log((await Promise.all(endpoints.map(firstAnswer))).join(' '));
+process.stdout.write('trying\n');
+process.stdout.write(`${(await Promise.all(endpoints.map(firstAnswer))).join(' ')}\n`);

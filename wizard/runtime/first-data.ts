@@ -59,8 +59,8 @@ export async function writeFirstData(site: Site, folders: ReadonlyMap<string, st
 /** The first data of a member on a host. */
 export interface PackedFirstData {
   readonly archive: Archive;
-  /** The cluster ID and the member ID, as etcd's peer port reports them. */
-  readonly ids: readonly [cluster: string, member: string];
+  /** How etcd's peer port lists the member. */
+  readonly ids: readonly [cluster: string, member: string, peerUrl: string];
 }
 
 /**
@@ -78,7 +78,8 @@ export function firstDataPacker(site: Site): (member: Member) => Promise<PackedF
     return { access, mark: digest(JSON.stringify([access, await isRunRecorded(dir)])).toString('hex') };
   };
   let derived: ReturnType<typeof derive> | undefined;
-  return async ({ name }) => {
+  return async (member) => {
+    const { name } = member;
     derived ??= derive();
     const { access, mark } = await derived;
     const scratch = await mkdtemp(join(tmpdir(), 'quorate-'));
@@ -86,7 +87,7 @@ export function firstDataPacker(site: Site): (member: Member) => Promise<PackedF
       const folder = join(scratch, 'data');
       const { clusterId, memberIds } = await create(plan, new Map([[name, folder]]), access, mark);
       const archive = toArchive(await buffer(streamCompressedTar(await privateEntries(folder))));
-      return { archive, ids: [formatHexId(clusterId), String(memberIds.get(name))] };
+      return { archive, ids: [formatHexId(clusterId), String(memberIds.get(name)), peerUrl(member)] };
     } finally {
       await rm(scratch, { recursive: true, force: true });
     }

@@ -14,6 +14,11 @@ function refusal(verdict: string, name: string, url: string): WizardError | unde
     return unfit('it has run in this cluster before, but its host lacks its data', command('member replace', name));
   if (verdict === 'rejected')
     return unfit(`the peer at ${url} rejects its certificate`, 'if an earlier cluster still runs there, remove it');
+  if (verdict === 'waiting')
+    return unfit(
+      `the member at ${url} was installed with other users, and waits for its first start`,
+      `remove that member with ${command('deploy NAME --remove --data')}, and deploy again`,
+    );
   if (verdict === 'unasked')
     return unfit("its host can't ask the other members whether it has run before", 'install openssl or curl there');
   return undefined;
