@@ -33,6 +33,7 @@ export interface InstallSteps {
 export interface InstallGuide extends InstallSteps {
   readonly cluster: string;
   readonly members: readonly { readonly name: string; readonly host: string; readonly ports: readonly string[] }[];
+  /** Whether the members' files alone start the cluster with auth. Installers always do. */
   readonly startsWithAuth: boolean;
   readonly keepsHistory: boolean;
   /** Whether the members' certificates last as long as the CA. */
@@ -81,22 +82,14 @@ function installParagraphs({ members, release, firstOptions }: InstallGuide): re
     release,
     '## 2. Run one on each host',
     table(['host', 'installer', 'TCP ports to open'], rows),
-    'Copy each installer to its host, and run it there as root. The cluster starts once all of them have run.\n' +
+    'Copy each installer to its host, and run it there as root. The cluster starts once all of them have run,\n' +
+      "with the plan's users and with auth enabled.\n" +
       "The installers contain the members' private keys, so delete them afterwards, on the hosts and in this folder.",
     codeBlock('sh install-NAME.sh && rm install-NAME.sh'),
     'To review an installer first, run it with `--help`, which lists what it installs and how to read its code.\n' +
       'On the host, `--dry-run` runs its checks, and prints what would change and whether the member would restart.',
   ];
 }
-
-const authParagraphs = ({ startsWithAuth }: InstallGuide): readonly string[] => [
-  startsWithAuth ? '## 3. Verify auth' : '## 3. Enable auth',
-  startsWithAuth
-    ? "The members start with the plan's users, and with auth enabled. This step verifies that."
-    : '**Until this step, any client with a certificate from this CA can read and write all keys.**',
-  "Run this command on this machine, which has to reach the members' client ports:",
-  codeBlock('quorate bootstrap --yes --dir ..'),
-];
 
 const inviteCommand = 'quorate invite NAME --role ROLE --dir ..';
 
@@ -167,7 +160,7 @@ const lostHostParagraphs: readonly string[] = [
   'Without a majority, `quorate recover --dir ..` says what to do.',
 ];
 
-const fileParagraphs = ({ files, byOtherTools }: InstallGuide): readonly string[] => [
+const fileParagraphs = ({ files, byOtherTools, startsWithAuth }: InstallGuide): readonly string[] => [
   '## What is installed',
   "You can review each member's files in `NAME/etc/`. Don't edit them or this page: `quorate apply` overwrites both.",
   table(
@@ -175,6 +168,13 @@ const fileParagraphs = ({ files, byOtherTools }: InstallGuide): readonly string[
     files.map(({ paths, purpose }) => [paths.map(markdownCode).join(', '), purpose]),
   ),
   byOtherTools,
+  ...(startsWithAuth
+    ? []
+    : [
+        'From these files alone, etcd starts with auth disabled. Once all members run, this command enables it, and writes\n' +
+          "the kits of the users with limited roles. It has to reach the members' client ports:",
+        codeBlock('quorate bootstrap --yes --dir ..'),
+      ]),
 ];
 
 export function installGuide(guide: InstallGuide): string {
@@ -184,7 +184,6 @@ export function installGuide(guide: InstallGuide): string {
     `${requirements} Run the \`quorate\` commands in this folder.`,
     ...(manifestFolder === undefined ? [] : kubeletParagraphs(manifestFolder)),
     ...installParagraphs(guide),
-    ...authParagraphs(guide),
     ...accessParagraphs(guide),
     '## Check a member',
     'Run `quorate status --dir ..` here. Or run this as root on a host that has etcdctl:',

@@ -146,7 +146,12 @@ export const withoutRow: Readonly<Record<string, readonly string[]>> = {
     'deploy --allow-downgrade',
     'apply --allow-downgrade',
   ],
-  'it only lifts a refusal': ['cert rotate-ca --self-signed'],
+  'it only lifts a refusal': [
+    'cert rotate-ca --self-signed',
+    'cert issue --before-auth',
+    'user approve --before-auth',
+    'user add --before-auth',
+  ],
   'it ends the cluster': ['deploy --remove', 'deploy --data'],
   'it only matters on etcd: test/wizard/operations/credentials/': [
     'apply',

@@ -11,6 +11,7 @@ import { freePort } from '../support/ports.js';
 import { startProgram, startStoppable } from '../support/programs.js';
 import { shell } from '../support/shell.js';
 import { until } from '../support/wait.js';
+import { handMade } from '../wizard/operations/adopt/adopted.js';
 import { startApiServer } from './api-server.js';
 import { type ApplicationStore, startStore } from './application-stores.js';
 import { type InstalledKit, installKit } from './installed-kit.js';
@@ -110,6 +111,58 @@ onServersWith('patroni-4', 'patronictl', 'psql', 'setpriv', 'etcd').serial(
     t.is(await primary.query('select timeline_id from pg_control_checkpoint()'), '1');
     t.is(primary.countDatabaseStarts(), 1);
     t.regex(await store.run('kv get --as root /db/shop/leader'), /^one$/m);
+  },
+);
+
+onServersWith('patroni-4', 'patronictl', 'psql', 'setpriv', 'etcd').serial(
+  'Patroni keeps its primary while auth is enabled on an adopted etcd',
+  async (t) => {
+    const { cluster, dir, run, adopt } = await handMade(t, { auth: 'off' });
+    // Before the adoption, Patroni has a certificate of the administrator's CA, and no user.
+    const files = temporaryFolder(t);
+    await shell(`cp ${cluster.serverCa} ${files}/ca.crt; cp ${cluster.app.certificate} ${files}/app.crt`);
+    await shell(`cp ${cluster.app.key} ${files}/app.key; chown -R postgres ${files}`);
+    const hosts = cluster.endpoints.map((url) => new URL(url).host);
+    const etcd3 = {
+      protocol: 'https',
+      hosts,
+      cacert: `${files}/ca.crt`,
+      cert: `${files}/app.crt`,
+      key: `${files}/app.key`,
+    };
+    const before = { read: () => stringify({ etcd3 }), wrapper: [] };
+    const nodes = [await createPatroniNode(t, 'one'), await createPatroniNode(t, 'two')] as const;
+    const [primary, replica] = nodes;
+    const hasLock = () =>
+      until('the primary has its lock', () => primary.hasLogged(/the leader with the lock/), 120_000);
+    const follows = () => until('the replica follows', () => replica.hasLogged(/no action\. I am/), 120_000);
+    await primary.restart(before);
+    await hasLock();
+    await replica.restart(before);
+    await follows();
+
+    // The manual's steps.
+    await adopt();
+    await run(0, 'user', 'add', 'patroni', '--for', 'patroni');
+    await primary.control('pause', '--wait');
+    await run(0, 'bootstrap', '--yes', '--lock-out', 'app');
+    const kit = installKit(t, dir, 'patroni');
+    await replica.restart(kit);
+    await primary.restart(kit);
+    await hasLock();
+    await primary.control('resume', '--wait');
+
+    const cycles = primary.countCycles();
+    await until('the primary has renewed its lock twice', () => primary.countCycles() >= cycles + 2);
+    await primary.query('create table later ()');
+    await until(
+      'the replica has the new table',
+      async () => (await replica.query('select count(*) from later')) === '0',
+    );
+    t.is(await replica.query('select pg_is_in_recovery()'), 't');
+    t.is(await primary.query('select timeline_id from pg_control_checkpoint()'), '1');
+    t.is(primary.countDatabaseStarts(), 1);
+    t.regex(await run(0, 'kv', 'get', '--as', 'root', '/service/shop/leader'), /^one$/m);
   },
 );
 

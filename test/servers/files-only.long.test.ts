@@ -99,8 +99,8 @@ onServers.serial(`${engine}: the generated README alone installs, changes and re
   t.regex(await install(h1), /m1 is not healthy yet/);
   await install(h2);
   await install(h3);
-  await follow(laptop, '3.');
-  t.is(commands, 9);
+  await untilHealthy();
+  t.is(commands, 8);
   const readDataLink = (): Promise<string> => h3.run('readlink -e /etc/quorate/.data');
   const installedLink = await readDataLink();
   await follow(h3, 'What is installed');
@@ -247,7 +247,7 @@ onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'kube-apiserve
     await run(commandsUnder(guide, '1.')[0]);
     const install = `set -e; cd "$(mktemp -d)"; tar -x\n${commandsUnder(guide, '2.')[0]?.replaceAll('NAME', 'm1')}`;
     await run(`tar -c ${filesFor(guide, nodeAddress).join(' ')} | ssh ${nodeAddress} ${quoteShell(install)}`);
-    await run(`until quorate status --dir ..; do sleep 2; done; ${commandsUnder(guide, '3.')[0]}`);
+    await run('until quorate status --dir ..; do sleep 2; done');
     const kit = installKit(t, admin.dir, 'kube-apiserver-etcd-client');
     const { endpoints, caFile, certFile, keyFile } = parse(kit.read('kubeadm-etcd.yaml')).etcd.external;
     const store = {

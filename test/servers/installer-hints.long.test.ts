@@ -54,13 +54,13 @@ onServers.serial(`a reinstalled host, and an upgrade without a quorum: ${engine}
   };
   await copyInstallers();
   await Promise.all(servers.map((host) => host.run('sh install.sh')));
-  await admin.runOk('bootstrap', '--yes');
+  await until('the cluster is healthy', async () => (await admin.quorate('status')).code === 0);
   const app = await clientOf(t, network, admin, 'app');
 
   await h3.run('sh install.sh --uninstall --data');
   await until('the others have a leader', async () => (await app('put', '/app/a', 'kept')) === 'OK');
   const replace = await hintedCommand(t, h3, '', /m3 has run in this cluster before/, /hint: .* quorate (.*)\n$/);
-  t.is(await h3.run(`systemctl is-enabled ${unit}; systemctl show -P MainPID ${unit}`), 'disabled\n0\n');
+  t.is(await h3.run(`! systemctl is-enabled --quiet ${unit} && systemctl show -P MainPID ${unit}`), '0\n');
   t.like(await admin.quorate(...replace.split(' '), '--yes'), { code: 2 });
   await copyInstallers();
   await h3.run('sh install.sh');

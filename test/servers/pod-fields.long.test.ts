@@ -56,7 +56,7 @@ onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5').serial(
       const install = `cat >install-NAME.sh\n${step('2.')}`;
       await run(`ssh ${host} ${quoteShell(install)} <install-NAME.sh`.replaceAll('NAME', `m${at + 1}`));
     }
-    await run(step('3.'));
+    await run('until quorate status --dir ..; do sleep 2; done');
 
     const { Spec: container } = JSON.parse(await onLastHost(describe('container')));
     t.like(container, {

@@ -162,6 +162,8 @@ serial('after a takeover, a rotation names the adopted clients, and their certif
 
 serial('an invitation works without a takeover, through a portal that runs with DIR', async (t) => {
   const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
+  await admin.runOk('user', 'add', 'app', '--readwrite', '/app/');
+  await admin.runOk('bootstrap', '--yes', '--lock-out', 'admin');
   const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
   t.regex(invited.stderr, /links do not work yet.*quorate portal --detach/);
   const { terminal, code } = JSON.parse(invited.stdout);

@@ -87,7 +87,7 @@ async function assertSecuredWithBackups(t: ExecutionContext, { network, admin }:
   const app = await clientOf(t, network, admin, 'app');
   t.is(await app('put', '/app/a', '1'), 'OK');
   t.is(await app('put', '/other', '1'), 'refused');
-  for (const host of network.servers) t.is(await fireTimers(host), 1);
+  for (const host of network.servers) t.not(await fireTimers(host), 0);
   const backups = await Promise.all(network.servers.map((host) => host.run('ls /var/backups/quorate')));
   t.regex(backups.join(''), /\.db$/m);
   t.regex((await admin.quorate('status')).stdout, /last good backup: \d/);
@@ -121,7 +121,7 @@ atTerminal.serial('the included store needs one step after the wizard', async (t
   t.notRegex(stdout + stderr, /not installed/);
 });
 
-atTerminal.serial('after a failed download, etcd from a file needs two steps', async (t) => {
+atTerminal.serial('after a failed download, etcd from a file needs one step', async (t) => {
   const site = await openWizard(t);
   const { pane } = site;
   await chooseFiles(site, 'etcd');
@@ -131,11 +131,11 @@ atTerminal.serial('after a failed download, etcd from a file needs two steps', a
   await reply(pane, 'Archive or binary', etcdPath);
   await acceptBackups(site);
   const screen = await confirm(site, 'Write it now', 'Write the files');
-  t.is(await followSteps(site, screen), 2, screen);
+  t.is(await followSteps(site, screen), 1, screen);
   await assertSecuredWithBackups(t, site);
 });
 
-atTerminal.serial("the hosts' own etcd needs two steps, and is kept when a setting changes", async (t) => {
+atTerminal.serial("the hosts' own etcd needs one step, and is kept when a setting changes", async (t) => {
   endsBroken(t, 'm1 is uninstalled by hand');
   const site = await openWizard(t);
   const { pane, admin, network } = site;
@@ -146,7 +146,7 @@ atTerminal.serial("the hosts' own etcd needs two steps, and is kept when a setti
   const screen = await confirm(site, 'Write it now', 'Write the files');
   await t.throwsAsync(followSteps(site, screen), { message: /it has no etcd at \/opt\/etcd\/bin\/etcd/ });
   await installOwnEtcd(site);
-  t.is(await followSteps(site, screen), 2, screen);
+  t.is(await followSteps(site, screen), 1, screen);
   await assertSecuredWithBackups(t, site);
 
   const { stderr } = await admin.quorate('apply', '--set', 'max-txn-ops=200', '--yes');

@@ -5,10 +5,8 @@ import { bootstrapUsersAndRoles } from './bootstrap.js';
 import { canEnableAuth, isEnablingAuth, settleAuth } from './enable-auth.js';
 
 interface AtStartOptions {
-  /** Whether the cluster is new. */
-  readonly begins?: boolean;
   /**
-   * Whether to apply changes to users and roles in any case. Otherwise that is done only for a new or restored cluster.
+   * Whether to apply changes to users and roles in any case. Otherwise that is done only for a restored cluster.
    */
   readonly appliesAccess?: boolean;
 }
@@ -17,7 +15,7 @@ interface AtStartOptions {
 export async function applyAccessAtStart(
   client: EtcdClient,
   workspace: Workspace,
-  { begins = false, appliesAccess = false }: AtStartOptions = {},
+  { appliesAccess = false }: AtStartOptions = {},
 ): Promise<void> {
   const { dir, report } = workspace;
   await settleAuth(client, workspace);
@@ -25,11 +23,9 @@ export async function applyAccessAtStart(
   const isRestored = await hasRestoredAccess(dir);
   if (!appliesAccess && !enablesAuth && !isRestored) return;
   report.progress(`applying users and roles${enablesAuth ? ', enabling auth' : ''}`);
-  // Do not print a line for each user and role of a new cluster.
-  const isQuiet = enablesAuth && begins && !isRestored;
   await bootstrapUsersAndRoles(client, workspace, {
     enablesAuth: enablesAuth ? 'if-safe' : 'never',
-    announce: isQuiet ? () => {} : report.say,
+    announce: report.say,
     ...(isRestored && { announceStep: (line: string) => report.detail(line) }),
   });
 }
@@ -43,7 +39,7 @@ export const hasPendingAccess = async (client: EtcdClient, workspace: Workspace)
   shouldEnableAuth(client, workspace);
 
 /**
- * Whether to enable auth now. etcd starts with auth disabled, whereas the included store enables it automatically. If
+ * Whether to enable auth now, on an etcd that was restored from a snapshot without auth, or whose auth was disabled. If
  * enabling it could lock out existing clients, that is left to `quorate bootstrap`, which checks first.
  */
 async function shouldEnableAuth(client: EtcdClient, workspace: Workspace): Promise<boolean> {

@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path';
 import { isFolder, removeStaleTempFiles } from '#pki';
 import { recordAdoptedMembers, recordIfNotAdopted } from '../dir/adoption.js';
+import { expectsAuth, recordAuth } from '../dir/auth-state.js';
 import { withDirLedgers } from '../dir/authority.js';
 import { requireRevocationRecords } from '../dir/compromised-keys.js';
 import { gitExposureWarning, protectFromGit } from '../dir/gitignore.js';
@@ -26,6 +27,7 @@ import { readPkiState } from './reference.js';
 import { ArtifactRunContext } from './run-context.js';
 import { artifactsInScope, type FileScope } from './scope.js';
 import { findSurplusArtifacts } from './surplus.js';
+import { askWhetherAuthIsOn, findUnissuedKits, findWithheldKits, omitWithheldKits } from './withheld-kits.js';
 
 /** One change that apply makes. */
 export interface ApplyStep extends ArtifactChange {
@@ -73,7 +75,30 @@ export const computePendingSteps = async (
   ...args: Parameters<typeof computePendingChanges>
 ): Promise<readonly ApplyStep[]> => (await computePendingChanges(...args)).steps;
 
-async function artifactsOf(
+/** @param reported - Whether auth is enabled, if the store has said so. */
+async function artifactsOf(plan: Plan, dir: string, options: ArtifactOptions, reported = reportedAuth(options)) {
+  const { scope } = options;
+  const withheld = await findWithheldKits(plan, dir, reported);
+  const isForced = (name: string): boolean => scope?.beforeAuth === true && scope.users.includes(name);
+  return omitWithheldKits(
+    await allArtifactsOf(plan, dir, options),
+    withheld.filter((name) => !isForced(name)),
+  );
+}
+
+const reportedAuth = ({ scope }: ArtifactOptions): boolean | undefined =>
+  scope?.authIsOn === 'unknown' ? undefined : scope?.authIsOn;
+
+/** Asks the store before a limited kit is issued on the strength of DIR's record, since auth can be disabled by hand. */
+async function confirmAuth(workspace: Workspace, options: ArtifactOptions): Promise<boolean | undefined> {
+  const { plan, dir } = workspace;
+  if (options.scope?.authIsOn !== undefined) return reportedAuth(options);
+  const wouldIssue =
+    (await expectsAuth(plan, dir)) && (await findUnissuedKits(plan, dir, options.scope?.users)).length > 0;
+  return wouldIssue ? askWhetherAuthIsOn(workspace) : undefined;
+}
+
+async function allArtifactsOf(
   plan: Plan,
   dir: string,
   { keepSurplus, keepUserFiles, scope, dropsRoots }: ArtifactOptions,
@@ -163,7 +188,8 @@ async function work(
   const { detail = say, progress } = options;
   await finishCaSwap(dir);
   await checkMemberSettings(workspace, options);
-  const artifacts = await artifactsOf(plan, dir, options);
+  const authIsOn = await confirmAuth(workspace, options);
+  const artifacts = await artifactsOf(plan, dir, options, authIsOn);
   const swept = await sweep(dir, artifacts);
   const steps = [...(await stepsFor(artifacts, dir, now()))];
   if (interruptedPid !== undefined || swept > 0) say(describeInterruption(interruptedPid, steps.length, options));
@@ -181,6 +207,7 @@ async function work(
     await prepare(workspace, run, steps);
     if (steps.length > 0) beginWork();
     await recordIfNotAdopted(dir);
+    if (authIsOn !== undefined && steps.length > 0) await recordAuth(plan, dir, authIsOn);
     await options.beforeWriting?.();
     await protectKeys(workspace, steps);
     for (const phase of Object.values(artifactPhases)) {

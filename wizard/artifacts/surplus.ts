@@ -68,12 +68,13 @@ async function hasOtherFiles(dir: string, folder: string, expected: ReadonlySet<
 async function kitsOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
   const known = new Set(usersOf(plan).map(({ name }) => name));
   const names = (await listSubfolders(join(dir, kitsFolder))).filter((name) => !known.has(name));
-  return names.map((name) => ({
-    path: kitFolder(name),
-    mark: kitFiles(name).certificate,
-    title: `client kit of ${quoteIfNeeded(name)}`,
-    because: 'not in the plan',
-  }));
+  return mapConcurrent(names, async (name) => {
+    const { certificate, password } = kitFiles(name);
+    // A kit that has waited for auth has at most a password.
+    const isWithheld = !(await hasOtherFiles(dir, kitFolder(name), new Set([password])));
+    const title = `client kit of ${quoteIfNeeded(name)}`;
+    return { path: kitFolder(name), ...(!isWithheld && { mark: certificate }), title, because: 'not in the plan' };
+  });
 }
 
 /** The settings show that Quorate created the other files. */

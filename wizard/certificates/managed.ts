@@ -18,6 +18,7 @@ import {
 import { desiredArtifacts } from '../artifacts/desired.js';
 import type { CertificateArtifact, KeyPairArtifact } from '../artifacts/kinds/certificate.js';
 import { kitCredentials } from '../artifacts/kit.js';
+import { withoutWithheldKits } from '../artifacts/withheld-kits.js';
 import { withDirLedgers } from '../dir/authority.js';
 import { issuedFolder, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors/errors.js';
@@ -48,7 +49,7 @@ export interface ManagedCertificate extends CertificateRef {
 /** Lists the certificates of the plan, users first, then those created by `cert issue`. Reads none of them. */
 export async function listCertificates(plan: Plan, dir: string): Promise<readonly CertificateRef[]> {
   const names = new Map(plannedCertificates(plan, '').map(({ certificate, name }) => [certificate, name]));
-  const ofKits = kitUsersOf(plan).flatMap((user) => kitCredentials(plan, user));
+  const ofKits = kitUsersOf(await withoutWithheldKits(plan, dir)).flatMap((user) => kitCredentials(plan, user));
   const planned = [...ofKits, ...desiredArtifacts(plan, dir, new Set())].filter(
     (artifact) => artifact.kind === 'key-pair' || artifact.kind === 'certificate',
   );

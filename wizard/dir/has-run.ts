@@ -15,9 +15,3 @@ export async function recordRun(plan: Plan, dir: string): Promise<void> {
 }
 
 export const forgetRun = (dir: string): Promise<void> => section.write(dir, undefined);
-
-/**
- * Records that a command saw the store run with auth. The included store needs no `bootstrap`, so this may be the only
- * record. Errors are ignored, so that commands that only report still work in a read-only DIR.
- */
-export const recordSighting = (plan: Plan, dir: string): Promise<void> => recordRun(plan, dir).catch(() => undefined);

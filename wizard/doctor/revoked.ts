@@ -26,7 +26,7 @@ export async function withIntendedRevocations(
   ledger: LedgerLookup | undefined,
 ): Promise<DoctorFinding[]> {
   if (!found.some(({ code }) => code === 'revoked')) return [...found];
-  const targets = [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))];
+  const targets = [...(await plannedVerifyTargets(plan, dir)), ...(await issuedVerifyTargets(dir))];
   const targetsByPath = new Map(targets.map((target) => [target.certificate, target]));
   const notedUsers = new Set<string>();
   const rated: DoctorFinding[] = [];

@@ -26,7 +26,7 @@ function pointToKit({ terminal, dir }: Context, user: ApplicationUser): void {
 
 /** Prints where each application's settings are, without printing the settings themselves. */
 export function pointToApplicationKits(context: Context, plan: Plan): void {
-  for (const user of applicationUsersOf(plan)) pointToKit(context, user);
+  for (const user of applicationUsersOf(plan)) if (user.key !== 'existing') pointToKit(context, user);
 }
 
 /**

@@ -44,7 +44,7 @@ export async function startOnThisMachine(
   const workspace = openWorkspace(context, plan);
   const { started, summary, isHealthy } = await startLocalCluster(workspace);
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
-  printSummary(context.terminal, { headline: summary, isDone: isHealthy, table: userTable(context, plan) });
+  printSummary(context.terminal, { headline: summary, isDone: isHealthy, table: await userTable(context, plan) });
   await printConnection(context, plan, firstAdded);
   suggestInvitation(context);
   await suggestUpkeep(context, plan, started);
@@ -88,7 +88,7 @@ export async function concludeInstallation(context: Context, plan: Plan, firstAd
   terminal.say(`  ${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
   if (!isLongLived(plan)) await setUpRenewal(context, plan);
   else if (!hasHostUpkeep(plan)) terminal.next('for daily backups', command('upkeep --install'));
-  terminal.sayTable(userTable(context, plan));
+  terminal.sayTable(await userTable(context, plan));
   await printConnectionSettings(context, plan, firstAdded);
   if (plan.admins === undefined) {
     const [archive, parent, folder] = [`${cluster.name}-folder.tar.gz`, dirname(dir), basename(dir)].map(

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
+import { withoutWithheldKits } from '../artifacts/withheld-kits.js';
 import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { suggestInstallation, warnOfOutdatedInstallers } from '../cli/commands/installation-steps.js';
@@ -90,6 +91,7 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
     terminal.progress('writing the installers');
     await writeInstallers(workspace, plan.members, folder, withoutPlannedEtcd(plan, installers));
   }
+  pointToApplicationKits(context, await withoutWithheldKits(plan, dir));
   await warnOfOutdatedInstallers(terminal, dir);
   await suggestInstallation(terminal, workspace);
   const notes = [...describeHostEtcd(plan, installers)];
@@ -104,7 +106,7 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
       ['Guide', terminal.path(guide)],
     ],
     notes,
-    table: userTable(context, plan),
+    table: await userTable(context, plan),
   });
   terminal.resultForScripts(`cat ${quoteShellIfNeeded(guide)}`);
 }
@@ -113,12 +115,12 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
 export async function concludeWrittenFiles(context: Context, plan: Plan, written: WrittenFiles): Promise<void> {
   const { terminal, dir } = context;
   if (written.isNew) terminal.sayNow(describeFolder(context, true));
-  pointToApplicationKits(context, plan);
   if (isFilesOnly(plan)) return concludeFilesOnly(context, plan, written);
+  pointToApplicationKits(context, await withoutWithheldKits(plan, dir));
   printSummary(terminal, {
     headline: headlineOf(context, plan, written),
     facts: mainFilesOf(context, plan),
-    table: userTable(context, plan),
+    table: await userTable(context, plan),
   });
   const options = releaseWords(written.release ?? {});
   const { intro, lines } = runtimeFor(plan).texts.firstStart(terminal.resultPath(dir), options);

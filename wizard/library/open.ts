@@ -26,7 +26,12 @@ const revokeOptions = objectWith<RevokeOptions>({ restart, signal: optional }).o
 const texts = z.array(z.string()).optional();
 const prefixFields = { read: texts, write: texts, readwrite: texts, signal: optional };
 const grantFields = { ...prefixFields, until: z.string().optional() };
-const userOptions = objectWith<AddUserOptions>({ roles: texts, application: z.string().optional(), ...grantFields });
+const userOptions = objectWith<AddUserOptions>({
+  roles: texts,
+  application: z.string().optional(),
+  beforeAuth: z.boolean().optional(),
+  ...grantFields,
+});
 
 async function open(options: OpenClusterOptions): Promise<Cluster> {
   // Programs that only issue certificates or connect do not load the operations.

@@ -41,6 +41,8 @@ export interface AddUserOptions extends GrantOptions {
   readonly roles?: readonly string[];
   /** As for `user add --for`. */
   readonly application?: 'kubernetes' | 'patroni' | 'coredns' | 'traefik' | 'http';
+  /** Writes the kit although auth is not enabled yet. It has all permissions until then. */
+  readonly beforeAuth?: boolean;
 }
 
 /** What any etcd client needs to connect as a user. It can be passed to `connect`. */

@@ -30,6 +30,21 @@ export async function refuseRevokedKey({ register }: PortalContext, name: string
     throw new EnrolmentError(`${name} sent a revoked key`, 'this key was revoked', 'try again with a new key');
 }
 
+/**
+ * Refuses a new device while auth is disabled, when its certificate would have all permissions.
+ * @throws {@link WizardError} `not-invited`
+ */
+export async function requireAuth(context: PortalContext, name: string): Promise<void> {
+  const { client } = (await context.connection()).store;
+  if ((await client.auth.status(storeCallOptions)).enabled) return;
+  const what = 'the cluster issues no certificates while its auth is disabled';
+  throw new EnrolmentError(
+    `${name} got no certificate: auth is disabled`,
+    what,
+    'ask the administrator to enable it, and try again',
+  );
+}
+
 /** Issues a certificate that derives from an invitation, or from an earlier certificate. The caller records it. */
 export async function issueUserCertificate(
   context: PortalContext,

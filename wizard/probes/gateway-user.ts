@@ -4,16 +4,17 @@
 
 import { join } from 'node:path';
 import { withTimeout } from '#cluster';
-import { authorityState, listFolder, parseCertificate, readText, readTextIfPresent } from '#pki';
+import { authorityState, listFolder, parseCertificate, pathExists, readText, readTextIfPresent } from '#pki';
 import { tlsHandshake } from '../client/handshake.js';
 import { fetchPage } from '../client/pages.js';
+import { isAdopted } from '../dir/adoption.js';
 import { withDirLedger, withDirLedgers } from '../dir/authority.js';
-import { issuedFolder, kitFolder, pkiFolder } from '../dir/layout.js';
+import { issuedFolder, kitFiles, kitFolder, pkiFolder } from '../dir/layout.js';
 import { readUnconfirmedRevocations } from '../dir/unconfirmed-revocations.js';
 import { WizardError } from '../errors/errors.js';
 import type { NextStep } from '../errors/hints.js';
 import { isGatewayUser } from '../plan/applications.js';
-import { clientUrl, type Member, usersOf } from '../plan/plan.js';
+import { clientUrl, kitUsersOf, type Member, usersOf } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { quoteIfNeeded } from '../util/format.js';
 import type { Workspace } from '../workspace.js';
@@ -95,18 +96,34 @@ export async function checkNamelessCertificate(workspace: Workspace): Promise<vo
       });
 }
 
+/** The users whose certificate for the gateway is issued once auth is enabled. */
+async function listWaitingGatewayUsers(workspace: Workspace): Promise<readonly string[]> {
+  const { plan, dir } = workspace;
+  const users = kitUsersOf(plan).filter(isGatewayUser);
+  if (users.length === 0 || !(await isAdopted(dir)) || !(await isAffected(workspace))) return [];
+  const waiting = await mapConcurrent(users, async ({ name }) =>
+    (await pathExists(join(dir, kitFiles(name).certificate))) ? [] : name,
+  );
+  return waiting.flat();
+}
+
 /**
  * Call it before these users get a role.
  * @throws {@link WizardError} `answer-refused`
  */
 export async function checkGatewayUsers(workspace: Workspace, names: readonly string[]): Promise<void> {
-  const serials = names.length === 0 ? [] : await listNamelessSerials(workspace);
-  if (serials.length === 0) return;
+  if (names.length === 0) return;
+  const [serials, [waiting]] = await Promise.all([listNamelessSerials(workspace), listWaitingGatewayUsers(workspace)]);
+  if (serials.length === 0 && waiting === undefined) return;
   const presented = await listGatewayUsers(workspace);
   const user = names.find((name) => presented.has(name));
   if (user === undefined) return;
+  const otherWay: NextStep =
+    waiting === undefined
+      ? { text: 'or revoke those certificates', command: ['cert', 'revoke', ...serials] }
+      : { text: 'or remove the user of the gateway', command: ['user', 'remove', waiting] };
   throw new WizardError('answer-refused', `${quoteIfNeeded(user)} can't have a role: ${explain(user)}`, {
-    hint: [separateKitStep, { text: 'or revoke those certificates', command: ['cert', 'revoke', ...serials] }],
+    hint: [separateKitStep, otherWay],
   });
 }
 

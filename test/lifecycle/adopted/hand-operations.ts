@@ -35,6 +35,7 @@ async function undoBootstrap(world: World): Promise<undefined> {
   const { code, stdout, stderr } = await execute(['sh', ['-c', undoLine]]);
   operator.transcript.push(`$ ${undoLine}\n${stdout}${stderr}[exit ${code}]`);
   world.undoLine = undefined;
+  world.hasUndoneAuth = true;
   world.store = await readStore(world.cluster);
   if (code !== 0 || world.store.authIsOn) throw new Violation('hints', `the undo line fails: ${stderr.trim()}`);
 }

@@ -75,7 +75,9 @@ async function checkStatus(world: World, observations: readonly Observation[]): 
     world.operator.transcript.push(`$ quorate status --json\n${output.stdout}${output.stderr}`);
     return new Violation('honesty', `status ${what}`);
   };
-  if (world.silent().length === 0 && !healthy) throw wrong('calls the cluster unhealthy');
+  const hasLostAuth = world.hasUndoneAuth && !world.store.authIsOn;
+  if (hasLostAuth && healthy) throw wrong('calls the cluster healthy, although its auth was disabled');
+  if (world.silent().length === 0 && !hasLostAuth && !healthy) throw wrong('calls the cluster unhealthy');
   const serving = members.filter(({ state }) => state === 'leader' || state === 'follower').map(({ name }) => name);
   const responding = world.responding().map(({ name }) => name);
   if (serving.toSorted().join() !== responding.join())

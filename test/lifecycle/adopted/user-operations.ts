@@ -40,6 +40,7 @@ async function mightReadmit(world: World, name: string): Promise<boolean> {
 
 async function addUser(world: World, [name = '', password]: Args): Promise<Effect | undefined> {
   const args = ['user', 'add', name, '--readwrite', `/${name}/`, ...(password === undefined ? [] : ['--password'])];
+  if (!world.store.authIsOn) args.push('--before-auth');
   const hasReason = world.users.has(name) || (await mightReadmit(world, name));
   const report = await runCommand(world, args, {
     refusal: world.hasCaKey ? mayRefuseIf(hasReason) : 'must',

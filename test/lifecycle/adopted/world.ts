@@ -33,6 +33,8 @@ export class World {
   undoLine: string | undefined;
   readonly #folder: string;
 
+  hasUndoneAuth = false;
+
   private constructor(folder: string, cluster: HandMadeCluster, store: Store) {
     const dir = join(folder, 'quorate');
     const site = {

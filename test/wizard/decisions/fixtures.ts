@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import test, { type ExecutionContext } from 'ava';
+import type { EtcdClient } from '#cluster';
 import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
 import type { Context } from '../../../wizard/cli/command.js';
 import { Passphrases } from '../../../wizard/cli/passphrases.js';
@@ -70,6 +71,13 @@ export async function startStore(t: ExecutionContext, dir: string) {
     port: Number(new URL(member.endpoint).port),
     root: member.client({ tls: userTls(dir, 'root') }),
   };
+}
+
+export async function enableAuth({ auth }: EtcdClient): Promise<void> {
+  await auth.userAdd('root', undefined);
+  await auth.roleAdd('root');
+  await auth.userGrantRole('root', 'root');
+  await auth.enable();
 }
 
 /**

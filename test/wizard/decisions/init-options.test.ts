@@ -128,12 +128,14 @@ const addsInstallers: Check = async (t, dir) => {
   const line = `init ${filesOnly} --engine etcd --yes`;
   const { stdout, stderr } = await run(t, dir, line);
   t.is(stdout, `cat ${dir}/members/README.md\n`);
-  t.regex(stderr, /Next\n.*deploy --script.*\n.*copy each.*\n.*quorate bootstrap.*\n$/);
+  t.regex(stderr, /Next\n.*deploy --script.*\n.*copy each.*\n.*backups.*\n$/);
+  t.false(existsSync(join(dir, 'users/app/app.crt')), 'from plain files, etcd would start without auth');
   t.false(existsSync(join(dir, 'members/install-m1.sh')));
   t.is((await run(t, dir, `${line} --installers`)).stdout, stdout);
   const other = temporaryFolder(t);
   await run(t, other, 'init --installers --answers', join(dir, 'quorate.yaml'));
-  for (const folder of [dir, other]) t.true(existsSync(join(folder, 'members/install-m1.sh')));
+  for (const folder of [dir, other])
+    for (const file of ['members/install-m1.sh', 'users/app/app.crt']) t.true(existsSync(join(folder, file)));
 };
 
 const resumesSameSetup: Check = async (t, dir) => {
@@ -305,10 +307,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     writes(
       `${filesOnly} --installers --static-pods --etcd 3.6.1`,
       ['members/install-m1.sh'],
-      [
-        /created the folder \S+\nwrote the files and installers of m1\n/,
-        /Next\n.*copy each.*\n.*auth.*\n.*backups.*\n$/,
-      ],
+      [/created the folder \S+\nwrote the files and installers of m1\n/, /Next\n.*copy each.*\n.*backups.*\n$/],
     ),
     writes(
       `${filesOnly} --installers --set etcdPath=/opt/etcd/bin/etcd upkeep.onHosts=false`,

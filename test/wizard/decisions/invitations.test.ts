@@ -21,6 +21,7 @@ import { recordPlan } from '../../support/record.js';
 import {
   createContext,
   createPlan,
+  enableAuth,
   membersAt,
   prepareDir,
   readPlan,
@@ -151,6 +152,7 @@ for (const [given, expected] of invitationCases)
 async function startWithPlan(t: ExecutionContext, sections: object) {
   const dir = copyDir(t);
   const { root, port } = await startStore(t, dir);
+  await enableAuth(root);
   writePlan(dir, createPlan({ members: membersAt([port]), ...sections }));
   await recordPlan(dir);
   return { dir, root };
@@ -196,8 +198,7 @@ test.serial('each invitation states the roles that the store grants, and when th
     [{ name: 'reduced', roles: [] }, ['ops'], undefined],
   ] as const;
   const invitees = cases.map(([invitee]) => invitee);
-  const { invited, authIsOn } = await invite(createContext(dir), { invitees, lifeMs: dayMs, approve: false });
-  t.false(authIsOn);
+  const { invited } = await invite(createContext(dir), { invitees, lifeMs: dayMs, approve: false });
   t.is(new Set(invited.map(({ code }) => code)).size, cases.length);
   for (const [at, [{ name }, roles, until]] of cases.entries()) {
     t.like(invited[at], { name, roles, until, replaces: false });

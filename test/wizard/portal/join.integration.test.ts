@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { bothEngines } from '../../support/engines.js';
-import { isAllowed } from '../../support/etcdctl.js';
+import { etcdctlAs, isAllowed } from '../../support/etcdctl.js';
 import { execute } from '../../support/programs.js';
 import { quorate } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
@@ -19,7 +19,13 @@ for (const engine of bothEngines) {
     async (t) => {
       const portal = await runningPortal(t, { engine });
       const { cluster, home } = portal;
-      const { link, code } = await portal.invite('ann');
+      const invitation = await portal.invite('ann');
+      const { link, code } = invitation;
+      const asRoot = etcdctlAs(cluster, 'root');
+      await asRoot('auth', 'disable');
+      t.regex((await joining(portal, invitation, 'early')).stderr, /while its auth is disabled/);
+      t.false(existsSync(join(home, 'early/ann.crt')));
+      await asRoot('auth', 'enable');
       const joined = await quorate(
         ['join', link, '--code-fd', '0', '--device', 'travel-laptop', '--out', join(home, 'ann')],
         `${code}\n`,

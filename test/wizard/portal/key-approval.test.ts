@@ -9,7 +9,15 @@ import { Portal } from '../../../wizard/portal/server/portal.js';
 import { freePort } from '../../support/ports.js';
 import { runHere } from '../../support/quorate.js';
 import { recordPlan } from '../../support/record.js';
-import { createContext, createPlan, membersAt, prepareDir, startStore, writePlan } from '../decisions/fixtures.js';
+import {
+  createContext,
+  createPlan,
+  enableAuth,
+  membersAt,
+  prepareDir,
+  startStore,
+  writePlan,
+} from '../decisions/fixtures.js';
 
 const access = { roles: [{ name: 'dev', permissions: [{ access: 'read', prefix: '/dev/' }] }] };
 const copyDir = prepareDir(createPlan({ access }));
@@ -20,7 +28,8 @@ const newKey = (): string =>
 /** Invites ann. The result performs a step, such as `join A` for her key A, and returns its outcome. */
 async function inviteAnn(t: ExecutionContext): Promise<(step: string) => Promise<string>> {
   const dir = copyDir(t);
-  const { port } = await startStore(t, dir);
+  const { port, root } = await startStore(t, dir);
+  await enableAuth(root);
   const portalSection = { host: 'localhost', port: await freePort() };
   writePlan(dir, createPlan({ members: membersAt([port]), access, portal: portalSection }));
   await recordPlan(dir);

@@ -48,7 +48,7 @@ export async function verifyDir(
   const { dir } = options;
   const authority = authorityPaths(dir);
   const { verified, list } = await verifyCrls(authority.lists, authority.certificate, options);
-  const subjects = [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))];
+  const subjects = [...(await plannedVerifyTargets(plan, dir)), ...(await issuedVerifyTargets(dir))];
   const skipped = await unreadableIssuedFolders(dir);
   if (list === undefined)
     skipped.push({ where: dir, check: 'comparison with the revocation list', why: 'no valid list' });

@@ -96,7 +96,7 @@ async function targetOf(
   endpoint: Endpoint,
   { plan, dir, credentials }: Omit<ServedOptions, 'now' | 'signal' | 'register'>,
 ): Promise<TlsProbeTarget> {
-  const subjects = plan === undefined ? [] : plannedVerifyTargets(plan, dir);
+  const subjects = plan === undefined ? [] : await plannedVerifyTargets(plan, dir);
   const root = await credentialsOf(subjects.find(({ use }) => use === 'client'));
   // Members accept a member's certificate from its own addresses only.
   const hasAddress = plan !== undefined && runtimeFor(plan).layout.sharesAddresses;

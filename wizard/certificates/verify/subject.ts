@@ -11,6 +11,7 @@ import {
   peerName,
 } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
+import { withoutWithheldKits } from '../../artifacts/withheld-kits.js';
 import { pkiFolder } from '../../dir/layout.js';
 import { trustBundlePath } from '../../dir/rotation-stage.js';
 import type { SkippedCheck } from '../../errors/skipped.js';
@@ -35,8 +36,8 @@ export interface VerifyTarget extends CertificateExpectations {
 const markDomain = peerName.slice(peerName.indexOf('.') + 1);
 
 /** The certificates of members and users in the plan. */
-export const plannedVerifyTargets = (plan: Plan, dir: string): VerifyTarget[] =>
-  plannedCertificates(plan, dir).map(({ name, ...planned }) => {
+export const plannedVerifyTargets = async (plan: Plan, dir: string): Promise<VerifyTarget[]> =>
+  plannedCertificates(await withoutWithheldKits(plan, dir), dir).map(({ name, ...planned }) => {
     const { use, commonName } = planned;
     const member = plan.members.find((each) => use !== 'client' && each.name === commonName);
     return {
@@ -97,8 +98,8 @@ export function authorityPaths(dir: string) {
 }
 
 /** The copies of the CA certificate. */
-export const trustBundlePaths = (plan: Plan, dir: string): string[] => [
-  ...new Set(plannedCertificates(plan, dir).map(({ ca }) => ca)),
+export const trustBundlePaths = async (plan: Plan, dir: string): Promise<string[]> => [
+  ...new Set(plannedCertificates(await withoutWithheldKits(plan, dir), dir).map(({ ca }) => ca)),
 ];
 
 // Finds the certificates and revocation lists in the paths given on the command line.

@@ -111,7 +111,7 @@ export async function verifyTrustBundles(plan: Plan, { dir }: VerifyOptions): Pr
   // Clients trust the root, and members the cluster's own CA.
   const ofMembers = anchorOf(chain, await readMemberTrust(plan, dir));
   const expectedIn = (path: string) => (path.startsWith(join(dir, membersFolder, '/')) ? ofMembers : rootOf(chain));
-  const copies = await mapConcurrent(trustBundlePaths(plan, dir), async (path) => ({
+  const copies = await mapConcurrent(await trustBundlePaths(plan, dir), async (path) => ({
     path,
     held: await readCertificates(path).catch(() => undefined),
   }));

@@ -7,6 +7,7 @@ import { importCa } from '../../certificates/ca.js';
 import { importCaHistory } from '../../certificates/ca-history.js';
 import { requireSameCa } from '../../dir/adopted-ca.js';
 import { adoptedHeader, type KnownClient, recordAdoptedMembers, recordAdoptedUsers } from '../../dir/adoption.js';
+import { recordAuth } from '../../dir/auth-state.js';
 import { protectFromGit } from '../../dir/gitignore.js';
 import { kitFiles, kitsFolder, planFile, runFolder } from '../../dir/layout.js';
 import { withLock } from '../../dir/lock.js';
@@ -114,6 +115,7 @@ async function adoptStore(
     ...(await examineUnmanagedCluster(store, context)),
     ...(await openPeerPortFindings(running.members, signal)),
   ]);
+  if (login !== 'auth-off') await recordAuth(plan, dir, true);
   const unsafe = withAuthHint(findings, plan, clients);
   printAdoption(context, given, { path, leftOut, unsafe });
   sayWritten(context, plan, leftOut);

@@ -6,7 +6,7 @@ import type { DoctorFinding } from '../../doctor/finding.js';
 import { findingJson } from '../../doctor/finding.js';
 import { exitCodes } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
-import { collectEndpointStatus } from '../../operations/health/collect.js';
+import { collectEndpointStatus, hasLostAuth } from '../../operations/health/collect.js';
 import { type Health, ifReadable } from '../../operations/health/health.js';
 import { isHealthUnknown, isNotInstalled } from '../../operations/health/members.js';
 import { observeHealth } from '../../operations/health/observe.js';
@@ -124,7 +124,7 @@ async function saySummary(context: Context, health: Health, summary: HealthSumma
 
 /**
  * Runs `quorate status`. Exits with 1 if a member is unreachable, has no leader, has an alarm, or disagrees with the
- * others.
+ * others, or if auth has been disabled.
  */
 export async function statusCommand(context: Context, given: Options<'status'>): Promise<CommandResult> {
   const { now } = context;
@@ -137,8 +137,9 @@ export async function statusCommand(context: Context, given: Options<'status'>):
   const plan = await readPlan(context);
   const health = await observeHealth(openWorkspace(context, plan), 'quick');
   const summary = summarizeHealth(health, now());
-  // Disabled auth does not count here: scripts wait for this command to succeed before they run `bootstrap`.
-  const exitCode = areOperational(summary.members) ? exitCodes.done : exitCodes.failed;
+  // Auth that was never enabled does not count: scripts wait for this command to succeed before they run `bootstrap`.
+  const isSound = areOperational(summary.members) && !(await hasLostAuth(plan, context.dir, summary.members));
+  const exitCode = isSound ? exitCodes.done : exitCodes.failed;
   if (html !== undefined) {
     await writePage(context, health, summary, html);
     return { exitCode };

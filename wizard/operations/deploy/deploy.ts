@@ -1,7 +1,9 @@
 import coerce from 'semver/functions/coerce.js';
 import { ensureFolder } from '#pki';
+import { writeWithheldKits } from '../../artifacts/release-kits.js';
 import { matchMembers } from '../../client/member-match.js';
 import { adoptedMembers } from '../../dir/adoption.js';
+import { forgetAuth, recordInstallersWithAuth } from '../../dir/auth-state.js';
 import { forgetRun } from '../../dir/has-run.js';
 import { withLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors/errors.js';
@@ -142,7 +144,10 @@ export function removeFromHosts(
   const context = { ...workspace, layout: workspace.runtime.layout.hostLayout() };
   return withLock(workspace.dir, workspace, async () => {
     const isDataGone = await withSshPool(workspace, () => uninstallMembers(context, members, consent));
-    if (members.length === workspace.plan.members.length) await forgetRun(workspace.dir);
+    if (members.length === workspace.plan.members.length) {
+      await forgetRun(workspace.dir);
+      if (isDataGone) await forgetAuth(workspace.dir);
+    }
     return isDataGone;
   });
 }
@@ -206,6 +211,8 @@ export async function writeInstallers(
     workspace.report.warn(`${what}; ${hint}`);
   if (release !== undefined) await remindOfPreparations(workspace, release.version);
   await ensureFolder(folder);
+  await recordInstallersWithAuth(plan, dir);
+  await writeWithheldKits(workspace);
   const lineage = await advanceLineage(plan, dir);
   const packFirstData = firstDataPacker(workspace);
   const paths: string[] = [];

@@ -6,6 +6,7 @@ import { hasResponded, requestList } from '../../client/survey.js';
 import { readUpkeepReports } from '../../client/upkeep-reports.js';
 import { type MemberVersions, quorateVersions } from '../../client/versions.js';
 import { isAdopted } from '../../dir/adoption.js';
+import { hasHadAuth } from '../../dir/auth-state.js';
 import { readMemberPid } from '../../dir/pid-files.js';
 import { engineFor } from '../../engine/engines.js';
 import { clientUrl, hasHostUpkeep, type Plan } from '../../plan/plan.js';
@@ -21,17 +22,25 @@ import { reportMember, toMemberReport, withDivergence, withFaults, withViews } f
 import type { MemberReport, StatusReport } from './report.js';
 import { areOperational, isServing } from './report.js';
 
+const lacksAuth = (members: readonly MemberReport[]): boolean =>
+  members.some(({ authEnabled }) => authEnabled === false);
+
+/** Whether auth is disabled on a cluster that has had it. Every kit then has all permissions. */
+export const hasLostAuth = async (plan: Plan, dir: string, members: readonly MemberReport[]): Promise<boolean> =>
+  lacksAuth(members) && hasHadAuth(plan, dir);
+
 /**
- * Whether the auth state is acceptable for a healthy cluster. Auth may be disabled until the store has users, because
- * playbooks wait for a healthy cluster before they run `bootstrap`. In an adopted cluster, the administrator decides
- * when to enable it.
+ * Whether the auth state is acceptable for a healthy cluster. An etcd from plain files has no auth until it has users,
+ * and playbooks wait for a healthy cluster before they run `bootstrap`. In an adopted cluster, the administrator
+ * decides when to enable it.
  */
 async function hasPlannedAuth(
   client: EtcdClient,
   members: readonly MemberReport[],
-  { dir, signal }: Workspace,
+  { plan, dir, signal }: Workspace,
 ): Promise<boolean> {
-  if (members.every(({ authEnabled }) => authEnabled !== false) || (await isAdopted(dir))) return true;
+  if (await hasLostAuth(plan, dir, members)) return false;
+  if (!lacksAuth(members) || (await isAdopted(dir))) return true;
   const [users] = await successfulResults([client.auth.userList({ signal, timeoutMs: responseTimeoutMs })], signal);
   return users?.length === 0;
 }

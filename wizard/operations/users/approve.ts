@@ -44,6 +44,7 @@ interface Approval {
   readonly permissions: readonly PlanPermission[];
   /** When the roles end, in the plan's format. */
   readonly until?: string | undefined;
+  readonly beforeAuth?: boolean | undefined;
 }
 
 interface Approved extends AddedUsers {
@@ -69,7 +70,13 @@ export async function approveCsr(workspace: Workspace, { csr, ...access }: Appro
   const compromised = await requireRevocationRecords(dir);
   refuseCompromisedKey(compromised, csr.publicKey, name);
   await checkEarlierRequest(dir, name, csr, compromised);
-  const added = await addUsers(workspace, { name, ...access }, { placeCsr: () => placeRequest(dir, name, csr) });
+  // A new key for a kit that exists is like its renewal, which does not wait for auth.
+  const beforeAuth = access.beforeAuth === true || (await hasRevokedKit(dir, name));
+  const added = await addUsers(
+    workspace,
+    { name, ...access, beforeAuth },
+    { placeCsr: () => placeRequest(dir, name, csr), needsKit: 'add --before-auth' },
+  );
   return { ...added, name, ...fingerprintsOf({ publicKey: await requireCertifiedKey(dir, name, csr) }) };
 }
 

@@ -29,6 +29,8 @@ export interface UserRequest {
   /** The user's password, or true to generate one. */
   readonly password?: boolean | string;
   readonly longLived?: boolean;
+  /** Writes the kit although auth is disabled. */
+  readonly beforeAuth?: boolean | undefined;
 }
 
 /** Suggests `quorate monitoring` to an administrator who tries to add Prometheus as a user. */

@@ -13,6 +13,7 @@ import {
   issueUserCertificate,
   readUserPermissions,
   refuseRevokedKey,
+  requireAuth,
   type UserPermissions,
 } from '../issuing.js';
 import { describeAccess, renderKitFiles } from '../kit.js';
@@ -277,6 +278,7 @@ export class Enrolment {
     }
 
     await requireAccess(this.#context, admission.name);
+    await requireAuth(this.#context, admission.name);
     const issued = await this.#issue(admission.id, next, key);
     const certificate = issued.certificate + this.#context.files.authority.chainPem;
     return { next: { ...next, state: 'joined', certificate }, issued, event: 'issued' };

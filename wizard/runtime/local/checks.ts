@@ -27,7 +27,7 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   readonly begins?: boolean;
   /** Starts an empty cluster although its members had data before. */
   readonly newCluster?: boolean;
-  /** Whether to apply changes to users and roles. By default, that happens only for a new or restored cluster. */
+  /** Whether to apply changes to users and roles. By default, that happens only for a restored cluster. */
   readonly appliesAccess?: boolean;
 }
 

@@ -115,7 +115,7 @@ function textsOf(plan: Plan): RuntimeTexts {
       const { engine, image = 'REGISTRY/quorate' } = plan.cluster;
       if (engine === 'etcd')
         return {
-          intro: 'next, to start it and enable auth:',
+          intro: 'next, to start it, enable auth and write the client kits:',
           lines: [apply(dir), `${command('bootstrap')}    # once the pods are ready`],
         };
       const push = `skopeo copy docker-archive:quorate.image.tar docker://${image}`;

@@ -76,7 +76,7 @@ const notes: Readonly<Record<string, string>> = {
   adopt: 'See [take over a running etcd](../how-to/adopting.md).',
   doctor: 'See [find problems with doctor](../how-to/doctor.md).',
   bootstrap:
-    'Applies users and roles first and enables auth last. Then it reads everything back, and checks that two requests without permission are rejected.',
+    'Applies users and roles first and enables auth last. Then it reads everything back, checks that two requests without permission are rejected, and writes the kits that have waited for auth.',
   serve: 'Also reads a configuration file in the format of etcd (`--config-file`).',
   invite: 'See [invite a user](../guide/people.md#invite-a-user).',
   kubeadm: 'Safe to repeat. See [Kubernetes](../how-to/kubernetes.md).',

@@ -1,4 +1,7 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { fallbackLogin } from '../../../../wizard/dir/admin-login.js';
+import { openCluster } from '../../../../wizard/index.js';
 import { shell } from '../../../support/shell.js';
 import { adopted, test } from './adopted.js';
 
@@ -52,8 +55,52 @@ test('bootstrap names a role that was granted by hand, instead of taking it for 
 test('a client that has a gateway certificate is not reported as keeping access', async (t) => {
   const { run } = await adopted(t, { auth: 'off', client: 'http' });
   await run(0, 'user', 'add', 'app', '--readwrite', '/app/', '--password');
-  await run(0, 'cert', 'issue', 'proxy-client', 'app-gateway');
+  await run(0, 'cert', 'issue', 'proxy-client', 'app-gateway', '--before-auth');
   const said = await run(0, 'bootstrap', '--yes');
   t.regex(said, /locked out until it has a new password and certificate: app .*configure app with/s);
   t.notRegex(said, /app keeps access/);
+});
+
+test('no route gives a limited certificate before auth is on, except the deliberate one', async (t) => {
+  const { cluster, home, dir, run, handOut } = await adopted(t, { auth: 'off' });
+  t.regex(await run(0, 'user', 'add', 'ann', '--readwrite', '/shop/'), /bootstrap.*--before-auth/s);
+  await run(0, 'user', 'add', 'web', '--role', 'ann-writer', '--for', 'http');
+  await run(0, 'user', 'request', 'eve', '--out', home);
+  for (const words of [
+    ['user', 'add', 'bob', '--role', 'ann-writer', '--pack', join(home, 'bob.kit')],
+    ['user', 'approve', join(home, 'eve.csr'), '--role', 'ann-writer', '--yes'],
+    ['cert', 'issue', 'client', 'ann'],
+    ['cert', 'issue', 'proxy-client', 'web-gateway'],
+  ])
+    t.regex(await run(1, ...words), /auth is not enabled yet.*bootstrap.*--before-auth/s);
+  t.regex(await run(1, 'invite', 'bob', '--role', 'ann-writer'), /auth is not enabled yet/);
+  const library = await openCluster({ dir });
+  await t.throwsAsync(library.addUser('bob', { roles: ['ann-writer'] }), { message: /auth is not enabled yet/ });
+  await run(2, 'cert', 'renew', 'ann');
+  await run(0, 'cert', 'renew', '--all');
+  await run(0, 'cert', 'verify');
+  await run(0, 'access', 'apply', '--yes');
+  await run(2, 'apply', '--yes');
+  await run(0, 'status');
+  t.deepEqual(readdirSync(join(dir, 'users/ann')), []);
+  t.deepEqual(readdirSync(join(dir, 'users/web')), ['web.password']);
+
+  t.regex(await run(0, 'user', 'add', 'early', '--role', 'ann-writer', '--before-auth'), /has all permissions/);
+  await run(0, 'cert', 'renew', 'early');
+  const early = await handOut('early', '/pay/a');
+  t.true(await early());
+
+  const said = await run(0, 'bootstrap', '--yes', '--lock-out', 'app');
+  t.regex(said, /new client kits to hand out.*: ann, web/);
+  t.false(await early());
+  t.true(await (await handOut('ann', '/shop/a'))());
+  t.false(await (await handOut('ann', '/pay/a'))());
+  await run(0, 'status');
+
+  await shell(/to undo it: (.*)/.exec(said)?.[1] ?? 'false');
+  t.is(await cluster.etcdctl(['put', '/other', '1'], cluster.app), 'OK\n');
+  t.regex(await run(1, 'status'), /auth is disabled/);
+  await run(0, 'user', 'add', 'late', '--role', 'ann-writer');
+  await run(2, 'apply', '--yes');
+  t.false(existsSync(join(dir, 'users/late/late.crt')));
 });

@@ -33,7 +33,7 @@ test("no gateway certificate is issued while the members' name has a role", asyn
 
 test('user add warns if an older Patroni does not recognize that auth is disabled', async (t) => {
   const { cluster, dir, run } = await adopted(t, {});
-  const output = await run(0, 'user', 'add', 'pg', '--for', 'patroni');
+  const output = await run(0, 'user', 'add', 'pg', '--for', 'patroni', '--before-auth');
   const response = await postAsPg(join(dir, 'users/pg'), `${cluster.endpoints[0]}/v3/auth/authenticate`, {
     name: 'pg',
   });

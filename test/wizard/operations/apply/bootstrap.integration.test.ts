@@ -1,5 +1,6 @@
-import { readFileSync } from 'node:fs';
-import test from 'ava';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
 import type { EtcdClient } from '#cluster';
 import { bootstrapUsersAndRoles } from '../../../../wizard/access/bootstrap.js';
 import { isEnablingAuth } from '../../../../wizard/access/enable-auth.js';
@@ -8,10 +9,12 @@ import { connectAsRoot } from '../../../../wizard/client/client.js';
 import { fallbackLogin } from '../../../../wizard/dir/admin-login.js';
 import { WizardError } from '../../../../wizard/errors/errors.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
+import { etcdctlAs } from '../../../support/etcdctl.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { startForbiddenWriter } from '../../../support/first-answers.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { appliedCluster, plannedCluster, rootClient } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { etcdPath, requires } from '../../../support/required-tools.js';
 import { testWorkspace } from '../../../support/workspace.js';
 
 requires('etcd').test('etcd starts with its users and auth, and bootstrap recreates deleted ones', async (t) => {
@@ -40,6 +43,32 @@ requires('etcd').test('etcd starts with its users and auth, and bootstrap recrea
     'granted user app role writer',
   ]);
 });
+
+/** Returns a folder with an etcd that only knows its version. */
+function failingEtcdFolder(t: ExecutionContext): string {
+  const folder = temporaryFolder(t);
+  const script = `#!/bin/sh\n[ "$1" = --version ] && exec '${etcdPath}' --version\nexit 1\n`;
+  writeFileSync(join(folder, 'etcd'), script, { mode: 0o755 });
+  return folder;
+}
+
+requires('etcd', 'etcdctl').test(
+  'after a first start that failed, etcd starts with the users of the corrected plan',
+  async (t) => {
+    const cluster = await appliedCluster(t, { engine: 'etcd' });
+    t.is((await cluster.run(['up', '-d'], { PATH: `${failingEtcdFolder(t)}:${process.env.PATH}` })).code, 1);
+    t.true(existsSync(cluster.at('data/m1/member/snap/db')));
+    cluster.writePlan((text) => text.replace('prefix: /app/', 'prefix: /shop/'));
+    t.is((await cluster.run(['apply'])).code, 0);
+    t.is((await cluster.run(['up', '-d'])).code, 0);
+    const { auth } = rootClient(t, cluster);
+    t.deepEqual(
+      (await auth.roleGet('writer')).map(({ key }) => String(Buffer.from(key))),
+      ['/shop/'],
+    );
+    t.regex(await etcdctlAs(cluster, 'app')('put', '/shop/a', '1'), /^OK/);
+  },
+);
 
 test('without etcd in PATH a plan for it is refused with what to install, and nothing is started', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd' });

@@ -16,7 +16,7 @@ test('without SSH, commands say what they leave out', async (t) => {
   await writeFile(join(dropIns, 'own.conf'), '[Service]\nNice=-5\n');
   const written = await run('deploy', '--script', join(dir, 'members'));
   t.regex(written, /etcd\.service\.d\/own\.conf is not installed; .*cluster\.systemd/);
-  t.regex(written, /when all run, enable auth.*: quorate bootstrap/);
+  t.notRegex(written, /bootstrap/);
 
   await appendFile(join(dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
   await run('apply');

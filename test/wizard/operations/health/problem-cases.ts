@@ -80,7 +80,7 @@ const cases: readonly ProblemCase[] = [
     next: 'bootstrap',
     task: 'enable auth',
     healthy: false,
-    exitCodes: { status: 0, doctor: 1 },
+    exitCodes: { status: 1, doctor: 1 },
     cause: (cluster) => etcdctlAs(cluster, 'root')('auth', 'disable'),
   },
   {

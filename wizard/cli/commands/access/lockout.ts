@@ -131,7 +131,7 @@ async function requireConsent({ terminal }: Context): Promise<void> {
 
 async function prepareHttpClient(context: Context, name: string, isPrepared: boolean): Promise<void> {
   const { terminal, dir } = context;
-  if (!isPrepared) await context.run(['cert', 'issue', 'proxy-client', `${name}-gateway`]);
+  if (!isPrepared) await context.run(['cert', 'issue', 'proxy-client', `${name}-gateway`, '--before-auth']);
   const password = terminal.path(join(dir, kitFiles(name).password));
   const folder = terminal.path(join(dir, issuedFolder('proxy-client')));
   terminal.say(

@@ -12,6 +12,7 @@ import {
 } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { requireCa } from '../../../artifacts/missing-ca.js';
+import { requireAuthForClient } from '../../../certificates/before-auth.js';
 import { ensureCa } from '../../../certificates/ca.js';
 import { type AdHocIssueRequest, issueAdHocCertificate } from '../../../certificates/issue-one.js';
 import { parseIssueArguments } from '../../../certificates/single-request.js';
@@ -62,10 +63,16 @@ async function withNamesOf(
   throw new WizardError('answer-refused', what, { hint: [{ text: 'to grant them', command: words }] });
 }
 
-async function checkAgainstCluster(context: Context, plan: Plan, { commonName }: AdHocIssueRequest): Promise<void> {
+async function checkAgainstCluster(
+  context: Context,
+  plan: Plan,
+  request: AdHocIssueRequest,
+  beforeAuth = false,
+): Promise<void> {
   const workspace = openWorkspace(context, plan);
   await requireCa(workspace);
-  if (commonName === '') await checkNamelessCertificate(workspace);
+  if (request.commonName === '') await checkNamelessCertificate(workspace);
+  if (!beforeAuth) await requireAuthForClient(workspace, request);
 }
 
 export async function certIssueCommand(
@@ -98,7 +105,7 @@ export async function certIssueCommand(
   const passphrases = hasCluster(plan)
     ? context.passphrases
     : new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });
-  if (hasCluster(plan)) await checkAgainstCluster(context, plan, request);
+  if (hasCluster(plan)) await checkAgainstCluster(context, plan, request, given.beforeAuth);
   terminal.holdMessages();
   const isNewCa = !hasCluster(plan) && (await ensureCa({ ...context, passphrases }, plan));
   const authority = await openDirAuthority({ dir, passphrases });

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { authorityFiles, certificateKeyType, isFolder, readCertificate } from '#pki';
+import { withoutWithheldKits } from '../../../artifacts/withheld-kits.js';
 import { ledgerEntryName } from '../../../certificates/find.js';
 import { type ManagedCertificate, readManagedCertificates } from '../../../certificates/managed.js';
 import { manualCopyHost, outdatedControlPlaneHosts, recordControlPlaneCopy } from '../../../dir/control-plane.js';
@@ -37,7 +38,7 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
   const newKeys = await rotationReplacesKeys(dir);
   const held = await readManagedCertificates(plan, dir, now());
   const revoked = new Set(namesOf(held.filter(({ standing }) => standing === 'revoked')));
-  const users = kitUsersOf(plan).filter(({ name }) => !revoked.has(name));
+  const users = kitUsersOf(await withoutWithheldKits(plan, dir)).filter(({ name }) => !revoked.has(name));
   const unreplaced = await findUnreplacedCertificates(plan, dir, now());
   const adopted = new Set(unreplaced.filter(({ foundAt }) => foundAt !== undefined).map(ledgerEntryName));
   const others = [

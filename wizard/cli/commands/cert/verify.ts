@@ -75,7 +75,7 @@ async function verifyPaths(
 ): Promise<VerificationResult[]> {
   const { dir } = options;
   const known: VerifyTarget[] =
-    plan === undefined ? [] : [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))];
+    plan === undefined ? [] : [...(await plannedVerifyTargets(plan, dir)), ...(await issuedVerifyTargets(dir))];
   const { subjects, authorities, lists, skipped } = await collectVerifyTargets(paths, known, dir, {
     key: given.key,
     ca: given.ca,

@@ -181,6 +181,10 @@ function parseApprovedRole(
   hasEndDate: boolean,
 ): string | undefined {
   const [role, ...more] = given.role ?? [];
+  if (given.beforeAuth === true)
+    throw usageError(
+      '--before-auth is for a certificate signing request: the portal issues nothing before auth is enabled',
+    );
   if ((given.read ?? given.write ?? given.readwrite) !== undefined)
     throw usageError(
       'a request at the portal is approved with a role, not with prefixes',

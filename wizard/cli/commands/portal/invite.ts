@@ -10,7 +10,6 @@ import { portalUnreachableWarning } from '../../../operations/credentials/reconc
 import { startPortalHint } from '../../../operations/health/services.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
-import { authDisabledWarning } from '../../../operations/users/add.js';
 import { givesAccess, type Invitee } from '../../../operations/users/invitees.js';
 import type { Plan } from '../../../plan/plan.js';
 import { formatExactEndDate } from '../../../plan/until.js';
@@ -32,7 +31,7 @@ import { chooseInvitees } from './invitees.js';
 import { checkReach } from './reach.js';
 
 /** Builds the link, code and other details to send to each user. This is also the command's JSON output. */
-const linksOf = (contact: PortalEndpoint, { invited, ends, authIsOn }: Invitations, approve: boolean) =>
+const linksOf = (contact: PortalEndpoint, { invited, ends }: Invitations, approve: boolean) =>
   invited.map(({ id, name, roles, until, code }) => ({
     name,
     roles,
@@ -43,7 +42,6 @@ const linksOf = (contact: PortalEndpoint, { invited, ends, authIsOn }: Invitatio
     ends: ends.toISOString(),
     approve,
     fingerprint: contact.fingerprint,
-    authIsOn,
   }));
 
 type Links = ReturnType<typeof linksOf>;
@@ -101,8 +99,6 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     terminal.warn(
       `links do not work yet, because the portal must be running: ${renderHint(startPortalHint(plan, dir))}`,
     );
-  if (!invitations.authIsOn)
-    terminal.warn(authDisabledWarning((given.from === undefined && invitees[0]?.name) || 'each user'));
   if (!invitations.complete) terminal.warn(portalUnreachableWarning());
   const access = checkResultingAccess(context, before, invitees, invitations);
 

@@ -6,6 +6,7 @@ import { readCertificate } from '#pki';
 import { describeDifference, warnOfNewEndDates } from '../../../access/difference.js';
 import { resultingAccess, type UserAccess } from '../../../access/resulting.js';
 import { applicationFiles } from '../../../artifacts/application-kit.js';
+import { isLimited } from '../../../artifacts/withheld-kits.js';
 import { kitFiles, kitFolder } from '../../../dir/layout.js';
 import { command } from '../../../errors/hints.js';
 import { describeCertificatesOutsideKit } from '../../../operations/credentials/certificates.js';
@@ -24,15 +25,15 @@ import { formatGrantExpiry } from '../until.js';
 const accessOf = ({ after }: AddedUsers, name: string): UserAccess | undefined =>
   after.unreachable === undefined ? resultingAccess(after.facts, name) : undefined;
 
-export function addedJson(result: AddedUsers, { user, others }: AddedUser): object {
+export function addedJson(result: AddedUsers, { user, others, isWithheld }: AddedUser): object {
   const { dir } = result.workspace;
   const access = accessOf(result, user.name);
   return {
     name: user.name,
     roles: user.roles,
     access: access?.roles,
-    kit: join(dir, kitFolder(user.name)),
-    settings: hasApplication(user) ? join(dir, applicationFiles(user).settings) : undefined,
+    kit: isWithheld ? undefined : join(dir, kitFolder(user.name)),
+    settings: hasApplication(user) && !isWithheld ? join(dir, applicationFiles(user).settings) : undefined,
     store: access === undefined ? 'not reached' : 'done',
     authIsOn: access && result.after.authIsOn,
     otherCertificates: others.map(({ serial }) => serial),
@@ -42,7 +43,12 @@ export function addedJson(result: AddedUsers, { user, others }: AddedUser): obje
 function headlineOf(result: AddedUsers): Pick<Summary, 'headline' | 'isDone'> {
   const { added, before, after, workspace } = result;
   const names = formatNames(added.map(({ user }) => user.name));
-  if (after.unreachable !== undefined) return { headline: `created the client kit of ${names}` };
+  if (after.unreachable !== undefined)
+    return {
+      headline: added.some(({ isWithheld }) => isWithheld)
+        ? `added ${names} to the plan`
+        : `created the client kit of ${names}`,
+    };
   if (added.some(({ user }) => !before.facts.store.users.has(user.name))) return { headline: `added ${names}` };
   if (hasChanged(result) || !isDeepStrictEqual(before.plan.access, workspace.plan.access))
     return { headline: `updated ${names}` };
@@ -62,10 +68,13 @@ async function describeKit({ terminal, dir }: Context, { name, password }: User)
 async function factsOf(context: Context, result: AddedUsers): Promise<readonly Fact[]> {
   const users = result.added.map(({ user }) => user);
   const roles = users.flatMap(({ name }) => accessOf(result, name)?.roles ?? []);
-  const settings = users
+  const withKits = result.added.flatMap(({ user, isWithheld }) => (isWithheld ? [] : user));
+  const settings = withKits
     .filter(hasApplication)
     .map((user) => `${basename(applicationFiles(user).settings)}, for ${programName(user.application)}`);
-  const facts: Fact[] = [['Kit', ...(await Promise.all(users.map((user) => describeKit(context, user))))]];
+  const kits = await Promise.all(withKits.map((user) => describeKit(context, user)));
+  if (withKits.length < users.length) kits.push('none until auth is enabled, because it would have all permissions');
+  const facts: Fact[] = [['Kit', ...kits]];
   if (result.after.unreachable === undefined) facts.unshift(accessFact(roles));
   if (settings.length > 0) facts.push(['Settings', ...new Set(settings)]);
   return facts;
@@ -95,6 +104,13 @@ export async function summarizeAdded(
   const changes = changesOfExistingUsers(result);
   steps.forEach(terminal.detail);
   warnOfNewEndDates(terminal, changes);
+  const exposed = added.flatMap(({ user, isWithheld }) =>
+    isWithheld || !isLimited(result.workspace.plan, user) ? [] : user.name,
+  );
+  if (exposed.length > 0 && result.after.unreachable === undefined && !result.after.authIsOn)
+    terminal.warn(
+      `auth is disabled, so the kit of ${formatNames(exposed)} has all permissions until ${command('bootstrap')}`,
+    );
   const notes = [...describeDifference(changes), ...new Set(added.flatMap((each) => notesOn(result, each)))];
   return { ...headline, facts: await factsOf(context, result), notes, verifications };
 }
