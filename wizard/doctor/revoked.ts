@@ -36,7 +36,7 @@ export async function withIntendedRevocations(
   { plan, dir }: Workspace,
 ): Promise<DoctorFinding[]> {
   let rated = [...found];
-  for (const target of [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))]) {
+  for (const target of [...(await plannedVerifyTargets(plan, dir)), ...(await issuedVerifyTargets(dir))]) {
     const { certificate: path, title, commonName } = target;
     const own = found.filter(({ where }) => where === path);
     const first = own.find(({ code }) => code === 'revoked') ?? own[0];

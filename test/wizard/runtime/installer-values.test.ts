@@ -31,6 +31,7 @@ async function writeInstallers(t: ExecutionContext, sections: object) {
     release: undefined,
     tools: undefined,
     requested: {},
+    firstData: undefined,
   };
   return Promise.all(
     plan.members.map(async (member) => {

@@ -1,7 +1,9 @@
 import coerce from 'semver/functions/coerce.js';
 import { ensureFolder } from '#pki';
+import { writeWithheldKits } from '../../artifacts/release-kits.js';
 import { matchMembers } from '../../client/member-match.js';
 import { adoptedMembers } from '../../dir/adoption.js';
+import { forgetAuth, recordInstallersWithAuth } from '../../dir/auth-state.js';
 import { forgetRun } from '../../dir/has-run.js';
 import { withLock } from '../../dir/lock.js';
 import { fixedEtcdOnHosts, refuseFlawedEtcd } from '../../engine/flawed-etcd.js';
@@ -19,6 +21,7 @@ import {
   rollOut,
 } from '../../rollout/rollout.js';
 import { type ChangeScope, changeScopes } from '../../runtime/driver.js';
+import { firstDataPacker, needsFirstData } from '../../runtime/first-data.js';
 import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
 import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
@@ -143,7 +146,10 @@ export function removeFromHosts(
   const context = { ...workspace, layout: workspace.runtime.layout.hostLayout() };
   return withLock(workspace.dir, workspace, async () => {
     const isDataGone = await withSshPool(workspace, () => uninstallMembers(context, members, consent));
-    if (members.length === workspace.plan.members.length) await forgetRun(workspace.dir);
+    if (members.length === workspace.plan.members.length) {
+      await forgetRun(workspace.dir);
+      if (isDataGone) await forgetAuth(workspace.dir);
+    }
     return isDataGone;
   });
 }
@@ -210,7 +216,10 @@ export async function writeInstallers(
     workspace.report.warn(`${what}; ${hint}`);
   if (release !== undefined) await remindOfPreparations(workspace, release.version);
   await ensureFolder(folder);
+  await recordInstallersWithAuth(plan, dir);
+  await writeWithheldKits(workspace);
   const lineage = await advanceLineage(plan, dir);
+  const packFirstData = firstDataPacker(workspace);
   const paths: string[] = [];
   for (const member of members) {
     const tools = hasHostUpkeep(plan) || member.name === plan.portal?.member ? toolsRelease : undefined;
@@ -224,6 +233,7 @@ export async function writeInstallers(
       requested: options,
       lineage,
       isNewCluster: !(await hasRun(workspace)),
+      firstData: needsFirstData(plan) && member.joins !== true ? await packFirstData(member) : undefined,
     });
     await recordInstaller(dir, member.name, path, options);
     paths.push(path);

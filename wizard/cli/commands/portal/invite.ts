@@ -9,7 +9,6 @@ import { command, renderHint } from '../../../errors/hints.js';
 import { startPortalHint } from '../../../operations/health/services.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../operations/portal/contact.js';
 import { joinCommandLine } from '../../../operations/portal/script.js';
-import { authDisabledWarning } from '../../../operations/users/add.js';
 import { givesAccess, type Invitee } from '../../../operations/users/invitees.js';
 import type { Plan } from '../../../plan/plan.js';
 import { formatExactEndDate } from '../../../plan/until.js';
@@ -31,7 +30,7 @@ import { chooseInvitees } from './invitees.js';
 import { checkReach } from './reach.js';
 
 /** Builds the link, code and other details to send to each user. This is also the command's JSON output. */
-const linksOf = (contact: PortalEndpoint, { invited, ends, authIsOn }: Invitations, approve: boolean) =>
+const linksOf = (contact: PortalEndpoint, { invited, ends }: Invitations, approve: boolean) =>
   invited.map(({ id, name, roles, until, code }) => ({
     name,
     roles,
@@ -42,7 +41,6 @@ const linksOf = (contact: PortalEndpoint, { invited, ends, authIsOn }: Invitatio
     ends: ends.toISOString(),
     approve,
     fingerprint: contact.fingerprint,
-    authIsOn,
   }));
 
 type Links = ReturnType<typeof linksOf>;
@@ -100,8 +98,6 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
     terminal.warn(
       `links do not work yet, because the portal must be running: ${renderHint(startPortalHint(plan, dir))}`,
     );
-  if (!invitations.authIsOn)
-    terminal.warn(authDisabledWarning((given.from === undefined && invitees[0]?.name) || 'each user'));
   const access = checkResultingAccess(context, before, invitees, invitations);
 
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
