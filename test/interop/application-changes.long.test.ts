@@ -145,7 +145,7 @@ onServersWith('patroni-4', 'patronictl', 'psql', 'setpriv', 'etcd').serial(
     await adopt();
     await run(0, 'user', 'add', 'patroni', '--for', 'patroni');
     await primary.control('pause', '--wait');
-    await run(0, 'bootstrap', '--yes', '--lock-out', 'app');
+    await run(0, 'bootstrap', '--yes', '--no-restart', '--lock-out', 'app');
     const kit = installKit(t, dir, 'patroni');
     await replica.restart(kit);
     await primary.restart(kit);

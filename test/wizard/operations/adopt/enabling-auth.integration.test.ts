@@ -1,5 +1,6 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Etcd3 } from 'etcd3';
 import { fallbackLogin } from '../../../../wizard/dir/admin-login.js';
 import { openCluster } from '../../../../wizard/index.js';
 import { shell } from '../../../support/shell.js';
@@ -103,4 +104,22 @@ test('no route gives a limited certificate before auth is on, except the deliber
   await run(0, 'user', 'add', 'late', '--role', 'ann-writer');
   await run(2, 'apply', '--yes');
   t.false(existsSync(join(dir, 'users/late/late.crt')));
+});
+
+test('bootstrap leaves a step while a watch from before is open', async (t) => {
+  const { cluster, run } = await adopted(t, { auth: 'off' });
+  const watcher = new Etcd3({
+    hosts: [...cluster.endpoints],
+    credentials: {
+      rootCertificate: readFileSync(cluster.serverCa),
+      certChain: readFileSync(cluster.app.certificate),
+      privateKey: readFileSync(cluster.app.key),
+    },
+  });
+  t.teardown(() => watcher.close());
+  const watch = await watcher.watch().prefix('/pay/').create();
+  t.regex(await run(2, 'bootstrap', '--yes', '--lock-out', 'app'), /auth was enabled, but etcd keeps serving watches/);
+  await run(2, 'bootstrap', '--yes');
+  await watch.cancel();
+  await run(0, 'bootstrap', '--yes');
 });
