@@ -86,7 +86,7 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   t.regex((await quorate('bootstrap')).stderr, /would be locked out: kube-apiserver-etcd-client/);
   await runOk('user', 'add', 'kube-apiserver-etcd-client', '--role', 'root');
   const lockOut = ['--lock-out', 'kube-etcd-healthcheck-client'];
-  t.deepEqual(await whileWriting(node, () => runOk('bootstrap', '--yes', ...lockOut)), []);
+  t.deepEqual(await whileWriting(node, () => runOk('bootstrap', '--yes', '--no-restart', ...lockOut)), []);
   await node.restartApiServer();
   await node.shell('kubectl create configmap last');
   const { code, stdout } = await quorate('doctor');
