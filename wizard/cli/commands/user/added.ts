@@ -80,12 +80,16 @@ async function factsOf(context: Context, result: AddedUsers): Promise<readonly F
   return facts;
 }
 
-function notesOn({ workspace: { plan }, after }: AddedUsers, { user, others }: AddedUser): readonly string[] {
+function notesOn(
+  { workspace: { plan }, after }: AddedUsers,
+  { user, others, isWithheld }: AddedUser,
+): readonly string[] {
   const notes: string[] = [];
   const [until] = Object.values(user.until ?? {});
   if (after.unreachable !== undefined) {
     if (until !== undefined) notes.push(`the access lasts ${formatGrantExpiry(until)}`);
-    notes.push(notInStoreHint(user.name, plan, after));
+    // The step that writes a withheld kit also adds the user to the store.
+    if (!isWithheld || after.isRunning === true) notes.push(notInStoreHint(user.name, plan, after));
   }
   if (user.password && user.application === undefined && plan.cluster.engine === 'etcd')
     notes.push(`over HTTP, etcd needs another certificate: ${command('user add', user.name, '--for', 'http')}`);
