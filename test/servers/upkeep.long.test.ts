@@ -30,7 +30,7 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
 
   const first = await quorate('deploy', '--yes');
   t.is(first.code, 0, first.stderr);
-  t.is((await quorate('cert', 'renew', '--all')).code, 0);
+  t.is((await quorate('cert', 'renew', '--all')).code, 2);
   t.is(await isServed(), undefined);
   const done = await quorate('upkeep');
   t.is(done.code, 0, done.stderr);
@@ -40,7 +40,7 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
 
   // Upkeep uploads certificates although the plan has unapplied changes, and does not apply them.
   const text = readFileSync(path, 'utf8');
-  t.is((await quorate('cert', 'renew', '--all')).code, 0);
+  t.is((await quorate('cert', 'renew', '--all')).code, 2);
   writeFileSync(path, `${text}access: { users: [{ name: app }] }\n`);
   const edited = await quorate('upkeep');
   t.regex(edited.stdout, /^uploaded certificates to the hosts of m1$/m);
@@ -48,7 +48,7 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
   writeFileSync(path, text);
 
   // Installed by other means than `quorate deploy`.
-  t.is((await quorate('cert', 'renew', '--all')).code, 0);
+  t.is((await quorate('cert', 'renew', '--all')).code, 2);
   for (const section of ['hosts', 'lineage']) writeState(dir, section, undefined);
   await server.run('rm /etc/quorate/deployment');
   const other = await quorate('upkeep');

@@ -2,6 +2,7 @@ import type { RevocationResult } from '../certificates/revoking.js';
 import type { Session } from '../dir/session.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
+import { leaveStep } from '../errors/work.js';
 import type { Plan } from '../plan/plan.js';
 import type { PendingChange } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
@@ -37,6 +38,9 @@ export async function uploadCertificates(workspace: Workspace): Promise<void> {
   }
   await printPendingHostChanges(workspace);
 }
+
+const describeMissingUpload = (members: readonly string[]): string =>
+  `${members.join(', ')}: changed certificates or revocations are not on the hosts yet: ${command('deploy --certificates')}`;
 
 const fetchingMembers = (pending: readonly PendingChange[]): string =>
   pending.flatMap(({ member, isFetched }) => (isFetched ? member : [])).join(', ');
@@ -79,7 +83,11 @@ export async function prepareUpload(
     scope === 'certificates' && !earlier.some((each) => each.digest === digest);
   return async (workspace) => {
     const pending = await workspace.runtime.driver.pendingChanges(dir);
-    await uploadAtEnd(workspace, deliversCertificates.test(name) || pending.some(isNew));
+    const isOwn = deliversCertificates.test(name) || pending.some(isNew);
+    await uploadAtEnd(workspace, isOwn);
+    // For stopped hosts, a script's `apply` only writes the files.
+    if (isOwn && name !== 'apply' && declined.has(workspace.confirm))
+      leaveStep(workspace.report, describeMissingUpload(membersWith(pending, 'certificates')));
   };
 }
 
@@ -110,10 +118,7 @@ export async function printPendingHostChanges(workspace: Workspace): Promise<voi
       `${fetching}: the revocation list was not uploaded, so the host has to fetch it; ${command('apply')} verifies that`,
     );
   const settings = membersWith(pending, 'settings');
-  if (certificates.length > 0)
-    report.warnOnce(
-      `${certificates.join(', ')}: changed certificates or revocations are not on the hosts yet: ${command('deploy --certificates')}`,
-    );
+  if (certificates.length > 0) report.warnOnce(describeMissingUpload(certificates));
   if (settings.length > 0) report.sayOnce(`${settings.join(', ')}: changed settings wait for ${command('deploy')}`);
 }
 
