@@ -171,9 +171,8 @@ const fileParagraphs = ({ files, byOtherTools, startsWithAuth }: InstallGuide): 
   ...(startsWithAuth
     ? []
     : [
-        'From these files alone, etcd starts with auth disabled. Once all members run, this command enables it, and writes\n' +
-          "the kits of the users with limited roles. It has to reach the members' client ports:",
-        codeBlock('quorate bootstrap --yes --dir ..'),
+        'From these files alone, etcd starts with auth disabled. Once all members run, `quorate bootstrap --yes --dir ..` on\n' +
+          'this machine enables it, and writes the kits of the users with limited roles.',
       ]),
 ];
 
