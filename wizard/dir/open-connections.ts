@@ -6,7 +6,7 @@ import { StateSection } from './state.js';
 
 const lossSchema = z.object({
   kind: z.enum(['connections', 'watches']),
-  /** Whose certificate was revoked, or `everyClient`. */
+  /** Who has lost access, or `everyClient`. */
   user: z.string(),
   at: z.string(),
 });
@@ -22,11 +22,11 @@ export type UnloggedLoss = z.infer<typeof lossSchema>;
 export const readUnloggedLosses = async (dir: string): Promise<readonly UnloggedLoss[]> =>
   (await losses.read(dir)) ?? [];
 
-/** Keeps only the latest loss of each holder. */
+/** Keeps only the latest loss of each holder and kind. */
 export async function recordUnloggedLosses(dir: string, added: readonly UnloggedLoss[]): Promise<void> {
   if (added.length === 0) return;
   await losses.update(dir, (present = []) => [
-    ...new Map([...present, ...added].map((each) => [each.user, each])).values(),
+    ...new Map([...present, ...added].map((each) => [`${each.kind} ${each.user}`, each])).values(),
   ]);
 }
 

@@ -28,8 +28,17 @@ function lostRole(log: HistorySummary, user: LoggedUser): Loss[] {
   return [{ kind: 'watches', at: to, isUnattended: hasExpired || source === 'sign-in' }];
 }
 
+/** The history has an expiry only once a command has noticed it. */
+function overdueRoles(log: HistorySummary, user: LoggedUser, now: Date): Loss[] {
+  const hasEnded = ({ until }: RoleGrant): boolean => until !== undefined && Date.parse(until) <= now.getTime();
+  const rest = { ...user, open: user.open.filter((grant) => !hasEnded(grant)) };
+  return user.open
+    .filter((grant) => hasEnded(grant) && !isStillReadable(log, rest, grant))
+    .map(({ until = '' }) => ({ kind: 'watches', at: until, isUnattended: true }));
+}
+
 /** @param hasAccess - Whether a connection under the user's name may still send requests. */
-export function findLossesOf(log: HistorySummary, user: LoggedUser, hasAccess: boolean): readonly Loss[] {
+export function findLossesOf(log: HistorySummary, user: LoggedUser, hasAccess: boolean, now: Date): readonly Loss[] {
   const { revokedAt, passwordReplacedAt, open } = user;
   const narrowed = open.flatMap(({ role, from }) => {
     const at = log.roles.get(role)?.narrowedAt;
@@ -39,5 +48,6 @@ export function findLossesOf(log: HistorySummary, user: LoggedUser, hasAccess: b
     ...(revokedAt === undefined ? [] : [{ kind: hasAccess ? 'connections' : 'watches', at: revokedAt } as const]),
     ...[...narrowed, passwordReplacedAt ?? []].flat().map((at): Loss => ({ kind: 'watches', at })),
     ...lostRole(log, user),
+    ...overdueRoles(log, user, now),
   ];
 }

@@ -53,15 +53,16 @@ export interface ConnectionFilter {
 type UserLoss = Loss & { readonly user: string };
 
 /** @param namesCount - False if only passwords sign in, so that a certificate alone gives no access. */
-const findLoggedLosses = ({ log, held }: ConnectionFacts, namesCount: boolean): UserLoss[] =>
+const findLoggedLosses = ({ log, held }: ConnectionFacts, namesCount: boolean, now: Date): UserLoss[] =>
   [...log.users].flatMap(([user, logged]) => {
     const hasAccess = held === undefined || (namesCount && (held.get(user)?.length ?? 0) > 0);
-    return findLossesOf(log, logged, hasAccess).map((loss) => ({ ...loss, user }));
+    return findLossesOf(log, logged, hasAccess, now).map((loss) => ({ ...loss, user }));
   });
 
 async function findLosses(workspace: Workspace, facts: ConnectionFacts, filter: ConnectionFilter): Promise<UserLoss[]> {
-  const hasLogged = findLoggedLosses(facts, true).length > 0;
-  const logged = hasLogged ? findLoggedLosses(facts, !(await ignoresCertificateNames(workspace))) : [];
+  const now = workspace.now();
+  const hasLogged = findLoggedLosses(facts, true, now).length > 0;
+  const logged = hasLogged ? findLoggedLosses(facts, !(await ignoresCertificateNames(workspace)), now) : [];
   const all: UserLoss[] = [...logged, ...(await readUnloggedLosses(workspace.dir))];
   return all.filter(
     ({ user, isUnattended }) => (filter.users?.includes(user) ?? true) && !(filter.isDeliberate && isUnattended),

@@ -15,13 +15,15 @@ import {
   toEffectivePermissions,
   unionPermissions,
 } from '../../client/permissions.js';
+import { recordUnloggedLosses } from '../../dir/open-connections.js';
 import type { Reporter } from '../../dir/session.js';
 import { certificateLimit } from '../../plan/enforcer.js';
 import { rootUserAndRole } from '../../plan/plan.js';
+import { activeRoles } from '../../plan/until.js';
 import { type Probe, probeMembers } from '../../probes/members.js';
 import { readRolesAt, userRolesProbe } from '../../probes/users.js';
 import { refuted, type Verification } from '../../probes/verification.js';
-import { quoteIfNeeded } from '../../util/format.js';
+import { formatNames, quoteIfNeeded } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { commitDecision, requireInStore, type WrittenDecision } from './commit.js';
 import { decideGrant, decideRevocation, type GrantRequest } from './grant-decisions.js';
@@ -125,6 +127,14 @@ export async function grantAccess(
   return { ...result, until, verifications: await probeMembers(result.workspace, probes) };
 }
 
+/** The requested roles that the user has lost at their end date, and that the plan still lists. */
+function expiredRoles({ plan, facts }: AccessState, { user, roles }: GrantRequest): readonly string[] {
+  const entry = plan.access.users.find(({ name }) => name === user);
+  if (entry === undefined) return [];
+  const active = activeRoles(entry, facts.now);
+  return roles.filter((role) => entry.roles.includes(role) && !active.includes(role));
+}
+
 function warnOfMissedAccess(
   report: Reporter,
   { before, after, difference }: WrittenDecision,
@@ -132,9 +142,11 @@ function warnOfMissedAccess(
 ): void {
   const { user, roles, permissions } = request;
   const had = effectiveUserPermissions(before.facts.store, user);
+  const ended = expiredRoles(before, request);
+  if (ended.length > 0) report.say(`the end date of ${formatNames(ended)} had passed already`);
   const absent = [
     ...roles
-      .filter((role) => !before.facts.store.users.get(user)?.includes(role))
+      .filter((role) => !before.facts.store.users.get(user)?.includes(role) && !ended.includes(role))
       .map((role) => `the role ${quoteIfNeeded(role)}`),
     ...formatPermissions(rightsIn(permissions.filter((each) => !overlap(had, rightsIn([each]))))),
   ];
@@ -162,6 +174,9 @@ export async function revokeAccess(workspace: Workspace, request: GrantRequest):
     toEffectivePermissions(withoutStoredPermissions(held, permissions)),
   );
   const result = requireInStore(await commitDecision(workspace, decision, { endsAccess: true }));
+  // An end date restarts no member, so this is what ends the user's watches.
+  if (expiredRoles(decision.state, request).length > 0 && !workspace.engine.closesRevokedConnections)
+    await recordUnloggedLosses(workspace.dir, [{ kind: 'watches', user, at: workspace.now().toISOString() }]);
   warnOfMissedAccess(workspace.report, result, request);
   const probe =
     roles.length > 0

@@ -70,7 +70,10 @@ async function review(
       terminal.say(`${title(entry)}, already revoked at ${revocation.at} (${revocation.reason})`);
     else terminal.say(`${title(entry)}, expires ${entry.notAfter}`);
   }
-  if (valid.length === 0) return;
+  if (valid.length === 0) {
+    if (leaked.length > 0) await requireConfirmation(context, given, `Replace the password of ${leaked.join(', ')}?`);
+    return;
+  }
   const what = valid.length === 1 ? 'this certificate' : `these ${valid.length} certificates`;
   const replacing = leaked.length === 0 ? '' : `, and replace the password of ${leaked.join(', ')}`;
   await requireConfirmation(context, given, `Revoke ${what}${replacing}? This can't be undone.`, 'nothing was revoked');
