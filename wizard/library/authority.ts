@@ -1,6 +1,6 @@
 // The CA as the package exports it: with checked options.
 
-import { z } from 'zod';
+import * as z from 'zod';
 import * as pki from '#pki';
 import { CallChecker, chosenBy, type Fields, objectWith, optional, required, textArgument } from './call-checker.js';
 

@@ -1,6 +1,8 @@
 // Checks the arguments of a call. In JavaScript nothing else reports a misspelt option, which would be ignored.
 
-import { z } from 'zod';
+import * as z from 'zod';
+// `z.core` would bring all of zod's translations into the bundle.
+import { toDotPath } from 'zod/v4/core';
 import { didYouMean } from '../util/nearest.js';
 
 /** The compiler requires a schema for each field of the type. */
@@ -42,10 +44,10 @@ const typeNames: Readonly<Record<string, string>> = { string: 'a string', array:
 
 function describe(issue: z.core.$ZodIssue): Problem {
   if (issue.code === 'unrecognized_keys') {
-    const path = z.core.toDotPath([...issue.path, ...issue.keys.slice(0, 1)]);
+    const path = toDotPath([...issue.path, ...issue.keys.slice(0, 1)]);
     return { what: `unknown option ${JSON.stringify(path)}`, hint: issue.message };
   }
-  const path = z.core.toDotPath(issue.path);
+  const path = toDotPath(issue.path);
   const subject = path === '' ? 'the argument with the options' : `the option "${path}"`;
   const { what, fault, hint } = (issue.code === 'custom' && issue.params) || {};
   if (what !== undefined || fault !== undefined) return { what: what ?? `${subject} ${fault}`, hint };

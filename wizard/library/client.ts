@@ -1,6 +1,6 @@
 // The store client as the package exports it: with checked options.
 
-import { z } from 'zod';
+import * as z from 'zod';
 import * as cluster from '#cluster';
 import { CallChecker, chosenBy, type Fields, objectWith, optional, required, textArgument } from './call-checker.js';
 import type { AccessReport, ClientKit } from './types.js';

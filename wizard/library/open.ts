@@ -1,4 +1,4 @@
-import { z } from 'zod';
+import * as z from 'zod';
 import { usageError } from '../errors/usage.js';
 import { CallChecker, objectWith, optional, textArgument } from './call-checker.js';
 import type {

@@ -1,6 +1,6 @@
 // The rendering functions as the package exports them: with checked options.
 
-import { z } from 'zod';
+import * as z from 'zod';
 import * as templates from '#templates';
 import { CallChecker, objectWith, optional, required } from './call-checker.js';
 
