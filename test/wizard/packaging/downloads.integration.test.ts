@@ -86,6 +86,8 @@ requires('etcd').test(
     t.teardown(() => server.close().closeAllConnections());
     const environment = {
       PATH: folder,
+      // The mirror has the installed etcd under the name of the default version.
+      QUORATE_TEST_ACCEPTED_ETCD: process.env.QUORATE_TEST_ACCEPTED_ETCD,
       XDG_CACHE_HOME: join(folder, 'cache'),
       XDG_DATA_HOME: join(folder, 'data'),
       QUORATE_DIR: join(folder, 'quorate'),

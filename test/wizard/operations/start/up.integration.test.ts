@@ -232,7 +232,7 @@ test.serial('up restarts an existing cluster if a majority can run, and otherwis
   t.is((await cluster.run(['down'])).code, 0);
   spoil('m2');
   const most = await cluster.run(['up', '--detach']);
-  t.is(most.code, 0, most.stderr);
+  t.is(most.code, 2, most.stderr);
   t.regex(
     most.stderr,
     /^demo is running with 2 of 3 members: started m1, m3\nwarning: member m2 is unavailable: --initial-access-file .* it is not JSON\nhint: .*quorate apply/m,

@@ -1,10 +1,7 @@
 import { cpSync } from 'node:fs';
-import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { handMadeEtcd } from '../../../support/hand-made-etcd.js';
-import { freePort } from '../../../support/ports.js';
 import { runHere } from '../../../support/quorate.js';
-import { recordPlan } from '../../../support/record.js';
 import { requires } from '../../../support/required-tools.js';
 import { shell } from '../../../support/shell.js';
 
@@ -25,7 +22,7 @@ requires('etcd', 'etcdctl', 'openssl').test(
     await runOk('cert', 'ca-import', join(folder, 'ca.crt'), join(folder, 'ca.key'));
     t.is((await runHere(['apply', '--yes', '--dir', dir])).code, 2);
 
-    t.regex(await runOk('user', 'add', 'ann', '--role', 'reader'), /auth is disabled, so ann has all permissions/);
+    t.regex(await runOk('user', 'add', 'ann', '--role', 'reader', '--before-auth'), /ann has all permissions/);
     const kit = join(folder, 'ann');
     cpSync(join(dir, 'users/ann'), kit, { recursive: true });
     const removal = await runHere(['user', 'remove', 'ann', '--yes', '--json', '--dir', dir]);
@@ -35,9 +32,7 @@ requires('etcd', 'etcdctl', 'openssl').test(
     const tls = `--cacert ${kit}/ca.crt --cert ${kit}/ann.crt --key ${kit}/ann.key`;
     t.is((await shell(`etcdctl --endpoints ${endpoints.join()} ${tls} put /registry/secrets/x y`)).stdout, 'OK\n');
 
-    await appendFile(join(dir, 'quorate.yaml'), `portal: { host: localhost, port: ${await freePort()} }\n`);
-    await recordPlan(dir);
-    t.regex(await runOk('invite', 'bob', '--role', 'reader'), /auth is disabled, so bob has all permissions/);
+    await runOk('user', 'add', 'bob', '--role', 'reader');
     const revocation = await runHere(['user', 'revoke', 'bob', 'reader', '--dir', dir]);
     t.is(revocation.code, 1);
     t.regex(revocation.stderr, /error: auth is disabled, so every client still has all permissions/);
