@@ -150,7 +150,7 @@ export class Operator {
     for (let failures = 0; ; ) {
       const wasToBeKilled = this.killAt !== undefined;
       const output = await this.run(args, { killable: true });
-      if (hasSucceeded(output, successCode) || leavesConnections(output)) {
+      if (hasSucceeded(output, successCode) || leavesConnections(output) || startsMajority(output)) {
         await this.#completePending(args, output);
         return output;
       }
@@ -210,7 +210,8 @@ export class Operator {
       hintOf(first.stderr).command?.[0] === 'apply' && (await this.#followHint(first))
         ? await this.run(this.#site.deployArgs)
         : first;
-    if (code !== 0) throw new Violation('restart', `the members do not start: ${stderr.trim()}`);
+    if (code !== 0 && !startsMajority({ code, stderr }))
+      throw new Violation('restart', `the members do not start: ${stderr.trim()}`);
   }
 
   readPlan = async (): Promise<EditablePlan> => parse(await readFile(join(this.dir, 'quorate.yaml'), 'utf8'));
@@ -243,3 +244,7 @@ export const lastLines = ({ stderr }: Output): string => stderr.trim().split('\n
 export const leavesConnections = ({ code, stderr }: Output): boolean =>
   code === 2 &&
   /^error: .* etcd keeps serving .*, and (Quorate does not control|a restart without|not every)/m.test(stderr);
+
+/** `up` has started the cluster without a member, and names that. The invariants show whether it may be missing. */
+const startsMajority = ({ code, stderr }: Pick<Output, 'code' | 'stderr'>): boolean =>
+  code === 2 && /^warning: member \S+ is unavailable/m.test(stderr);

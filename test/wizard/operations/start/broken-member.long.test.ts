@@ -24,7 +24,7 @@ const emptied = (engine: EngineName) => async (t: ExecutionContext) => {
   const up = await cluster.run(['up', '-d']);
   const replace = `quorate member replace m2 --dir ${cluster.dir}`;
   const said = `demo is running with 2 of 3 members: started m1, m3\nwarning: member m2 is unavailable: ${gone}\nhint: ${replace}\n`;
-  t.is(up.code, 0);
+  t.is(up.code, 2);
   t.true(up.stderr.includes(said), up.stderr);
   const status = await cluster.run(['status', '--json']);
   const { members } = JSON.parse(status.stdout) as { members: { name: string; reason?: string; next?: string }[] };
@@ -107,7 +107,7 @@ test('a member that was restored alone from a snapshot is named, and the others 
   ]);
   t.is(code, 0, stderr);
   const up = await cluster.run(['up', '-d']);
-  t.is(up.code, 0, up.stderr);
+  t.is(up.code, 2, up.stderr);
   t.regex(up.stderr, /warning: member m2 is unavailable: .*cluster/);
   t.regex(up.stderr, /hint: quorate member replace m2/);
   t.regex((await cluster.run(['status'])).stdout, /m2 .*cluster/);
