@@ -115,6 +115,7 @@ function checkCalls(client: cluster.EtcdClient): cluster.EtcdClient {
     memberRemove: [optional, call],
     memberUpdate: [optional, optional, call],
     memberPromote: [optional, optional, call],
+    moveLeader: [optional, optional, call],
     defragment: [optional, call],
     disarm: [objectWith({ member: required, kind: required }), call],
     alarms: [call],
