@@ -146,10 +146,10 @@ serial('after a takeover, a rotation names the adopted clients, and their certif
     await pane.shows(question);
     pane.press('y', 'Enter');
   }
-  await pane.shows(/restart the members now/);
+  await pane.shows(/Restart the members to close them/);
   t.deepEqual(await workingClients(first), ['app', 'secondAddress']);
   pane.press('n', 'Enter');
-  await pane.shows(/ended with 0/);
+  await pane.shows(/ended with 2/);
 
   t.regex(await admin.runOk('cert', 'rotate-ca', '--yes'), /adopted certificates needs a kit: .*app/);
   const { lockedOut } = JSON.parse((await admin.quorate('cert', 'rotate-ca', '--status', '--json')).stdout);
