@@ -24,7 +24,8 @@ const browserOf = shared(async (t) => {
   const folders = (process.env.PATH ?? '').split(delimiter);
   const executablePath =
     folders.map((folder) => join(folder, 'chromium')).find((path) => existsSync(path)) ?? 'chromium';
-  const browser = await chromium.launch({ executablePath, args: [...offlineOptions] });
+  // An error page would reload by itself after a second, and so abort the test's own next navigation.
+  const browser = await chromium.launch({ executablePath, args: [...offlineOptions, '--disable-auto-reload'] });
   t.teardown(() => browser.close());
   return browser;
 });
