@@ -10,12 +10,18 @@ export {
   summarizeSnapshot,
 } from './maintenance/index.js';
 export {
+  type AccessReplacement,
+  amendAccess,
+  readSnapshotAccess,
+  type SnapshotAccess,
+} from './maintenance/snapshot-access.js';
+export {
   listSnapshotKeys,
   readSnapshotEntries,
   type SnapshotEntry,
   type SnapshotKey,
 } from './maintenance/snapshot-keys.js';
-export { readSnapshotMembers, type SnapshotMember } from './maintenance/snapshot-members.js';
+export { readPredecessor, readSnapshotMembers, type SnapshotMember } from './maintenance/snapshot-members.js';
 export {
   type LastEntry,
   readDataDirClusterId,

@@ -99,8 +99,7 @@ export class AuthStore {
     this.#enabled = enabled;
   }
 
-  raiseRevision(): void {
-    const next = authRevision(this.#revision + 1);
+  raiseRevision(next = authRevision(this.#revision + 1)): void {
     this.#auth.put(revisionKey, encodeUint64(next));
     this.#revision = next;
   }

@@ -93,11 +93,13 @@ export class AuthClient {
     await this.#calls.anywhere(authMethods.userDelete, { name }, 'once', options);
   }
 
-  async userChangePassword(name: string, password: string, options?: CallOptions): Promise<void> {
-    await this.#calls.anywhere(authMethods.userChangePassword, { name, password }, 'once', options);
+  /** @returns The store's revision at the change, which does not raise it. */
+  async userChangePassword(name: string, password: string, options?: CallOptions): Promise<number> {
+    const { header } = await this.#calls.anywhere(authMethods.userChangePassword, { name, password }, 'once', options);
     // The change has invalidated this client's token, so the client has to sign in with the new password.
     const { login } = this.#calls;
     if (login?.user === name) this.#calls.login = { ...login, password };
+    return int64ToNumber(header?.revision ?? 0);
   }
 
   async userGrantRole(user: string, role: string, options?: CallOptions): Promise<void> {

@@ -112,7 +112,7 @@ export const memberRows = (members: readonly Member[]): readonly Row[] =>
   members.map((member): Row => [text(formatHexId(member.id)), memberJson(member)]).sort(byKey);
 
 /** Ids of removed members, which are never reused. */
-const removedRows = (ids: ReadonlySet<MemberId>): readonly Row[] =>
+export const removedRows = (ids: Iterable<MemberId>): readonly Row[] =>
   [...ids].map((id): Row => [text(formatHexId(id)), text('removed')]).sort(byKey);
 
 function metaRows(view: ReadView, term: Term): readonly Row[] {

@@ -3,9 +3,9 @@
 import { open } from 'node:fs/promises';
 import type { Row } from '../bolt/index.js';
 import { encodeUint64 } from '../bytes.js';
-import { type ClusterId, revision } from '../numbers.js';
+import { type ClusterId, type MemberId, revision } from '../numbers.js';
 import type { Member } from '../operations/action.js';
-import { byKey, memberRows, metaKeys } from './buckets.js';
+import { byKey, memberRows, metaKeys, removedRows } from './buckets.js';
 import { encodeRevision } from './key-value.js';
 import { writeBuckets } from './maintenance.js';
 import { batchRows, type SnapshotReadOptions } from './snapshot-reader.js';
@@ -25,6 +25,8 @@ export interface EtcdRaftState {
   readonly clusterId: ClusterId;
   /** Sorted by ID. */
   readonly members: readonly Member[];
+  /** The members that are told to exit if they connect. */
+  readonly removed?: readonly MemberId[];
   readonly index: number;
   readonly term: number;
 }
@@ -59,7 +61,7 @@ export async function writeEtcdDatabase(
     ['alarm', []],
     ['cluster', []],
     ['members', memberRows(state.members)],
-    ['members_removed', []],
+    ['members_removed', removedRows(state.removed ?? [])],
     ['meta', metaRows(contents, state, raised)],
   ]);
   let copiedBytes = 0;

@@ -9,7 +9,7 @@
 import type { Row } from '../bolt/index.js';
 import { writeUint64 } from '../bytes.js';
 import { leaseId, noLease, type Revision, revision } from '../numbers.js';
-import type { Change, Revisions } from '../store/index.js';
+import type { Change, ImportedChange, Revisions } from '../store/index.js';
 import { int64ToBigInt, int64ToNumber } from '../wire/fields.js';
 import { mvccpb } from '../wire/generated/messages.js';
 
@@ -46,7 +46,7 @@ export function decodeRevision(
 
 const tags = { key: 0x0a, create: 0x10, mod: 0x18, version: 0x20, value: 0x2a, lease: 0x30 };
 
-function encodeKeyValue({ key, value, create, version, lease, tombstone }: Record, { main }: ChangeId): Buffer {
+function encodeKeyValue({ key, value, create, version, lease, tombstone }: ImportedChange, { main }: ChangeId): Buffer {
   if (tombstone) return encodeFields(key, [], noBytes, 0n);
   const numbers = [
     [tags.create, create],
@@ -148,14 +148,14 @@ export function* historyRows(
         rows.push(rowOfRaised(raised));
         raised = undefined;
       }
-      if (counts(change)) rows.push(rowOf(change));
+      if (counts(change)) rows.push(changeRow(change.changeId, change.record));
     }
     yield rows;
   }
   if (raised !== undefined && raised <= to) yield [rowOfRaised(raised)];
 }
 
-const rowOf = ({ changeId, record }: Change): Row => [
+export const changeRow = (changeId: ChangeId, record: ImportedChange): Row => [
   encodeRevision(changeId, record.tombstone),
   encodeKeyValue(record, changeId),
 ];

@@ -1,3 +1,4 @@
+import { type ClusterId, clusterId, type MemberId, memberId, parseHexId } from '../numbers.js';
 import { SnapshotReader } from './snapshot-reader.js';
 
 export interface SnapshotMember {
@@ -25,6 +26,30 @@ export function readSnapshotMembers(path: string): readonly SnapshotMember[] {
       } = JSON.parse(Buffer.from(value).toString());
       return { id: Buffer.from(key).toString(), name, peerUrls: peerURLs, clientUrls: clientURLs, learner: isLearner };
     });
+  } finally {
+    snapshot.close();
+  }
+}
+
+/** The cluster that a restored one continues. */
+export interface Predecessor {
+  readonly clusterId: ClusterId;
+  /** All members that it has had, including removed ones. */
+  readonly memberIds: readonly MemberId[];
+}
+
+/**
+ * @param hexClusterId - from the member's log, because a snapshot lacks it. Without it, the result is undefined.
+ * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`
+ */
+export function readPredecessor(path: string, hexClusterId: string | undefined): Predecessor | undefined {
+  const id = parseHexId(hexClusterId);
+  if (id === undefined) return undefined;
+  const snapshot = SnapshotReader.open(path);
+  try {
+    const rows = [...snapshot.rows('members'), ...snapshot.rows('members_removed')];
+    const ids = new Set(rows.flatMap(([key]) => parseHexId(Buffer.from(key).toString()) ?? []));
+    return { clusterId: clusterId(id), memberIds: [...ids].map(memberId) };
   } finally {
     snapshot.close();
   }

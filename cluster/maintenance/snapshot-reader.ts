@@ -31,17 +31,45 @@ export interface SnapshotReadOptions {
   readonly progress?: (done: number, whole: number) => void;
 }
 
+/** What a restore reads differently than the file has it. */
+export interface SnapshotAmendment {
+  /** The rows that replace those of a bucket. */
+  readonly buckets: ReadonlyMap<string, readonly Row[]>;
+  /** The rows that follow those of the bucket `key`. They all have the next revision. */
+  readonly changes: readonly Row[];
+}
+
 /** Reads snapshots and database files of etcd or the included store. */
 export class SnapshotReader {
   readonly file: BoltReader;
+  readonly #amendment: SnapshotAmendment | undefined;
 
   /** @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged` */
-  static open(path: string): SnapshotReader {
-    return new SnapshotReader(BoltReader.open(path));
+  static open(path: string, amendment?: SnapshotAmendment): SnapshotReader {
+    return new SnapshotReader(BoltReader.open(path), amendment);
   }
 
-  private constructor(file: BoltReader) {
+  private constructor(file: BoltReader, amendment: SnapshotAmendment | undefined) {
     this.file = file;
+    this.#amendment = amendment;
+  }
+
+  get buckets(): readonly string[] {
+    return [...new Set([...this.file.buckets, ...(this.#amendment?.buckets.keys() ?? [])])];
+  }
+
+  get bytes(): number {
+    return this.file.bytes;
+  }
+
+  /** The rows of a bucket in key order, as amended. */
+  rows(bucket: string): Iterable<Row> {
+    return this.#amended(bucket, this.file.rows(bucket));
+  }
+
+  *#amended(bucket: string, rows: Iterable<Row>): Generator<Row> {
+    yield* this.#amendment?.buckets.get(bucket) ?? rows;
+    if (bucket === 'key') yield* this.#amendment?.changes ?? [];
   }
 
   get path(): string {
@@ -96,7 +124,7 @@ export class SnapshotReader {
 
   /** The snapshot's changes in their order, in batches. */
   *changes(): Generator<readonly SnapshotChange[]> {
-    for (const portion of batchRows(this.file.rows('key'))) yield portion.map((row) => this.#change(row));
+    for (const portion of batchRows(this.rows('key'))) yield portion.map((row) => this.#change(row));
   }
 
   /**
@@ -106,7 +134,7 @@ export class SnapshotReader {
   async scan(bucket: string, visit: (row: Row) => void, signal?: AbortSignal): Promise<void> {
     let rows = 0;
     let bytes = 0;
-    for (const row of this.file.scan(bucket)) {
+    for (const row of this.#amended(bucket, this.file.scan(bucket))) {
       visit(row);
       rows += 1;
       bytes += row[0].length + row[1].length;
@@ -123,7 +151,7 @@ export class SnapshotReader {
 
   leases(): readonly SnapshotLease[] {
     return [...this.file.rows('lease')].map(([, value]) => {
-      const { ID, TTL, RemainingTTL } = this.#decoded('a lease', () => leasepb.Lease.decode(value));
+      const { ID, TTL, RemainingTTL } = this.decoded('a lease', () => leasepb.Lease.decode(value));
       return {
         id: leaseId(int64ToBigInt(ID)),
         seconds: int64ToNumber(TTL),
@@ -142,7 +170,7 @@ export class SnapshotReader {
     if (at === undefined) throw this.damaged(`its bucket "key" has a row without a valid revision: ${hex(key)}`);
     const { changeId, tombstone } = at;
     const where = `the change at revision ${changeId.main}`;
-    return { changeId, tombstone, ...this.#decoded(where, () => decodeKeyValue(value)) };
+    return { changeId, tombstone, ...this.decoded(where, () => decodeKeyValue(value)) };
   }
 
   #meta(name: string): Uint8Array | undefined {
@@ -158,7 +186,8 @@ export class SnapshotReader {
     return at.changeId.main;
   }
 
-  #decoded<Result>(what: string, decode: () => Result): Result {
+  /** Reports a failure of `decode` as damage to `what`. */
+  decoded<Result>(what: string, decode: () => Result): Result {
     try {
       return decode();
     } catch (cause) {

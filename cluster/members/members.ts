@@ -68,8 +68,9 @@ export class Members {
   }
 
   /** Stores the initial cluster before the first entry is applied. Does nothing later. */
-  initialise(members: readonly Member[]): void {
+  initialise(members: readonly Member[], removed: readonly MemberId[] = []): void {
     if (this.#members.size > 0) return;
+    for (const id of removed) this.#forget(id);
     for (const member of members) this.#save(member);
     // Sorted by id, because two members' flags may list the members in different orders.
     this.#setMembership(index(0), membershipOf(this.list()));

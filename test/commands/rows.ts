@@ -166,8 +166,9 @@ export const withoutRow: Readonly<Record<string, readonly string[]>> = {
   ].map((name) => `${name} --no-restart`),
   'it only reports': ['cert renew --check', 'cert rotate-ca --status'],
   'it only changes the restored data': [
-    'snapshot restore --skip-hash-check',
-    'snapshot restore --mark-compacted',
-    'snapshot restore --keep-revision',
-  ],
+    '--skip-hash-check',
+    '--mark-compacted',
+    '--keep-revision',
+    '--keep-users',
+  ].flatMap((option) => [`snapshot restore ${option}`, `recover ${option}`]),
 };

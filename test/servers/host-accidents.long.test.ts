@@ -47,7 +47,7 @@ onServers.serial(`recover repairs or explains accidents on a host: ${engine}`, a
   const peers = booted.servers.map(({ address }, at) => `m${at + 1}=https://${address}:2380`);
   const flags = `--name m2 --initial-cluster ${peers} --initial-advertise-peer-urls https://${host.address}:2380`;
   await runOk('snapshot', 'save', snapshot);
-  await runOk('snapshot', 'restore', snapshot, '--data-dir', restored, ...flags.split(' '));
+  await runOk('snapshot', 'restore', snapshot, '--keep-users', '--data-dir', restored, ...flags.split(' '));
   await cp(restored, join(host.disk, 'root/restored'), { recursive: true });
   await whileStopped(`rm -r ${data}/* && mv /root/restored/* ${data}`);
   t.regex(await refusal('recover'), /another cluster.*quorate recover --replace m2/s);

@@ -167,7 +167,7 @@ onServers.serial(
     const peer = `https://${h1.address}:2380`;
     const member = `--name m1 --initial-cluster m1=${peer} --initial-advertise-peer-urls ${peer} --initial-cluster-token demo`;
     await h1.run(
-      `quorate snapshot restore /srv/demo.db --data-dir /var/lib/quorate ${member}; systemctl start quorate; ${serving}`,
+      `quorate snapshot restore /srv/demo.db --keep-users --data-dir /var/lib/quorate ${member}; systemctl start quorate; ${serving}`,
     );
     t.is((await kv('get', 'kept')).stdout, 'kept\nyes\n');
     t.is(await h1.run('ls -A /srv/disk'), 'log\nlost+found\nmember\nrestored.json\nsnapshots\nstore\n');

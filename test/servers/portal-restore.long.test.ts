@@ -33,8 +33,8 @@ portal: { host: ${h1.address}, member: m1 }
   const eve = await joined('eve', 'eve');
 
   await runOk('snapshot', 'restore', join(dir, 'snapshot.db'));
-  const said = await runOk('deploy', '--restore', '--yes');
-  t.regex(said, /were removed again: dan\n/);
+  await runOk('deploy', '--restore', '--yes');
+  t.notRegex(await runOk('user', 'list'), /\bdan\b/);
   await until('the portal is healthy again', isHealthy);
   await runOk('user', 'renew', eve);
   await joined('dan', 'dan-again');

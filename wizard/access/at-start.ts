@@ -1,13 +1,10 @@
 import type { EtcdClient } from '#cluster';
-import { hasRestoredAccess } from '../dir/restore-record.js';
 import type { Workspace } from '../workspace.js';
 import { bootstrapUsersAndRoles } from './bootstrap.js';
 import { canEnableAuth, isEnablingAuth, settleAuth } from './enable-auth.js';
 
 interface AtStartOptions {
-  /**
-   * Whether to apply changes to users and roles in any case. Otherwise that is done only for a restored cluster.
-   */
+  /** Whether to apply changes to users and roles in any case. Otherwise that is done only to enable auth. */
   readonly appliesAccess?: boolean;
 }
 
@@ -17,16 +14,14 @@ export async function applyAccessAtStart(
   workspace: Workspace,
   { appliesAccess = false }: AtStartOptions = {},
 ): Promise<void> {
-  const { dir, report } = workspace;
+  const { report } = workspace;
   await settleAuth(client, workspace);
   const enablesAuth = await shouldEnableAuth(client, workspace);
-  const isRestored = await hasRestoredAccess(dir);
-  if (!appliesAccess && !enablesAuth && !isRestored) return;
+  if (!appliesAccess && !enablesAuth) return;
   report.progress(`applying users and roles${enablesAuth ? ', enabling auth' : ''}`);
   await bootstrapUsersAndRoles(client, workspace, {
     enablesAuth: enablesAuth ? 'if-safe' : 'never',
     announce: report.say,
-    ...(isRestored && { announceStep: (line: string) => report.detail(line) }),
   });
 }
 
@@ -34,12 +29,10 @@ export async function applyAccessAtStart(
  * Whether `applyAccessAtStart` still has work to do, because the command that started the members stopped before it.
  */
 export const hasPendingAccess = async (client: EtcdClient, workspace: Workspace): Promise<boolean> =>
-  (await hasRestoredAccess(workspace.dir)) ||
-  (await isEnablingAuth(workspace.dir)) ||
-  shouldEnableAuth(client, workspace);
+  (await isEnablingAuth(workspace.dir)) || shouldEnableAuth(client, workspace);
 
 /**
- * Whether to enable auth now, on an etcd that was restored from a snapshot without auth, or whose auth was disabled. If
+ * Whether to enable auth now, on an etcd whose auth is disabled. If
  * enabling it could lock out existing clients, that is left to `quorate bootstrap`, which checks first.
  */
 async function shouldEnableAuth(client: EtcdClient, workspace: Workspace): Promise<boolean> {

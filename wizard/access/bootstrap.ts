@@ -1,7 +1,5 @@
 import type { EtcdClient } from '#cluster';
 import { currentUsername } from '#pki';
-import { isAdopted } from '../dir/adoption.js';
-import { hasRestoredAccess, recordAccessReconciled } from '../dir/restore-record.js';
 import { resumeHint, WizardError } from '../errors/errors.js';
 import type { Workspace } from '../workspace.js';
 import { type AccessFacts, planFacts } from './desired/facts.js';
@@ -10,7 +8,7 @@ import { openWritingSite } from './dir-writer.js';
 import { canEnableAuth, enableAuth, recordAdditions, settleAuth } from './enable-auth.js';
 import { readDeclaredAccessWith, recordDeclaredAccess } from './ever-declared.js';
 import { findPasswordDifferences, updatePasswords } from './passwords.js';
-import { describeRestoredAccess, formatAccessSteps } from './step-lines.js';
+import { formatAccessSteps } from './step-lines.js';
 import { flattenPhases } from './steps.js';
 import type { AccessSite, AccessUpdate } from './sync.js';
 import { applyAccessUpdate, planAccessUpdate } from './sync.js';
@@ -76,17 +74,13 @@ export async function bootstrapUsersAndRoles(
   const startsAuth =
     !enabled && (enablesAuth === 'if-safe' ? await canEnableAuth(client, workspace) : enablesAuth === 'confirmed');
   const override = { plan: planFacts(plan.access, await readDeclaredAccessWith(dir, plan.access)) };
-  const isRestored = await hasRestoredAccess(dir);
   const ofDir = await openWritingSite(client, workspace, { override, recordsEndDates: true });
   const site = { ...ofDir, ...(passwordsOf && { passwordsOf }) };
-  const repairsRestore = isRestored && level !== 'prune' && !(await isAdopted(dir));
-  const update = withRoleRemovals(await planAccessUpdate(site, { level: repairsRestore ? 'restored' : level }));
-  const summary = isRestored ? describeRestoredAccess(update) : [];
+  const update = withRoleRemovals(await planAccessUpdate(site, { level }));
   const steps = formatAccessSteps(flattenPhases(update.phases), update.facts.store);
   const { facts } = await applyAccessUpdate(site, update, {
     async onStart() {
       await recordDeclaredAccess(dir, plan.access);
-      for (const line of summary) announce(line);
       for (const line of steps) announceStep(line);
       if (startsAuth) await recordAdditions(dir, flattenPhases(update.phases));
     },
@@ -101,6 +95,5 @@ export async function bootstrapUsersAndRoles(
     ...(await updatePasswords(auth, await findPasswordDifferences(auth, plan.access.users, dir, signal), dir, signal)),
   );
   for (const line of last) announce(line);
-  if (isRestored) await recordAccessReconciled(dir);
-  return { done: [...summary, ...steps, ...last], facts, authIsOn: enabled || startsAuth };
+  return { done: [...steps, ...last], facts, authIsOn: enabled || startsAuth };
 }

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { type AdminLogin, adoptedLogin, pendingLogin } from '../dir/admin-login.js';
 import { kitFiles } from '../dir/layout.js';
+import { recordPassword } from '../dir/password-record.js';
 import { generatePassword, readPassword } from '../dir/passwords.js';
 import { moveToRetired } from '../dir/set-aside.js';
 import { WizardError } from '../errors/errors.js';
@@ -102,7 +103,7 @@ export async function updatePasswords(
   const ordered = differences.toSorted((a, b) => Number(a.user === admin) - Number(b.user === admin));
   for (const { user, password } of ordered) {
     if (password === undefined) {
-      await changeInStore(auth, { user, password: generatePassword() }, dir, signal);
+      await changeInStore(auth, user, undefined, dir, signal);
       await moveToRetired(dir, kitFiles(user).password, new Date());
     } else await setPassword(auth, { user, password, mayRecreate: true }, dir, signal);
     done.push(`${password === undefined ? 'removed' : 'changed'} the password of user ${user}`);
@@ -116,12 +117,21 @@ const changeTimeoutMs = 15_000;
 /**
  * Changes a password in the store. If Quorate itself signs in with that password, DIR keeps both the old and the new
  * one until the store has responded.
+ * @param password - Undefined removes the password, by setting one that nobody knows.
  */
-async function changeInStore(auth: Auth, login: AdminLogin, dir: string, signal: AbortSignal): Promise<void> {
-  const isAdmin = (await adoptedLogin.read(dir))?.user === login.user;
+async function changeInStore(
+  auth: Auth,
+  user: string,
+  password: string | undefined,
+  dir: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const login: AdminLogin = { user, password: password ?? generatePassword() };
+  const isAdmin = (await adoptedLogin.read(dir))?.user === user;
   beginWork();
   if (isAdmin) await pendingLogin.write(dir, login);
-  await auth.userChangePassword(login.user, login.password, { signal, timeoutMs: changeTimeoutMs });
+  const revision = await auth.userChangePassword(user, login.password, { signal, timeoutMs: changeTimeoutMs });
+  await recordPassword(dir, user, password, revision);
   if (!isAdmin) return;
   await adoptedLogin.write(dir, login);
   await pendingLogin.write(dir, undefined);
@@ -155,7 +165,7 @@ interface NewPassword {
  */
 export async function setPassword(auth: Auth, wanted: NewPassword, dir: string, signal: AbortSignal): Promise<void> {
   const { user, password, mayRecreate } = wanted;
-  await changeInStore(auth, { user, password }, dir, signal);
+  await changeInStore(auth, user, password, dir, signal);
   // The administrator is known to have a password, and must never be deleted.
   if ((await adoptedLogin.read(dir))?.user === user) return;
   if ((await signsIn(auth, user, password, signal)) !== false) return;

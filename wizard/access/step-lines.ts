@@ -5,10 +5,8 @@ import {
   toEffectivePermissions,
 } from '../client/permissions.js';
 import { quoteIfNeeded } from '../util/format.js';
-import { isOfPortal } from './desired/user.js';
 import { formatPermissions } from './format-keys.js';
 import type { AccessStep } from './steps.js';
-import type { AccessUpdate } from './sync.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
 
 const sameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
@@ -51,32 +49,3 @@ export const formatAccessSteps = (steps: readonly AccessStep[], live: UsersAndRo
   ...steps.flatMap((step) => ('user' in step ? [] : (roleLine(step, live) ?? []))),
   ...steps.flatMap((step) => ('user' in step ? [userLine(step)] : [])),
 ];
-
-/** Reports which users a restored snapshot has brought back, and which it lacks. */
-export function describeRestoredAccess({
-  facts: { store: live, plan },
-  target,
-  users,
-}: AccessUpdate): readonly string[] {
-  const undeclared = users.flatMap((user) =>
-    live.users.has(user.name) && !plan?.users.has(user.name) && !isOfPortal(user) && !live.people?.has(user.name)
-      ? user.name
-      : [],
-  );
-  const line = (text: string, names: readonly string[]): readonly string[] =>
-    names.length === 0 ? [] : [`${text}: ${names.map(quoteIfNeeded).join(', ')}`];
-  return [
-    ...line(
-      'users that were in the snapshot, and were removed again',
-      undeclared.filter((name) => !target.users.has(name)),
-    ),
-    ...line(
-      'users that came back with the snapshot, and are not in the plan',
-      undeclared.filter((name) => target.users.has(name)),
-    ),
-    ...line(
-      'users of the plan that are added again, because they are missing from the snapshot',
-      [...(plan?.users.keys() ?? [])].filter((name) => !live.users.has(name)),
-    ),
-  ];
-}

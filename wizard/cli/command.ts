@@ -138,6 +138,15 @@ export const connectionOptions = {
 export type ConnectionOptions = OptionValues<keyof typeof connectionOptions>;
 
 /** Options that select the release to install on hosts. */
+export const restoreOptions = {
+  '--identity <file>': 'your age key, for an encrypted backup',
+  '--keep-users': "also keep the snapshot's users whom this cluster does not know",
+  '--skip-hash-check': 'accept a db file copied from a data folder, which has no checksum',
+  '--bump-revision <n>': 'raise the revision by n; by default it is 1000000000 above the highest known',
+  '--mark-compacted': 'with --bump-revision: compact up to the raised revision, so that clients restart their watches',
+  '--keep-revision': 'do not raise the revision; clients that watch or cache keys then miss changes',
+};
+
 export const releaseOptions = {
   '--etcd <file>': 'with engine: etcd, install this etcd: a version to download, an official archive, or the binary',
   '--program <file>': 'install this release of Quorate, created by quorate program, instead of building one',

@@ -23,12 +23,9 @@ export async function readClusterAuthorities(dir: string): Promise<ReadonlySet<s
   return new Set([...present, ...((await section.read(dir)) ?? [])]);
 }
 
-/**
- * Saves the key IDs of DIR's CAs. Call it before a CA leaves DIR.
- * @param inherited - The key IDs of another cluster's CAs, if this cluster continues with its data.
- */
-export async function recordClusterAuthorities(dir: string, inherited: readonly string[] = []): Promise<void> {
-  await section.write(dir, [...new Set([...(await readClusterAuthorities(dir)), ...inherited])]);
+/** Saves the key IDs of DIR's CAs. Call it before a CA leaves DIR. */
+export async function recordClusterAuthorities(dir: string): Promise<void> {
+  await section.write(dir, [...(await readClusterAuthorities(dir))]);
 }
 
 /**

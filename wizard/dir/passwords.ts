@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { pathExists, readTextIfPresent } from '#pki';
 import type { Finding } from '../errors/finding.js';
 
-// Passwords are stored in the client kit in clear and in a new cluster's first users as a hash, nowhere else.
+// Passwords are stored in clear only in the client kit.
 
 // The default of etcd's --bcrypt-cost.
 const bcryptCost = 10;

@@ -175,7 +175,12 @@ function importCommand(root: string, file: string, config: Own): string {
     ['--initial-advertise-peer-urls', config.advertisePeerUrls.map(({ text }) => text).join(',')],
   ];
   const given = options.flatMap(([flag, value]) => (value === undefined ? [] : [flag, shellWord(value)]));
-  const restore = ['quorate snapshot restore', shellWord(join(moved, file)), '--skip-hash-check', ...given].join(' ');
+  const restore = [
+    'quorate snapshot restore',
+    shellWord(join(moved, file)),
+    '--skip-hash-check --keep-users',
+    ...given,
+  ].join(' ');
   return `mv ${shellWord(root)} ${shellWord(moved)} && ${restore}`;
 }
 

@@ -1,17 +1,12 @@
 // Creates the data on which a new etcd cluster starts: no keys, but its users and roles, and auth enabled. Without
 // data, etcd would serve every client until someone enables auth.
 
-import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { applyAccessDeclaration } from '../../auth/declaration.js';
-import { AuthStore } from '../../auth/directory.js';
-import type { Row } from '../../bolt/index.js';
-import { byKey } from '../../maintenance/buckets.js';
-import type { EtcdContents } from '../../maintenance/index.js';
+import { authRowsOf, type EtcdContents } from '../../maintenance/index.js';
 import { initialClusterId } from '../../members/members.js';
 import { type ClusterId, type MemberId, memberId } from '../../numbers.js';
 import type { AccessDeclaration } from '../../operations/action.js';
-import type { Table } from '../../tables.js';
 import { sortedMembers, writeDataDirs } from './etcd.js';
 import { checkTargetsEmpty } from './folders.js';
 import type { SnapshotRestoreOptions } from './restore.js';
@@ -31,18 +26,9 @@ export interface FirstDataIds {
   readonly memberIds: ReadonlyMap<string, MemberId>;
 }
 
-/** A table that starts empty, and appends what is put to `rows`. */
-const collectingTable = (rows: Row[]): Table => ({
-  get: () => undefined,
-  range: () => [],
-  put: (key, value) => void rows.push([key, value]),
-  delete: () => assert.fail('a declaration deletes nothing'),
-});
-
 function contentsOf(access: AccessDeclaration): EtcdContents {
-  const tables = new Map(['auth', 'authRoles', 'authUsers', 'lease'].map((name): [string, Row[]] => [name, []]));
-  applyAccessDeclaration(new AuthStore((name) => collectingTable(tables.get(name) ?? [])), access);
-  return { buckets: [...tables.keys()], bytes: 0, rows: (name) => tables.get(name)?.toSorted(byKey) ?? [] };
+  const tables = authRowsOf((store) => applyAccessDeclaration(store, access));
+  return { buckets: [...tables.keys(), 'lease'], bytes: 0, rows: (name) => tables.get(name) ?? [] };
 }
 
 /** @throws {@link ClusterError} `data-dir-refused` (a folder is not empty), `disk-full`, or for invalid `access` */

@@ -89,8 +89,15 @@ export function encodeEtcdRaftSnapshot(state: EtcdRaftState): Uint8Array {
       { raftAttributes: JSON.stringify({ peerURLs: peerUrls }) },
     ]),
   );
+  const removed = state.removed && {
+    removed_members: Object.fromEntries(state.removed.map((id) => [formatHexId(id), ''])),
+  };
   // /0 describes the cluster, and /1 has the keys of the v2 API.
-  const store = { Root: v2Node('', { 0: { members }, 1: {} }), CurrentIndex: state.index, CurrentVersion: 2 };
+  const store = {
+    Root: v2Node('', { 0: { members, ...removed }, 1: {} }),
+    CurrentIndex: state.index,
+    CurrentVersion: 2,
+  };
   const snapshot = message(Buffer.from(JSON.stringify(store)), message(confState(state), state.index, state.term));
   return message(crc32c(snapshot), snapshot);
 }

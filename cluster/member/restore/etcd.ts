@@ -15,6 +15,8 @@ import {
 import { initialClusterId, initialMembers } from '../../members/members.js';
 import { encodeEtcdRaftSnapshot, encodeEtcdWal } from './etcd-raft-files.js';
 import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.js';
+import { effectiveClusterToken } from './mark.js';
+import { positionAt } from './position.js';
 import { missingDigestError, type SnapshotRestoreOptions } from './restore.js';
 
 /** The WAL file is padded to this size, because etcd recognizes a torn write by the zeros that follow it. */
@@ -23,23 +25,10 @@ const walSegmentBytes = 64_000_000;
 const databasePath = (dataDir: string): string => join(dataDir, 'member', 'snap', 'db');
 const hex = (value: number): string => value.toString(16).padStart(16, '0');
 
-const epochMs = Date.UTC(2026, 0);
-const entriesPerSecond = 100_000;
-
 /**
- * A log position that is beyond any that a cluster has reached at this time. Clients remember the old position: etcd
- * holds a request until its log reaches the index in the auth token, and Patroni rejects a lower term. The snapshot
- * does not show how far the cluster got afterwards, and may be restored twice, so the position comes from the clock.
- */
-function positionAt(time: Date): Pick<EtcdRaftState, 'index' | 'term'> {
-  const seconds = Math.max(1, Math.floor((time.getTime() - epochMs) / 1000));
-  return { term: seconds, index: seconds * entriesPerSecond };
-}
-
-/**
- * Creates the data folders of etcd members. They get the same IDs as from `etcdutl snapshot restore`, so the two tools
- * can restore different members of one cluster.
- * @param summary - the summary of `order.file`
+ * Creates the data folders of etcd members. Without a predecessor, they get the same IDs as from
+ * `etcdutl snapshot restore`, so the two tools can restore different members of one cluster.
+ * @param summary - the summary of `order.file`, as amended
  * @throws The errors of `restoreSnapshot`
  */
 export async function restoreEtcdSnapshot(
@@ -49,12 +38,19 @@ export async function restoreEtcdSnapshot(
 ): Promise<void> {
   await checkTargetsEmpty(order.targets);
   if (!summary.hasDigest && !order.skipHashCheck) throw missingDigestError(order.file);
-  const members = sortedMembers(order);
-  const start = order.supersedesAt === undefined ? { index: members.length, term: 1 } : positionAt(order.supersedesAt);
-  const state = { clusterId: initialClusterId(members.map(({ id }) => id)), members, ...start };
+  const { predecessor, amendment, supersedesAt } = order;
+  // The predecessor's members count as removed, so the new ones need other IDs.
+  const token = effectiveClusterToken(order.token, predecessor?.memberIds.join());
+  const members = sortedMembers({ ...order, token });
+  const state: EtcdRaftState = {
+    members,
+    clusterId: predecessor?.clusterId ?? initialClusterId(members.map(({ id }) => id)),
+    ...(predecessor && { removed: predecessor.memberIds }),
+    ...(supersedesAt === undefined ? { index: members.length, term: 1 } : positionAt(supersedesAt)),
+  };
   const raiseTo = order.bump > 0 ? summary.revision + order.bump : undefined;
-  const snapshot = SnapshotReader.open(order.file);
-  await writeDataDirs(order.targets, snapshot.file, state, { ...reading, raiseTo }).finally(() => snapshot.close());
+  const snapshot = SnapshotReader.open(order.file, amendment);
+  await writeDataDirs(order.targets, snapshot, state, { ...reading, raiseTo }).finally(() => snapshot.close());
 }
 
 export const sortedMembers = ({ members, token }: Pick<SnapshotRestoreOptions, 'members' | 'token'>) =>

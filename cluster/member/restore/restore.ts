@@ -4,13 +4,19 @@ import { syncPath } from '../../disk.js';
 import { ClusterError } from '../../errors.js';
 import { Log } from '../../log/log.js';
 import { nodeDisk } from '../../log/node-disk.js';
-import { SnapshotReader, type SnapshotReadOptions } from '../../maintenance/index.js';
+import {
+  type Predecessor,
+  type SnapshotAmendment,
+  SnapshotReader,
+  type SnapshotReadOptions,
+} from '../../maintenance/index.js';
 import { initialClusterId, initialMembers } from '../../members/members.js';
-import { type ClusterId, term } from '../../numbers.js';
+import { type ClusterId, type Term, term } from '../../numbers.js';
 import type { Member } from '../../operations/action.js';
 import { createDataDir, type DataDir, dataDir, encodeIdentity } from '../data/folder.js';
 import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.js';
 import { computeRestoreId, effectiveClusterToken, writeRestoreId } from './mark.js';
+import { positionAt } from './position.js';
 import { type RestoredState, restoredIndex, restoreState } from './state.js';
 
 export interface SnapshotRestoreOptions {
@@ -25,10 +31,16 @@ export interface SnapshotRestoreOptions {
   /** Increases the revision by this amount and compacts everything before; 0 leaves it. */
   readonly bump: number;
   /**
-   * Starts etcd's log beyond any position that the cluster had reached at this time. Use it only for a restore that
+   * Starts the log beyond any position that the cluster had reached at this time. Use it only for a restore that
    * replaces the data of all members, because one member with this log would overwrite the others.
    */
   readonly supersedesAt?: Date;
+  readonly amendment?: SnapshotAmendment;
+  /**
+   * The cluster that this one continues. Its ID is kept, and its members count as removed. Those that return then exit,
+   * instead of going on as a second cluster.
+   */
+  readonly predecessor?: Predecessor | undefined;
 }
 
 export interface SnapshotRestoreResult extends RestoredState {
@@ -47,19 +59,23 @@ export async function restoreSnapshot(
   reading: SnapshotReadOptions = {},
 ): Promise<SnapshotRestoreResult> {
   await checkTargetsEmpty(order.targets);
-  const snapshot = SnapshotReader.open(order.file);
+  const snapshot = SnapshotReader.open(order.file, order.amendment);
   try {
     const { sha256, missing } = await snapshot.digest(reading);
     if (missing && !order.skipHashCheck) throw missingDigestError(snapshot.path);
     const mark = computeRestoreId(sha256, order.bump);
     const members = initialMembers(order.members, effectiveClusterToken(order.token, mark));
-    const clusterId = initialClusterId(members.map(({ id }) => id));
+    const { predecessor, supersedesAt, token, bump } = order;
+    const clusterId = predecessor?.clusterId ?? initialClusterId(members.map(({ id }) => id));
+    const removed = predecessor?.memberIds ?? [];
+    // Clients compare terms only within one cluster ID.
+    const firstTerm = term(predecessor && supersedesAt ? positionAt(supersedesAt).term : 1);
     const state = await populateDataDirs(order.targets, async (folders) => {
       const dirs = folders.map(({ dataDir: root, walDir }) => dataDir(root, walDir));
       for (const dir of dirs) await createDataDir(dir);
-      const filled = await fill(dirs, (path) => restoreState(snapshot, { path, members, bump: order.bump }, reading));
+      const filled = await fill(dirs, (path) => restoreState(snapshot, { path, members, removed, bump }, reading));
       for (const { name, dataDir: root, walDir } of folders)
-        await finish(dataDir(root, walDir), { name, token: order.token, mark, members, clusterId });
+        await finish(dataDir(root, walDir), { name, token, mark, members, clusterId, firstTerm });
       return filled;
     });
     return { ...state, clusterId, members };
@@ -86,19 +102,20 @@ interface Whose {
   readonly mark: string;
   readonly members: readonly Member[];
   readonly clusterId: ClusterId;
+  readonly firstTerm: Term;
 }
 
 /**
  * Writes a member's restored mark and its log. The log continues after `restoredIndex`, the index of the restored
  * state.
  */
-async function finish(dir: DataDir, { name, token, mark, members, clusterId }: Whose): Promise<void> {
+async function finish(dir: DataDir, { name, token, mark, members, clusterId, firstTerm }: Whose): Promise<void> {
   const self = members.find((member) => member.name === name);
   if (self === undefined) throw new ClusterError('flag-refused', `--initial-cluster has no member named ${name}`);
   await writeRestoreId(dir.root, mark);
   await blockEtcd(dir.root);
   const membership = { voters: members.map(({ id }) => id), outgoing: [], learners: [] };
-  const begin = { index: restoredIndex, term: term(1), membership };
+  const begin = { index: restoredIndex, term: firstTerm, membership };
   const identity = encodeIdentity({ clusterId, memberId: self.id, name, token });
   const log = await Log.create(nodeDisk, dir.log, identity, begin);
   await log.close();

@@ -1,9 +1,14 @@
 import { Auth } from '../../auth/auth.js';
 import { SimpleTokenStore } from '../../auth/tokens.js';
 import { Leases } from '../../lease/index.js';
-import { type SnapshotReader, type SnapshotReadOptions, yieldToEventLoop } from '../../maintenance/index.js';
+import {
+  authBuckets,
+  type SnapshotReader,
+  type SnapshotReadOptions,
+  yieldToEventLoop,
+} from '../../maintenance/index.js';
 import { Members } from '../../members/members.js';
-import { index, type Revision, revision } from '../../numbers.js';
+import { index, type MemberId, type Revision, revision } from '../../numbers.js';
 import type { Member } from '../../operations/action.js';
 import { Backend, HistoryImporter, Kv } from '../../store/index.js';
 
@@ -11,6 +16,7 @@ interface StateOrder {
   /** Path of the data file, which must not exist. */
   readonly path: string;
   readonly members: readonly Member[];
+  readonly removed: readonly MemberId[];
   /** Increases the revision by this amount and compacts everything before; 0 leaves it. */
   readonly bump: number;
 }
@@ -38,7 +44,7 @@ const sweepBudget = 500;
  */
 export async function restoreState(
   snapshot: SnapshotReader,
-  { path, members, bump }: StateOrder,
+  { path, members, removed, bump }: StateOrder,
   reading: SnapshotReadOptions,
 ): Promise<RestoredState> {
   const backend = await Backend.open({ path });
@@ -46,7 +52,7 @@ export async function restoreState(
     const changes = await importHistory(snapshot, backend, bump, reading);
     const leases = importLeases(snapshot, backend);
     importAccess(snapshot, backend);
-    backend.transact(restoredIndex, () => new Members(backend.table).initialise(members));
+    backend.transact(restoredIndex, () => new Members(backend.table).initialise(members, removed));
     await backend.commit();
     const kv = await swept(backend, reading);
     const auth = new Auth(backend.table, new SimpleTokenStore({ now: () => 0 }));
@@ -119,10 +125,10 @@ function importLeases(snapshot: SnapshotReader, backend: Backend): number {
  * Copies the auth tables, which equal etcd's. Marks them as bootstrapped, so that starting members do not apply an
  * access file.
  */
-function importAccess({ file }: SnapshotReader, backend: Backend): void {
+function importAccess(snapshot: SnapshotReader, backend: Backend): void {
   backend.transact(restoredIndex, () => {
-    for (const name of ['auth', 'authUsers', 'authRoles']) {
-      for (const [key, value] of file.rows(name)) backend.table(name).put(key, value);
+    for (const name of authBuckets) {
+      for (const [key, value] of snapshot.rows(name)) backend.table(name).put(key, value);
     }
     new Auth(backend.table, new SimpleTokenStore({ now: () => 0 })).bootstrap(undefined);
   });

@@ -64,15 +64,11 @@ withTools.test(`after a restore, access is that of the present plan: ${engine}`,
 
   await discardData(t, cluster);
   await run('snapshot', 'restore', cluster.at('../saved.db'));
-  const output = await run('up', '-d');
-  t.regex(output, /were in the snapshot, and were removed again: dan$/m);
-  t.regex(output, /came back with the snapshot, and are not in the plan: other$/m);
-  t.regex(output, /missing from the snapshot: eve$/m);
+  await run('up', '-d');
   t.is(await root('user', 'list'), 'app\neve\nother\nroot\n');
   t.regex(await app('put', '/app/a', '1'), denied);
   t.false(await isAllowed(dan, 'put', '/app/a', '1'));
   t.is(await etcdctlAs(cluster, 'eve')('put', '/app/a', '1'), 'OK\n');
-  t.notRegex(await run('up', '-d'), /snapshot/);
 });
 
 test('without a history, a narrowed role is reported as pending; a damaged history is an error', async (t) => {

@@ -61,7 +61,7 @@ const overdue: Situation = {
   events: [{ ...granted('old', 'team', 'store'), until: '2029-06-01T00:00:00.000Z' }],
 };
 
-const levels = ['decisions', 'add', 'update', 'exact', 'restored', 'prune'] as const;
+const levels = ['decisions', 'add', 'update', 'exact', 'prune'] as const;
 
 /** A level that is not listed makes the same changes as the one before it. */
 const byLevel: Record<string, readonly [Situation, Partial<Record<AccessFilter['level'], string>>]> = {
@@ -88,7 +88,7 @@ const byLevel: Record<string, readonly [Situation, Partial<Record<AccessFilter['
   ],
   'a revoked role that has reappeared': [
     { ...annHasOps, events: [...annsHistory, ...ended('ann', 'ops', 'plan')] },
-    { exact: 'ann: team; granted ops', restored: 'ann: team', prune: 'ann: team; granted ops' },
+    { exact: 'ann: team; granted ops' },
   ],
   'a requested role that was revoked': [
     { ...annHasOps, events: [...ended('ann', 'ops', 'request'), ...annsHistory] },
@@ -97,22 +97,22 @@ const byLevel: Record<string, readonly [Situation, Partial<Record<AccessFilter['
   'a user whom only the store has': [{ storedUsers: { old: 'team' } }, { prune: 'old: deleted' }],
   'a user whom the plan once had': [
     { storedUsers: { old: 'team' }, declared: { users: { old: 'team' } } },
-    { restored: 'old: deleted' },
+    { prune: 'old: deleted' },
   ],
   'a role that only the store has': [{ storedRoles: { old: '' } }, { prune: 'role old: deleted' }],
   'a role that the plan once had': [
     { storedRoles: { old: '' }, declared: { roles: { old: '' } } },
-    { restored: 'role old: deleted' },
+    { prune: 'role old: deleted' },
   ],
   'a site without the plan': [{ ...annHasOps, facts: { plan: undefined } }, {}],
-  'a signed-in user': [signedIn, { restored: 'stale record: team', prune: '' }],
+  'a signed-in user': [signedIn, {}],
   "a direct revocation of a group's role": [
     { ...signedIn, storedUsers: { sam: '' } },
-    { add: 'sam: team', update: '', exact: 'sam: team', restored: 'sam: team; stale record: team', prune: 'sam: team' },
+    { add: 'sam: team', update: '', exact: 'sam: team' },
   ],
   'a missing role of a group, with a history that may be outdated': [
     { ...signedIn, storedUsers: { sam: '' }, facts: { isLogCurrent: false } },
-    { add: 'sam: team', update: '', exact: 'sam: team', restored: 'stale record: none', prune: 'sam: team' },
+    { add: 'sam: team', update: '', exact: 'sam: team' },
   ],
   'a signed-in user whom the store lacks': [{ events: samsHistory }, { decisions: 'sam: team; stale record: team' }],
   'the record of an earlier account': [

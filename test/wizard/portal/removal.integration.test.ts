@@ -32,9 +32,7 @@ serial(`${engine}: a restore brings no removed user back, and loses no user who 
   // No command sees this certificate before the restore.
   const rob = await inviteAndJoin(t, portal, 'rob');
 
-  const said = await restore();
-  t.regex(said, /were removed again: dan\n/);
-  t.regex(said, /missing from the snapshot: eve, rob\n/);
+  await restore();
   const { auth } = rootClient(t, cluster);
   t.false((await auth.userList()).includes('dan'));
   t.false((await auth.userGet('pat')).includes('root'), 'the role of the earlier pat');

@@ -5,12 +5,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { type NewAccessEvent, unknownAuthor } from '../history/events.js';
 import { groupByUser } from '../history/grants.js';
-import { newPortalUser, type PortalUser } from '../records/people.js';
+import { asStale, newPortalUser, type PortalUser } from '../records/people.js';
 import type { UsersAndRoles } from '../users-and-roles.js';
 import { desiredDates, lacksEndDate } from './dates.js';
 import { type AccessFacts, allNames } from './facts.js';
 import { type AccessFilter, isExact } from './filter.js';
-import { abandonedRoles, desiredRoles } from './roles.js';
+import { desiredRoles } from './roles.js';
 import { groupRoleEvents, rolesOfRecord } from './sign-in.js';
 import {
   type Grant,
@@ -67,7 +67,6 @@ export function desiredAccess(facts: AccessFacts, filter: AccessFilter): Desired
     if (!isDeepStrictEqual(record, facts.records?.get(name))) records.set(name, record);
     return user;
   });
-  if (filter.level === 'restored') for (const role of abandonedRoles(facts, target)) roles.delete(role);
   const dates = desiredDates(facts, filter, users, target);
   return { target: { roles, users: target, dates }, decisions, records, users };
 }
@@ -103,10 +102,9 @@ function withGroupRoles(user: ResolvedUser, { facts, exists }: Context) {
 function unloggedGrants(user: ResolvedUser, kept: readonly string[], { facts, filter }: Context): NewAccessEvent[] {
   const { name, logged, grants, isBehind } = user;
   if (!(isExact(filter) || filter.revoked?.has(name)) || facts.log.users.size === 0) return [];
-  const isRolledBack = isBehind || filter.level === 'restored';
   const isLogged = (role: string): boolean =>
     [...logged.open, ...grants].some((grant) => grant.role === role) ||
-    (isRolledBack ? logged.ended.has(role) : logged.ended.get(role) === 'request');
+    (isBehind ? logged.ended.has(role) : logged.ended.get(role) === 'request');
   return (facts.store.users.get(name) ?? [])
     .filter((role) => !kept.includes(role) && !isLogged(role))
     .map((role) => ({ kind: 'granted', user: name, role, source: 'store', by: unknownAuthor }));
@@ -115,7 +113,6 @@ function unloggedGrants(user: ResolvedUser, kept: readonly string[], { facts, fi
 function isDeleted(user: ResolvedUser, { facts: { plan }, filter }: Context): boolean {
   if (isOfPortal(user) || plan === undefined || plan.users.has(user.name)) return false;
   if (filter.level === 'prune') return true;
-  if (filter.level === 'restored' && plan.everDeclared?.users.has(user.name)) return true;
   return filter.removals === true && user.removal?.fromStore === true && user.claim === undefined;
 }
 
@@ -177,8 +174,7 @@ function isRevoked(user: ResolvedUser, role: string, { facts, filter }: Context)
  */
 function isGiven(user: ResolvedUser, role: string, { facts, filter }: Context): boolean {
   if (filter.level === 'add' && isSelected(user, role, filter)) return true;
-  const isRolledBack = user.isBehind || filter.level === 'restored';
-  if (user.claim?.owner === 'sign-in' && isRolledBack && !facts.isLogCurrent) return false;
+  if (user.claim?.owner === 'sign-in' && user.isBehind && !facts.isLogCurrent) return false;
   if (isCatchingUp(user, facts)) return true;
   if (!user.isKnown || !isSelected(user, role, filter)) return false;
   return isExact(filter) || (filter.level === 'update' && !isOfPortal(user));
@@ -201,7 +197,7 @@ function isCreatedWithoutRoles({ claim, isKnown, isBehind }: ResolvedUser, { fil
  * @param held - The user's roles after the change, or undefined if the store will not have the user.
  */
 function recordOf(user: ResolvedUser, held: readonly string[] | undefined, context: Context): PortalUser | undefined {
-  const { facts, filter, exists } = context;
+  const { facts, exists } = context;
   const { name, claim, isKnown, isBehind } = user;
   const stored = facts.records?.get(name);
   if (claim?.owner === 'plan' || (claim === undefined && held === undefined)) return undefined;
@@ -210,11 +206,10 @@ function recordOf(user: ResolvedUser, held: readonly string[] | undefined, conte
   if (record === undefined || (held === undefined && user.record === undefined)) return stored;
   // After a rollback, record only the roles that the user really has. If a role could not be granted, the record then
   // still differs from the log, which marks the user as not up to date.
-  const isRolledBack = isCatchingUp(user, facts) || filter.level === 'restored';
+  const isRolledBack = isCatchingUp(user, facts);
   const roles = recordedRoles(user, exists, facts.now).filter((role) => !isRolledBack || held?.includes(role));
-  if (claim.owner === 'request' || !(isBehind || filter.level === 'restored')) return { ...record, roles };
-  const { groups: _, ...withoutGroups } = record;
-  return { ...withoutGroups, roles, isStale: true };
+  if (claim.owner === 'request' || !isBehind) return { ...record, roles };
+  return asStale({ ...record, roles });
 }
 
 /**

@@ -7,10 +7,9 @@ export interface AccessFilter {
    * - `add`: also grants what is missing.
    * - `update`: also revokes what the plan no longer declares. Grants that were made directly in the store stay.
    * - `exact`: also revokes direct grants from the users and roles that the plan or the portal manages.
-   * - `restored`: like `exact`, and deletes the users and roles that were removed from the plan.
    * - `prune`: like `exact`, and deletes the users and roles that neither the plan nor the portal manages.
    */
-  readonly level: 'decisions' | 'add' | 'update' | 'exact' | 'restored' | 'prune';
+  readonly level: 'decisions' | 'add' | 'update' | 'exact' | 'prune';
   /** Changes only these users. */
   readonly users?: readonly string[] | undefined;
   /** Applies `level` only to these roles of the selected users. */
@@ -23,4 +22,4 @@ export interface AccessFilter {
   readonly removals?: boolean;
 }
 
-export const isExact = ({ level }: AccessFilter): boolean => ['exact', 'restored', 'prune'].includes(level);
+export const isExact = ({ level }: AccessFilter): boolean => level === 'exact' || level === 'prune';

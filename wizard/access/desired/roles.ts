@@ -29,7 +29,7 @@ export function rolesOfNamedUsers(
 }
 
 export function desiredRoles(facts: AccessFacts, filter: AccessFilter): Map<string, readonly Permission[]> {
-  const { plan, store, log } = facts;
+  const { plan, store } = facts;
   const { level } = filter;
   const roles = new Map(store.roles);
   if (plan === undefined || level === 'decisions') return roles;
@@ -38,28 +38,13 @@ export function desiredRoles(facts: AccessFacts, filter: AccessFilter): Map<stri
     const missing = new Set(rolesOfNamedUsers(facts, filter).filter((name) => !roles.has(name)));
     return new Map([...roles, ...[...plan.roles].filter(([name]) => missing.has(name))]);
   }
-  for (const name of store.roles.keys())
-    if (level === 'prune' || (level === 'restored' && log.removedRoles.has(name))) roles.delete(name);
+  if (level === 'prune') roles.clear();
   for (const name of facts.formerRoles ?? []) roles.delete(name);
   for (const [name, declared] of plan.roles) {
     const direct = level === 'update' ? grantedDirectly(liveOf(name), plan.everDeclared?.roles.get(name) ?? []) : [];
     roles.set(name, [...declared, ...direct]);
   }
   return roles.set(rootUserAndRole, liveOf(rootUserAndRole));
-}
-
-/**
- * Returns the roles that were once in the plan, no longer are, and that no user has. This finds roles whose removal the
- * history lacks, for example because an earlier release removed them.
- */
-export function abandonedRoles(
-  { plan, store }: AccessFacts,
-  users: ReadonlyMap<string, readonly string[]>,
-): readonly string[] {
-  const held = new Set([...users.values()].flat());
-  return [...store.roles.keys()].filter(
-    (role) => plan?.everDeclared?.roles.has(role) === true && !plan.roles.has(role) && !held.has(role),
-  );
 }
 
 /**

@@ -4,7 +4,7 @@ import { keysWithPrefix } from '#cluster';
 import { type AccessHistory, eventSchema } from '../history/events.js';
 import { type EncryptedStore, maxTxnOperations, storeCallOptions } from './sealed.js';
 
-const historyPrefix = '/quorate/portal/history/';
+export const historyPrefix = '/quorate/portal/history/';
 
 /** Each encryption key has its own copy of the history, because events encrypted with an earlier key are unreadable. */
 const prefixOf = ({ sealId }: EncryptedStore): string => `${historyPrefix}${sealId}/`;

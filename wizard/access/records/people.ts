@@ -9,7 +9,7 @@ import { type EncryptedStore, storeCallOptions } from './sealed.js';
 // Each record is a key in the store that ends with the user's name, and its value is encrypted. The roles of all other
 // users come from the plan.
 
-const prefix = '/quorate/portal/people/';
+export const peoplePrefix = '/quorate/portal/people/';
 
 export const portalUserSchema = z.object({
   name: z.string(),
@@ -60,6 +60,9 @@ export function newPortalUser(name: string, { owner, at }: NameClaim, account: s
   return { name, issuer: account.slice(0, space), subject: account.slice(space + 1), roles: [], at };
 }
 
+/** Marks a record as rolled back: its groups may be outdated, and the portal asks the provider at its next check. */
+export const asStale = ({ groups: _, ...record }: PortalUser): PortalUser => ({ ...record, isStale: true });
+
 /** The roles that groups give a user. */
 export function rolesOfGroups(
   name: string,
@@ -72,22 +75,22 @@ export function rolesOfGroups(
 }
 
 export const findPortalUser = async (store: EncryptedStore, name: string): Promise<PortalUser | undefined> =>
-  (await store.get(prefix + name, portalUserSchema))?.value;
+  (await store.get(peoplePrefix + name, portalUserSchema))?.value;
 
 export const listPortalUsers = async (store: EncryptedStore): Promise<readonly PortalUser[]> =>
-  (await store.list(prefix, portalUserSchema)).map(({ value }) => value);
+  (await store.list(peoplePrefix, portalUserSchema)).map(({ value }) => value);
 
 export const savePortalUser = (store: EncryptedStore, person: PortalUser): Promise<void> =>
-  store.put(prefix + person.name, person);
+  store.put(peoplePrefix + person.name, person);
 
 /** Reads the records of these users, or of all users if `names` is undefined. Skips records that can't be decrypted. */
 export async function readPortalRecords(
   store: EncryptedStore,
   names: readonly string[] | undefined,
 ): Promise<{ readonly records: ReadonlyMap<string, PortalUser>; readonly revisions: ReadonlyMap<string, number> }> {
-  const keys = names?.map((name) => prefix + name);
+  const keys = names?.map((name) => peoplePrefix + name);
   const found = await (keys === undefined
-    ? store.list(prefix, portalUserSchema)
+    ? store.list(peoplePrefix, portalUserSchema)
     : store.getAll(keys, portalUserSchema));
   return {
     records: new Map(found.map(({ value }) => [value.name, value])),
@@ -106,11 +109,11 @@ export async function replacePortalRecord(
   record: PortalUser | undefined,
   revision: number,
 ): Promise<number | undefined> {
-  const key = Buffer.from(prefix + name);
+  const key = Buffer.from(peoplePrefix + name);
   const { succeeded, header } = await store.client.txn(
     {
       compare: [{ key, result: 'equal', against: { target: 'mod', number: revision } }],
-      success: [record === undefined ? deleteOperation({ key }) : store.putting(prefix + name, record)],
+      success: [record === undefined ? deleteOperation({ key }) : store.putting(peoplePrefix + name, record)],
     },
     storeCallOptions,
   );
@@ -121,7 +124,7 @@ export async function replacePortalRecord(
  * Returns the revision of a record that can't be decrypted, which is needed to replace it. Returns 0 if there is none.
  */
 export const unreadableRecordRevision = (store: EncryptedStore, name: string): Promise<number> =>
-  store.unreadableRevision(prefix + name);
+  store.unreadableRevision(peoplePrefix + name);
 
 /**
  * Lists the users who have a portal record. This needs the role root, but not the records' encryption key.
@@ -135,12 +138,12 @@ export async function listPortalUserNames(
   const options = signal === undefined ? storeCallOptions : { ...storeCallOptions, signal };
   if (among !== undefined)
     return (
-      await mapConcurrent(among, async (name) => ((await client.get(prefix + name, options)) ? name : []))
+      await mapConcurrent(among, async (name) => ((await client.get(peoplePrefix + name, options)) ? name : []))
     ).flat();
-  const { kvs } = await client.range({ ...keysWithPrefix(prefix), keysOnly: true }, options);
-  return kvs.map(({ key }) => Buffer.from(key).toString().slice(prefix.length));
+  const { kvs } = await client.range({ ...keysWithPrefix(peoplePrefix), keysOnly: true }, options);
+  return kvs.map(({ key }) => Buffer.from(key).toString().slice(peoplePrefix.length));
 }
 
 /** Deletes a user's record, and returns whether it existed. */
 export const deletePortalUserRecord = async (client: Pick<EtcdClient, 'delete'>, name: string): Promise<boolean> =>
-  (await client.delete(prefix + name, storeCallOptions)).deleted > 0;
+  (await client.delete(peoplePrefix + name, storeCallOptions)).deleted > 0;

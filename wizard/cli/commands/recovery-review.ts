@@ -1,7 +1,9 @@
 // What the commands that recover a cluster print.
 
+import { command } from '../../errors/hints.js';
 import type { PlannedRecovery } from '../../operations/recovery/recover.js';
-import type { RestoreResult } from '../../operations/restore.js';
+import type { OriginFinding } from '../../operations/recovery/snapshot-origin.js';
+import type { RestoreChoices, RestoreResult } from '../../operations/restore/restore.js';
 import {
   chosenRestore,
   describeLoss,
@@ -11,6 +13,7 @@ import {
   recoveryWarnings,
   summarizeProblem,
 } from '../../rollout/recovery/describe.js';
+import { formatNames, quoteIfNeeded } from '../../util/format.js';
 import type { Terminal } from '../terminal.js';
 
 export function printRecovery(terminal: Terminal, recovery: PlannedRecovery): void {
@@ -29,21 +32,42 @@ export const isOnlyRestore = (recovery: PlannedRecovery): boolean =>
 /** Prints a restore that the user requested. Its steps are always the same, so they are shown only as details. */
 export function printRestore(terminal: Terminal, { steps, observed }: PlannedRecovery): void {
   recoveryLines(steps).forEach(terminal.detail);
-  const others = steps.filter(({ kind }) => kind !== 'stage-restore');
   // The data of a running cluster is normally newer than the snapshot that the user chose.
   const isServing = observed.clusters.some(({ serving }) => serving.length > 0);
   const newer = isServing ? [] : newerDataWarnings(steps, observed);
-  for (const warning of [...newer, ...recoveryWarnings(others)]) terminal.warn(warning);
+  for (const warning of [...newer, ...recoveryWarnings(steps)]) terminal.warn(warning);
 }
 
-export function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }: RestoreResult): void {
-  const reason = isKubernetes ? 'the snapshot contains Kubernetes objects: ' : '';
+/** Says where restored data differs from its snapshot: in the revision, and in the access. */
+export function sayRestoredState(terminal: Terminal, { revision, bump, isKubernetes, access }: RestoreResult): void {
+  const clients = isKubernetes ? 'every API server, controller and kubelet' : 'the clients that watch or cache keys';
   if (bump > 0)
-    terminal.say(
-      `${reason}raised the revision to ${revision} and marked it compacted, so that clients reload their caches`,
+    terminal.say(`raised the revision to ${revision} and marked it compacted, so that clients reload their caches`);
+  else terminal.warn(`revisions are used again: restart ${clients}, or they miss changes`);
+  if (access === undefined) return;
+  const { source, leftOut, withoutPassword, awaitingPortal } = access;
+  terminal.say(
+    `users, roles and passwords ${source === 'cluster' ? 'stay those of the running cluster' : 'were brought up to date from the plan and the history'}`,
+  );
+  const list = (names: readonly string[]): string => names.map(quoteIfNeeded).join(', ');
+  if (leftOut.length > 0)
+    terminal.warn(
+      `left out users of the snapshot whom this cluster does not know: ${list(leftOut)}; to keep them, restore again with --keep-users`,
     );
-  else if (isKubernetes)
-    terminal.warn(`${reason}restart every API server, controller and kubelet, or they use stale caches`);
+  if (withoutPassword.length > 0)
+    terminal.warn(
+      `dropped the passwords of ${list(withoutPassword)}, which the snapshot may have from before their replacement; for each: ${command('user passwd NAME')}`,
+    );
+  if (awaitingPortal.length > 0)
+    terminal.say(`single sign-on users get their roles once the portal runs: ${formatNames(awaitingPortal)}`);
+}
+
+/** Warns of another cluster's snapshot. Call it before the question. */
+export function warnOfOrigin(terminal: Terminal, { warning }: OriginFinding, { keepsUsers }: RestoreChoices): void {
+  if (warning === undefined) return;
+  terminal.warn(
+    `${warning}; ${keepsUsers ? 'its users will have access here' : 'its users get no access here, unless you add --keep-users'}`,
+  );
 }
 
 /**

@@ -34,7 +34,7 @@ import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { hasRun } from '../member-state/has-run.js';
 import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
 import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.js';
-import { checkRestoredEngine } from '../restore.js';
+import { checkStagedData } from '../restore/staged-checks.js';
 import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
 import { remindOfPreparations } from './installer-steps.js';
 
@@ -64,7 +64,7 @@ export interface Deployment extends PlannedRollout {
 export async function deploy(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
   const { members, release = {}, restore = false, replaceCa = false, onlyCertificates = false } = options;
   if (restore) {
-    await checkRestoredEngine(workspace);
+    await checkStagedData(workspace);
     await requireAllMembersPlanned(workspace.plan, workspace);
   }
   const scopes = new Set<ChangeScope>(onlyCertificates ? ['certificates'] : changeScopes);

@@ -13,7 +13,6 @@ import { runFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors/errors.js';
 import { usageError } from '../../errors/usage.js';
 import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
-import { successfulResults } from '../../util/concurrent.js';
 import type { Workspace } from '../../workspace.js';
 
 interface BackupContents {
@@ -28,6 +27,20 @@ export const plainName = (path: string): string => basename(path).replace(/\.age
 
 export const decryptedPath = (dir: string): string => join(dir, runFolder, 'decrypted.db');
 
+/** Returns the path of the plain snapshot: the backup itself, or a decrypted copy that the next call overwrites. */
+export async function decryptBackup(
+  { dir, signal }: Workspace,
+  path: string,
+  identity: AgeIdentity | undefined,
+): Promise<string> {
+  if (!path.endsWith('.age')) return path;
+  if (identity === undefined) throw usageError(`${path} is encrypted`, 'add --identity FILE, with your age key');
+  await ensureFolder(join(dir, runFolder));
+  const copy = createWriteStream(decryptedPath(dir), { mode: privateMode });
+  await pipeline(decryptStream(createReadStream(path), identity, path), copy, { signal });
+  return decryptedPath(dir);
+}
+
 /**
  * Decrypts a backup if necessary, verifies its checksum, and reads its revision and stamp.
  * @throws {@link WizardError} `files-refused` if it has no checksum or is from a cluster with another name, or `usage`
@@ -35,23 +48,16 @@ export const decryptedPath = (dir: string): string => join(dir, runFolder, 'decr
  * @throws {@link ClusterError} if the snapshot is damaged.
  */
 export async function readBackup(
-  { plan, dir, signal }: Workspace,
+  workspace: Workspace,
   path: string,
   identity: AgeIdentity | undefined,
+  skipHashCheck = false,
 ): Promise<BackupContents> {
+  const { plan, dir, signal } = workspace;
   const { name } = plan.cluster;
-  const snapshot = path.endsWith('.age') ? decryptedPath(dir) : path;
-  if (snapshot !== path) {
-    if (identity === undefined) throw usageError(`${path} is encrypted`, 'add --identity FILE, with your age key');
-    await ensureFolder(join(dir, runFolder));
-    await pipeline(
-      decryptStream(createReadStream(path), identity, path),
-      createWriteStream(snapshot, { mode: privateMode }),
-      { signal },
-    );
-  }
+  const snapshot = await decryptBackup(workspace, path, identity);
   const { revision, values, hasDigest } = await readSnapshotRange(snapshot, upkeepPrefix, { signal });
-  if (!hasDigest)
+  if (!hasDigest && !skipHashCheck)
     throw new WizardError(
       'files-refused',
       `${path} has no checksum at its end: it is truncated, or a db file from a data folder`,
@@ -75,13 +81,6 @@ export const isForeignStamp = async (dir: string, stamp: BackupStamp | undefined
 
 export const describeForeignBackup = (cluster: string, path: string): string =>
   `${path} is a backup of another cluster named ${cluster}: it was saved under a CA that this one never had`;
-
-/** Reads a snapshot's stamp. Returns undefined if it has none, or if the file is damaged, which the restore reports. */
-export async function readSnapshotStamp({ plan, signal }: Workspace, file: string): Promise<BackupStamp | undefined> {
-  const key = backupStampKey(plan.cluster.name);
-  const [range] = await successfulResults([readSnapshotRange(file, key, { signal })], signal);
-  return parseBackupStamp(range?.values.get(key));
-}
 
 /**
  * Whether a backup is from a cluster with another name, judging by its file name and the hosts' reports in it.

@@ -107,6 +107,9 @@ export function parseHostPath({ cluster, members }: Plan, path: string): { membe
   return member !== undefined && snapshotTime(cluster.name, name) !== undefined ? { member, name } : undefined;
 }
 
+/** The name of a backup's file, on this machine or on a host. */
+export const backupName = (plan: Plan, path: string): string => parseHostPath(plan, path)?.name ?? basename(path);
+
 /** Resolves the user's argument to a path. It may be a file, a folder, or a name from `quorate snapshot list`. */
 export async function locateBackup(workspace: Workspace, typed: string): Promise<string> {
   const { plan, dir } = workspace;

@@ -161,7 +161,10 @@ const foreignBackupError = ({ plan }: Workspace, path: string): WizardError =>
   new WizardError('files-refused', describeForeignBackup(plan.cluster.name, path), {
     hint: [
       { text: "name one of this cluster's", command: ['recover', '--backup', 'PATH'] },
-      { text: 'to use it anyway', command: ['snapshot', 'restore', path.endsWith('.age') ? 'DECRYPTED-FILE' : path] },
+      {
+        text: 'to use it anyway',
+        command: ['snapshot', 'restore', path, ...(path.endsWith('.age') ? ['--identity', 'FILE'] : [])],
+      },
     ],
   });
 
@@ -216,11 +219,12 @@ export async function chooseBackup(
   workspace: Workspace,
   place: string | undefined,
   identity: AgeIdentity | undefined,
+  skipHashCheck = false,
 ): Promise<VerifiedBackup> {
   const path = await findPath(workspace, place, identity);
   try {
     const local = await fetchBackup(workspace, path);
-    const { snapshot, revision, stamp, isForeign } = await readBackup(workspace, local, identity);
+    const { snapshot, revision, stamp, isForeign } = await readBackup(workspace, local, identity, skipHashCheck);
     if (isForeign) throw foreignBackupError(workspace, path);
     if (stamp !== undefined && stamp.authority === undefined)
       reportVerifications(workspace.report, [

@@ -23,7 +23,7 @@ export async function findUnfinishedRecovery(
   if (await isReplacingData(dir)) return 'a restore was interrupted';
   if (absent.length > 0) return describeAbsentMembers(absent);
   if ((await readRestoreRecord(dir))?.revisionPending === true)
-    return 'an interrupted recovery has not raised the revision for Kubernetes';
+    return 'an interrupted recovery has not raised the revision';
   const awaited = (await membersAwaitingRebuild(plan, dir)).map(({ name }) => name);
   return awaited.length === 0 ? undefined : `an interrupted recovery has taken ${awaited.join(', ')} out of the plan`;
 }

@@ -22,7 +22,7 @@ const texts: Readonly<Record<RecoveryStep['kind'], string>> = {
   install: 'install settings and certificates',
   'upload-certificates': 'update certificates',
   'replace-data': 'stop, move the data aside, and use the restored data',
-  'apply-access': 'reapply users and roles after a rollback',
+  'apply-access': 'enable auth, if it is off',
   deliver: 'update the member list and the revocations',
   'reclaim-space': 'compact the store, defragment one member at a time, and clear the alarm',
   'clear-alarm': 'clear the alarm CORRUPT, if it is raised',
@@ -159,10 +159,6 @@ export function newerDataWarnings(
 /** What the operator has to know afterwards. */
 export const recoveryWarnings = (steps: readonly RecoveryStep[]): readonly string[] =>
   steps.flatMap((step) => {
-    if (step.kind === 'force-new-cluster' && !step.mustRaiseRevision)
-      return 'if writes were lost, their revisions are used again: restart the clients that watch or cache keys';
-    if (step.kind === 'stage-restore' && step.source.kind === 'backup')
-      return `unless it is raised, the revision goes back to ${step.source.backup.revision}: restart the clients that watch or cache keys`;
     if (step.kind !== 'update-plan' || step.abandoned.length === 0) return [];
     const hosts = `if the old hosts of ${step.abandoned.join(', ')} come back`;
     return step.canNotify

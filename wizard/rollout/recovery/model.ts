@@ -19,7 +19,6 @@ export interface StoredData {
   readonly revision: number;
   /** Empty if it was stopped before it had stored them. */
   readonly members: readonly ListedMember[];
-  readonly isKubernetes: boolean;
 }
 
 /** A member of the plan. */
@@ -50,7 +49,7 @@ export interface LiveCluster {
   /** The peer URLs of those that serve it at other addresses than the plan's. */
   readonly outsiders: readonly string[];
   readonly alarms: readonly ('NOSPACE' | 'CORRUPT')[];
-  /** Whether auth is still to be enabled, or users and roles are those of older data. */
+  /** Whether auth is still to be enabled. */
   readonly hasPendingAccess: boolean;
 }
 
@@ -72,7 +71,7 @@ export interface ObservedCluster {
   readonly abandoned: readonly string[];
   /** Whether some members may have restored data, and others not yet. */
   readonly isRestoring: boolean;
-  /** Whether Kubernetes may have seen later revisions than the cluster has. */
+  /** Whether clients may have seen later revisions than the cluster has. */
   readonly mustRaiseRevision: boolean;
   /** Absent until the planner asks for it. */
   readonly backup?: Backup;
@@ -111,7 +110,6 @@ export type RecoveryAction =
       /** Whether those can learn of their removal, for which their peer certificates have to stay valid. */
       readonly canNotify: boolean;
     }
-  | { readonly kind: 'force-new-cluster'; readonly mustRaiseRevision: boolean }
   | { readonly kind: 'uninstall-abandoned' | 'remove-learner'; readonly peerUrls: readonly string[] }
   | PlainAction;
 
@@ -130,6 +128,7 @@ export interface PlainAction {
     | 'upload-certificates'
     | 'upload-data'
     | 'replace-data'
+    | 'force-new-cluster'
     | 'update-peer-url'
     | 'add-learner'
     | 'start'

@@ -132,7 +132,6 @@ const useRestoredData = (situation: Situation): RecoveryStep[] =>
     'replace-data',
     'start',
     'verify',
-    'apply-access',
     'deliver',
   );
 
@@ -159,7 +158,6 @@ export interface Rebuild {
   /** The members that have usable data, including the best. */
   readonly survivors: Members;
   readonly isMoved: boolean;
-  readonly isKubernetes: boolean;
 }
 
 const stopAndSave = (
@@ -183,32 +181,19 @@ export function copySteps(situation: Situation, rebuild: Pick<Rebuild, 'best' | 
 }
 
 /**
- * One member becomes a cluster of its own, which the others join. Only a restore can raise the revision for Kubernetes.
+ * One member becomes a cluster of its own, in order to apply its whole log. All members then get a copy of its store,
+ * because only a restore can raise the revision, and correct access that the member has missed.
  */
 export function rebuildSteps(situation: Situation, rebuild: Rebuild): RecoveryStep[] {
-  const { best, isMoved, isKubernetes } = rebuild;
+  const { best, isMoved } = rebuild;
   const others = situation.members.filter((member) => member !== best);
   const source = { kind: 'member', name: best.name } as const;
-  const alone = [
-    ...prepareHosts(situation, isMoved || isKubernetes ? situation.members : others),
+  return [
+    ...prepareHosts(situation, situation.members),
     ...stopAndSave(situation, rebuild),
     ...discardData(situation, others),
-    ...updatePlan(situation, others, isMoved || isKubernetes ? 'left' : 'notified'),
-    ...stepsFor([best], isMoved ? 'install' : 'upload-certificates', {
-      kind: 'force-new-cluster',
-      mustRaiseRevision: isKubernetes,
-    }),
-  ];
-  if (!isKubernetes)
-    return [
-      ...alone,
-      ...stepsFor(isMoved ? [best] : [], 'update-peer-url'),
-      ...stepsFor([best], 'apply-access'),
-      ...join(situation, others),
-    ];
-  return [
-    ...alone,
-    ...stepsFor([best], 'stop'),
+    ...updatePlan(situation, others, isMoved ? 'left' : 'notified'),
+    ...stepsFor([best], isMoved ? 'install' : 'upload-certificates', 'force-new-cluster', 'stop'),
     ...stepsFor(staying(situation, situation.members), { kind: 'stage-restore', source }),
     ...useRestoredData(situation),
   ];

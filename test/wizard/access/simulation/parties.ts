@@ -5,6 +5,12 @@ import { desiredAccess, existsAmong, usersWithPendingDecisions } from '../../../
 import { type AccessFacts, byName, planFacts, type SiteFacts } from '../../../../wizard/access/desired/facts.js';
 import type { AccessFilter } from '../../../../wizard/access/desired/filter.js';
 import { observedEvents } from '../../../../wizard/access/desired/observed.js';
+import {
+  type AccessCopy,
+  continuedAccess,
+  correctedAccess,
+  type RestoreFacts,
+} from '../../../../wizard/access/desired/restored.js';
 import { groupRoleEvents, newestAccount } from '../../../../wizard/access/desired/sign-in.js';
 import { resolveUser } from '../../../../wizard/access/desired/user.js';
 import { mergeDeclared } from '../../../../wizard/access/ever-declared.js';
@@ -218,6 +224,29 @@ export class FakeDir extends Party {
   /** `syncAccessFromDir` */
   update(filter: AccessFilter, override: Partial<SiteFacts> = {}): void {
     this.sync(filter, { override });
+  }
+
+  /** `findPresentAccess`, for the snapshot that has become the store. */
+  restoreAccess(running: FakeStore | undefined): void {
+    const { store } = this.world;
+    const copyOf = (each: FakeStore): AccessCopy => ({ ...each.read(), records: each.records, passwords: new Map() });
+    const facts: RestoreFacts = {
+      ...this.siteFacts(),
+      plan: planFacts(this.plan, this.everDeclared),
+      history: this.history,
+      now: this.now,
+      origin: 'own',
+      revision: 1,
+      keepsUsers: false,
+      keepsDirectGrants: false,
+      kitPasswords: new Map(),
+      recordedPasswords: new Map(),
+    };
+    const { users, roles, dates, records } = running
+      ? continuedAccess(facts, copyOf(store), copyOf(running))
+      : correctedAccess(facts, copyOf(store));
+    const sorted = new Map([...users].map(([name, held]) => [name, held.toSorted()]));
+    Object.assign(store, { users: sorted, roles: new Map(roles), dates, records: new Map(records) });
   }
 
   /** `reconcileUsers` */

@@ -4,9 +4,12 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
+import { openHistoryFile } from '../../../../wizard/access/history/file.js';
+import { writeRestoreRecord } from '../../../../wizard/dir/restore-record.js';
 import { deploy } from '../../../../wizard/operations/deploy/deploy.js';
 import { removeMember } from '../../../../wizard/operations/members/remove.js';
 import { replaceMember } from '../../../../wizard/operations/recovery/replace-member.js';
+import { checkStagedData } from '../../../../wizard/operations/restore/staged-checks.js';
 import { withoutUser } from '../../../../wizard/plan/edit-text.js';
 import { defaultPortal } from '../../../../wizard/plan/values.js';
 import { rememberMembers } from '../../../../wizard/runtime/local/known-members.js';
@@ -94,6 +97,16 @@ test.serial('data that was restored for the other engine is not deployed', async
   writeFileSync(cluster.at('restored/m1/member/wal/0.wal'), '');
   t.teardown(() => rmSync(cluster.at('restored'), { recursive: true }));
   await t.throwsAsync(deployRestoredData(cluster.dir), { message: /was restored for the other engine/ });
+});
+
+test.serial('restored data is not deployed if access has ended since', async (t) => {
+  const { cluster } = await edited(t, (plan) => plan);
+  mkdirSync(cluster.at('restored'));
+  t.teardown(() => rmSync(cluster.at('restored'), { recursive: true }));
+  await writeRestoreRecord(cluster.dir, { revision: 0, at: new Date().toISOString() });
+  await t.notThrowsAsync(checkStagedData(testWorkspace(cluster.dir, readPlan(cluster.dir))));
+  await openHistoryFile(cluster.dir).record([{ kind: 'removed', user: 'dan', by: 'ada' }], new Date(Date.now() + 1));
+  await t.throwsAsync(deployRestoredData(cluster.dir), { message: /users or roles may have changed since/ });
 });
 
 test.serial("the portal's host leaves the cluster neither by a removal nor by a replacement", async (t) => {

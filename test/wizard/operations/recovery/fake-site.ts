@@ -28,6 +28,8 @@ export class StepFailure extends Error {}
 export interface Snapshot {
   readonly writes: readonly number[];
   readonly revision: number;
+  /** The data that a restored cluster continues. */
+  readonly predecessor?: Disk | undefined;
 }
 
 /** By name: the new address, or undefined for a member that is dropped. */
@@ -49,17 +51,14 @@ export class FakeSite extends FakeNetwork {
   backup: Snapshot = { writes: [], revision: 1 };
   staged: Snapshot | undefined;
   readonly abandoned: string[] = [];
-  readonly isKubernetes: boolean;
   readonly control: ObservedCluster['control'];
   isRestoring = false;
-  hasPendingAccess = false;
   #mustRaiseRevision = false;
   #highestRestored = 0;
   #joined = 0;
 
-  constructor(size: number, isKubernetes: boolean, control: ObservedCluster['control']) {
+  constructor(size: number, control: ObservedCluster['control']) {
     super();
-    this.isKubernetes = isKubernetes;
     this.control = control;
     for (let number = 1; number <= size; number += 1) this.plan.set(`m${number}`, this.addMachine().address);
     for (const machine of this.machines) {
@@ -70,11 +69,18 @@ export class FakeSite extends FakeNetwork {
     this.settle();
   }
 
-  /** As in both engines, the IDs follow from the addresses. */
-  #restoredDisk({ address: id }: Machine, { writes, revision }: Snapshot): Disk {
-    const peers = [...this.plan].map(([name, address]) => ({ id: address, name, address, isLearner: false }));
-    const log = [{ term: 1, peers }, ...writes.map((write) => ({ term: 1, write }))];
-    return { clusterId: [...this.plan.values()].join(), id, base: revision - writes.length, log };
+  /** As in both engines, the IDs follow from the addresses. A predecessor's members count as removed. */
+  #restoredDisk({ address: own }: Machine, { writes, revision, predecessor }: Snapshot): Disk {
+    const idAt = (address: string): string => (predecessor === undefined ? address : `${address}/${revision}`);
+    const peers = [...this.plan].map(([name, address]) => ({ id: idAt(address), name, address, isLearner: false }));
+    const removed = new Map(predecessor?.log.flatMap((entry) => entry.peers ?? []).map((peer) => [peer.id, peer]));
+    const log = [[...removed.values()], peers].map((each) => ({ term: 1, peers: each }));
+    return {
+      clusterId: predecessor?.clusterId ?? [...this.plan.values()].join(),
+      id: idAt(own),
+      base: revision - writes.length,
+      log: [...log, ...writes.map((write) => ({ term: 1, write }))],
+    };
   }
 
   machineOf = (name: string): Machine | undefined => this.at(this.plan.get(name));
@@ -99,7 +105,6 @@ export class FakeSite extends FakeNetwork {
       last,
       revision: revisionOf(disk),
       members: peersOf(disk).map(listed),
-      isKubernetes: this.isKubernetes,
     };
     return { name, peerUrl, state, isDiskFull, stored: disk.fault === 'unreadable' ? 'unreadable' : stored };
   }
@@ -122,7 +127,7 @@ export class FakeSite extends FakeNetwork {
         isAccused: false,
       }));
     const outsiders = seen.filter((node) => !this.isPlanned(node)).map(({ address }) => address);
-    return [{ id: disk.clusterId, members, serving, outsiders, alarms: [], hasPendingAccess: this.hasPendingAccess }];
+    return [{ id: disk.clusterId, members, serving, outsiders, alarms: [], hasPendingAccess: false }];
   }
 
   /** @param read - the members whose data was asked for */
@@ -145,7 +150,8 @@ export class FakeSite extends FakeNetwork {
   contentOf(source: DataSource): Snapshot {
     if (source.kind === 'backup') return this.backup;
     if (source.kind === 'staged') return this.staged ?? assert.fail('nothing is staged');
-    return snapshotOf(this.machineOf(source.name)?.disk ?? assert.fail('the source has no data'));
+    const disk = this.machineOf(source.name)?.disk ?? assert.fail('the source has no data');
+    return { ...snapshotOf(disk), predecessor: { ...disk } };
   }
 
   /**
@@ -171,17 +177,13 @@ export class FakeSite extends FakeNetwork {
   #changeDir(step: RecoveryStep, replacements: Replacements): void {
     switch (step.kind) {
       case 'stage-restore': {
-        const { writes, revision } = this.contentOf(step.source);
-
-        this.staged = {
-          writes,
-          revision: this.isKubernetes ? Math.max(revision, this.#highestRestored) + revisionBump : revision,
-        };
+        const content = this.contentOf(step.source);
+        this.staged = { ...content, revision: Math.max(content.revision, this.#highestRestored) + revisionBump };
         this.#highestRestored = this.staged.revision;
         break;
       }
       case 'replace-data':
-        [this.isRestoring, this.#mustRaiseRevision, this.hasPendingAccess] = [false, false, true];
+        [this.isRestoring, this.#mustRaiseRevision] = [false, false];
         break;
       case 'update-plan':
         this.abandoned.push(...step.abandoned.flatMap((name) => this.plan.get(name) ?? []));
@@ -193,9 +195,6 @@ export class FakeSite extends FakeNetwork {
         break;
       case 'remove-learner':
         this.changePeers((peers) => peers.filter(({ address }) => !step.peerUrls.includes(address)));
-        break;
-      case 'apply-access':
-        this.hasPendingAccess = false;
     }
   }
 
@@ -236,7 +235,7 @@ export class FakeSite extends FakeNetwork {
           disk: this.#restoredDisk(this.#host(address), this.contentOf({ kind: 'staged' })),
         });
       case 'force-new-cluster':
-        [this.#mustRaiseRevision, this.hasPendingAccess] = [step.mustRaiseRevision, true];
+        this.#mustRaiseRevision = true;
         return this.#forceNewCluster(this.#host(address));
       case 'remove-member':
         this.changePeers((peers) =>

@@ -21,7 +21,6 @@ const stored = (changes: Partial<StoredData> = {}): StoredData => ({
   last: { term: 2, index: 20 },
   revision: 10,
   members: listed,
-  isKubernetes: false,
   ...changes,
 });
 

@@ -88,12 +88,16 @@ for (const engine of bothEngines) {
     t.regex(said, /do not serve: m1, m2, m3[\s\S]*the data of m3 differs/);
     t.notRegex((await run('doctor')).stdout, /different hashes/);
 
-    await runOk('kv put /app/b last');
+    const before = (await rootClient(t, cluster).put('/app/b', 'last')).header;
     await runOk('down');
     for (const name of ['m1', 'm3']) rmSync(cluster.at(`data/${name}`), { recursive: true });
     t.regex(await runOk('recover --yes'), /these are left: m2[\s\S]*saved the data of m2/);
     await runOk('status');
     t.is(await runOk('kv get /app/ --prefix --as app'), '/app/a\nright\n/app/b\nlast\n');
+    const after = (await rootClient(t, cluster).put('/app/c', 'next')).header;
+    t.true(after.revision > before.revision + 1_000_000_000);
+    t.is(after.clusterId, before.clusterId);
+    t.true(after.term > before.term);
   });
 }
 

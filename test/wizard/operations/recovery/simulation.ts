@@ -45,11 +45,7 @@ export class Simulation {
     const random = new Random(seed);
     this.#random = random;
     this.#trace = trace;
-    this.#site = new FakeSite(
-      random.pick([1, 2, 3, 3, 3, 4, 5, 5, 6, 7]),
-      random.chance(0.25),
-      random.chance(0.15) ? 'restart' : 'full',
-    );
+    this.#site = new FakeSite(random.pick([1, 2, 3, 3, 3, 4, 5, 5, 6, 7]), random.chance(0.15) ? 'restart' : 'full');
   }
 
   run(): void {
@@ -303,7 +299,7 @@ export class Simulation {
   }
 
   #checkHealthy(): 'healthy' {
-    const { quorum, plan, isPlanned, hasPendingAccess, isKubernetes } = this.#site;
+    const { quorum, plan, isPlanned } = this.#site;
     assert(quorum?.nodes.filter(isPlanned).length === plan.size, 'not all members serve');
     const { disk } = quorum.leader;
     const isVoter = ([name, address]: readonly string[]): boolean =>
@@ -314,8 +310,7 @@ export class Simulation {
       'more was lost than announced',
     );
     assert(!this.#site.isRestoring, 'a restore is unfinished');
-    assert(!hasPendingAccess, 'access was not applied');
-    assert(!isKubernetes || revisionOf(disk) >= this.#revision, 'the revision of Kubernetes went back');
+    assert(revisionOf(disk) >= this.#revision, 'the revision went back');
     this.#checkOneCluster(new Set());
     return 'healthy';
   }

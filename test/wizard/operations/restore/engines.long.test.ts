@@ -30,7 +30,7 @@ for (const engine of bothEngines) {
     await app('put', '/app/a', '1');
     await run('snapshot', 'save', snapshot);
     await discardData(t, cluster);
-    const restore = ['snapshot', 'restore', snapshot, ...memberFlags(cluster, cluster.at('data/m1'))];
+    const restore = ['snapshot', 'restore', snapshot, '--keep-users', ...memberFlags(cluster, cluster.at('data/m1'))];
 
     await run(...restore, '--engine', engine === 'etcd' ? 'included' : 'etcd');
     const refused = await cluster.run(['up', '-d']);
@@ -38,7 +38,9 @@ for (const engine of bothEngines) {
     t.regex(refused.stderr, /its data was written by the other engine/);
     await discardData(t, cluster);
 
-    t.notRegex(await run(...restore), /raised the revision/);
+    const withoutConsent = await cluster.run(restore.filter((word) => word !== '--keep-users'));
+    t.regex(withoutConsent.stderr, /would bring back the users/);
+    t.regex(await run(...restore), /raised the revision/);
     await run('up', '-d');
     t.is(await app('get', '/app/a'), '/app/a\n1\n');
   });
@@ -63,7 +65,7 @@ for (const engine of bothEngines) {
       let seen = await put('/registry/secrets/after');
       // The same snapshot twice, then a snapshot of the restored cluster.
       for (const file of ['../first.db', '../first.db', '../last.db']) {
-        t.regex(await restore(file), /Kubernetes objects: raised the revision to \d{10} /);
+        t.regex(await restore(file), /raised the revision to \d{10} /);
         t.regex(await root('watch', '--prefix', '/registry/', `--rev=${seen}`), /required revision has been compacted/);
         t.is(await root('get', '--prefix', '', '--keys-only'), '/registry/secrets/before\n\n');
         await run('snapshot', 'save', cluster.at('../last.db'), '--force');
@@ -92,6 +94,7 @@ withTools.test(
         'snapshot',
         'restore',
         snapshot,
+        '--keep-users',
         ...memberFlags(cluster, cluster.at(folder)),
         ...flags,
         '--dir',

@@ -133,7 +133,7 @@ test("a backup of a removed cluster with the same name is marked and never chose
   await own.runOk('kv del /app/a');
   const recovery = await own.runOk(`recover --yes --backup ${folder}`);
   t.regex(recovery, new RegExp(`passed over ${foreign}: it is from another cluster`));
-  t.regex(recovery, /restart the clients that watch or cache keys/);
+  t.regex(recovery, /raised the revision/);
   t.is(await own.runOk('kv get /app/a'), '/app/a\nown\n');
 
   const oldStamp = JSON.stringify({ clusterId: '1', since: 1, at: 1 });
@@ -146,5 +146,6 @@ test("a backup of a removed cluster with the same name is marked and never chose
 
   t.regex(await own.runOk(`snapshot restore ${foreign} --yes`), /warning: .* another cluster named demo/);
   t.is(await own.runOk('kv get /app/a'), '/app/a\nforeign\n');
-  t.notRegex(await own.runOk('snapshot list'), /other cluster/, 'it now continues that data');
+  t.is(await rootClient(t, own.cluster).get(backupStampKey('demo')), undefined, 'the next backup would be foreign');
+  t.regex(await own.runOk('snapshot list'), /other cluster/);
 });

@@ -1,5 +1,4 @@
 import { formatHexId } from '#cluster';
-import { hasRestoredAccess } from '../../../dir/restore-record.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -25,7 +24,7 @@ import { type CommandResult, printSummary, type Summary } from '../../result.js'
 import { requireConfirmation } from '../confirm.js';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
-import { printRecovery, sayRevision } from '../recovery-review.js';
+import { printRecovery, sayRestoredState } from '../recovery-review.js';
 import { withClient } from '../store-connection.js';
 import {
   chooseAddress,
@@ -192,7 +191,7 @@ export async function replaceMemberCommand(context: Context, typed: Options<'mem
   refuseUsedAddress(member, plan.members);
   const question = `Replace ${name} by an empty member? Its data is moved aside, and its certificates are revoked.`;
   checkName(name);
-  let isRolledBack = await hasRestoredAccess(context.dir);
+  let isRolledBack = false;
   context.terminal.holdMessages();
   const added = await replaceMember(openWorkspace(context, plan), member, {
     ...membershipOptions(given),
@@ -203,7 +202,7 @@ export async function replaceMemberCommand(context: Context, typed: Options<'mem
       await agreeToNewCluster(context, given);
       isRolledBack = true;
     },
-    onRestored: (result) => sayRevision(context.terminal, result),
+    onRestored: (result) => sayRestoredState(context.terminal, result),
   });
   if (isRolledBack) await reconcileUsersAndReport(await readWorkspace(context));
   const result = await describeAdding(context, given, name, added, true);

@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import { ClusterError } from '#cluster';
 import { findLostInvitations } from '../../../access/records/administration.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
@@ -12,9 +11,9 @@ import { printPendingHostChanges, uploadCertificates } from '../../../operations
 import { resumePortal } from '../../../operations/portal/start.js';
 import { chooseBackup, removeBackupCopies } from '../../../operations/recovery/backup.js';
 import { type PlannedRecovery, type RecoveryRequest, recoverCluster } from '../../../operations/recovery/recover.js';
+import { findOrigin } from '../../../operations/recovery/snapshot-origin.js';
 import { restoreByHandSteps } from '../../../operations/recovery/unmanaged.js';
-import type { RestoreResult } from '../../../operations/restore.js';
-import { readIdentity } from '../../../packaging/age.js';
+import type { RestoreResult } from '../../../operations/restore/restore.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
 import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
@@ -28,9 +27,10 @@ import { requireConfirmation } from '../confirm.js';
 import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
 import { refuseOnHost } from '../on-host.js';
 import { readPlan, readWorkspace } from '../plan-file.js';
-import { printRecovery, sayRevision, warnOfStaleTokens } from '../recovery-review.js';
+import { printRecovery, sayRestoredState, warnOfOrigin, warnOfStaleTokens } from '../recovery-review.js';
 import { withNewIdentity } from './new-identity.js';
 import { readReplacements } from './replacements.js';
+import { parseRestoreChoices, readIdentityOption } from './restore-options.js';
 
 /** Runs `quorate recover`. Exits with 2 if a dry run finds a problem. */
 export async function recoverCommand(session: Context, given: Options<'recover'>): Promise<CommandResult> {
@@ -50,11 +50,18 @@ export async function recoverCommand(session: Context, given: Options<'recover'>
     replacements: await readReplacements(context, plan, given),
     restores: given.backup !== undefined,
     async findBackup() {
-      const identity = given.identity === undefined ? undefined : await readIdentity(resolve(given.identity));
-      const backup = await chooseBackup(openWorkspace(context, plan), given.backup, identity);
-      return { ...backup, file: backup.snapshot, skipHashCheck: false, bump: undefined };
+      const workspace = openWorkspace(context, plan);
+      const backup = await chooseBackup(
+        workspace,
+        given.backup,
+        await readIdentityOption(given),
+        given.skipHashCheck === true,
+      );
+      const found = await findOrigin(workspace, backup.snapshot, backup.path);
+      warnOfOrigin(terminal, found, parseRestoreChoices(given));
+      return { ...backup, file: backup.snapshot, origin: found.origin };
     },
-    onRestored: (result) => sayRevision(terminal, result),
+    onRestored: (result) => sayRestoredState(terminal, result),
     async review(recovery) {
       terminal.releaseMessages();
       printRecovery(terminal, recovery);
@@ -89,16 +96,17 @@ export async function recoverWithReview(
   const { terminal, dir } = context;
   const dryRun = given.dryRun === true;
   let restored: RestoreResult | undefined;
-  const repair = (plan: Plan, choices: typeof request) =>
+  const repair = (plan: Plan, asked: typeof request) =>
     recoverCluster(openWorkspace(context, plan), {
-      ...choices,
+      ...asked,
       onRestored(result) {
         restored = result;
-        choices.onRestored(result);
+        asked.onRestored(result);
       },
       onlyNamed: false,
       dryRun,
       release: parseReleaseOptions(given),
+      choices: parseRestoreChoices(given),
       async review(recovery) {
         await review(recovery);
         if (!dryRun) terminal.holdMessages();

@@ -2,8 +2,7 @@
 
 import { basename, resolve } from 'node:path';
 import { withRootClient } from '../../../client/client.js';
-import type { ExitCode } from '../../../errors/errors.js';
-import { exitCodes, WizardError } from '../../../errors/errors.js';
+import { WizardError } from '../../../errors/errors.js';
 import { usageError } from '../../../errors/usage.js';
 import { beginWork } from '../../../errors/work.js';
 import { describeForeignBackup } from '../../../operations/recovery/backup-contents.js';
@@ -22,6 +21,10 @@ const wholeStoreOptions = [
   'bumpRevision',
   'markCompacted',
   'keepRevision',
+  'keepUsers',
+  'etcd',
+  'node',
+  'program',
   'dataDir',
   'engine',
   'walDir',
@@ -60,10 +63,13 @@ export async function restorePrefix(
   context: Context,
   given: Options<'snapshot restore'>,
   prefix: string,
-): Promise<ExitCode> {
+): Promise<void> {
   const { terminal, dir } = context;
   if (wholeStoreOptions.some((name) => given[name] !== undefined))
-    throw usageError('--prefix writes to the running store', 'omit the options for revisions and data folders');
+    throw usageError(
+      '--prefix writes to the running store',
+      'omit the options for revisions, users, programs and data folders',
+    );
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
   const request = { file: resolve(given.file), prefix, skipHashCheck: given.skipHashCheck === true };
@@ -85,5 +91,4 @@ export async function restorePrefix(
     const notes = recreated > 0 ? [`${recreated} left alone, because clients have created them meanwhile`] : [];
     printSummary(terminal, { headline: `restored ${pluralize(restored, 'key')}`, isDone: restored > 0, notes });
   });
-  return exitCodes.done;
 }

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { formatHexId } from '#cluster';
@@ -6,20 +5,23 @@ import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from
 import { snapshotTime } from '../../../client/snapshot-save.js';
 import { dataFolder } from '../../../dir/layout.js';
 import { recordApplied } from '../../../dir/record-write.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
+import { type ExitCode, exitCodes } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
+import { plainName } from '../../../operations/recovery/backup-contents.js';
+import { backupName } from '../../../operations/recovery/backup-locations.js';
 import {
   replacementTargets,
   restoreCluster,
-  withFetchedBackup,
+  withPlainSnapshot,
 } from '../../../operations/recovery/restore-snapshot.js';
+import { findOrigin, type OriginFinding } from '../../../operations/recovery/snapshot-origin.js';
 import {
   type RestoreLayout,
   type RestoreOptions,
   type RestoreResult,
   restoreMember,
-} from '../../../operations/restore.js';
+} from '../../../operations/restore/restore.js';
 import type { EngineName } from '../../../plan/plan.js';
 import { engineNames } from '../../../plan/values.js';
 import { formatTimestamp, pluralize } from '../../../util/format.js';
@@ -32,30 +34,35 @@ import type { Terminal } from '../../terminal.js';
 import { requireConfirmation } from '../confirm.js';
 import { findPlan, readWorkspace } from '../plan-file.js';
 import { withNewIdentity } from '../recover/new-identity.js';
-import { isOnlyRestore, printRecovery, printRestore, sayRevision, warnOfStaleTokens } from '../recovery-review.js';
+import { parseRestoreChoices, readIdentityOption } from '../recover/restore-options.js';
+import {
+  isOnlyRestore,
+  printRecovery,
+  printRestore,
+  sayRestoredState,
+  warnOfOrigin,
+  warnOfStaleTokens,
+} from '../recovery-review.js';
 import { restorePrefix } from './restore-prefix.js';
 
 export async function snapshotRestoreCommand(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
-  const restore = (file: string): Promise<ExitCode> =>
-    given.prefix === undefined
-      ? restoreWholeStore(context, { ...given, file })
-      : restorePrefix(context, { ...given, file }, given.prefix);
-  if (given.dataDir !== undefined || existsSync(given.file)) return restore(given.file);
-  return withFetchedBackup(await readWorkspace(context), given.file, restore);
-}
-
-async function restoreWholeStore(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
   const { terminal, signal } = context;
-  const options = {
-    file: resolve(given.file),
-    skipHashCheck: given.skipHashCheck === true,
-    bump: bumpOf(given),
+  const { prefix } = given;
+  const choices = parseRestoreChoices(given);
+  const optionsFor = (file: string): RestoreOptions => ({
+    ...choices,
+    file: resolve(file),
     signal,
-    progress: (done: number, whole: number): void =>
-      terminal.progress(`restoring: ${Math.floor((100 * done) / Math.max(1, whole))} %`),
-  };
-  if (typeof given.dataDir === 'string') await restoreOneMember(context, given, options);
-  else await restorePlannedMembers(context, given, options);
+    progress: (done, whole) => terminal.progress(`restoring: ${Math.floor((100 * done) / Math.max(1, whole))} %`),
+  });
+  if (given.dataDir !== undefined && prefix === undefined)
+    await restoreOneMember(context, given, optionsFor(given.file));
+  else
+    await withPlainSnapshot(await readWorkspace(context), given.file, await readIdentityOption(given), (file, path) =>
+      prefix === undefined
+        ? restorePlannedMembers(context, { ...given, file: path }, optionsFor(file))
+        : restorePrefix(context, { ...given, file }, prefix),
+    );
   return exitCodes.done;
 }
 
@@ -65,6 +72,8 @@ async function restoreOneMember(
   options: RestoreOptions,
 ): Promise<void> {
   const { terminal } = context;
+  if ((given.identity ?? given.etcd ?? given.node ?? given.program) !== undefined)
+    throw usageError('--data-dir only unpacks a plain snapshot', 'omit the options for keys and programs');
   const layout = memberLayout(given);
   const engine = engineOf(given) ?? (await findPlan(context))?.cluster.engine ?? 'included';
   terminal.holdMessages();
@@ -94,29 +103,41 @@ async function restorePlannedMembers(
   if ((engineOf(given) ?? engine) !== engine)
     throw usageError(`the plan says engine: ${engine}`, 'omit --engine, or change the engine in the plan');
   let restored: RestoreResult | undefined;
+  const found = await findOrigin(workspace, options.file, given.file);
+  warnOfOrigin(terminal, found, options);
   terminal.holdMessages();
-  const next = await restoreCluster(workspace, options, {
-    mayReplace: given.yes === true || terminal.interactive,
-    replaceData: () => replaceData(context, given, workspace, options),
-    onRestored(result) {
-      restored = result;
-      sayRestored(terminal, given, result);
+  const next = await restoreCluster(
+    workspace,
+    { ...options, ...found },
+    {
+      mayReplace: given.yes === true || terminal.interactive,
+      replaceData: () => replaceData(context, given, workspace, { ...options, ...found }),
+      onRestored(result) {
+        restored = result;
+        sayRestored(terminal, given, result);
+      },
     },
-  });
+  );
   await recordApplied(context);
   if (restored === undefined) return;
   if (next === 'start') warnOfStaleTokens(terminal, restored);
-  printPrepared(terminal, options.file, restored);
+  printPrepared(terminal, given.file, restored);
   if (next === 'start')
     return terminal.next('to start the members on this data', workspace.runtime.texts.startRestored);
-  const result = await (await import('../deploy.js')).deployCommand(session, { restore: true, yes: given.yes });
+  const result = await (await import('../deploy.js')).deployCommand(session, {
+    restore: true,
+    yes: given.yes,
+    etcd: given.etcd,
+    node: given.node,
+    program: given.program,
+  });
   await printResult(terminal, {}, result);
   warnOfStaleTokens(terminal, restored);
 }
 
 /** Formats a snapshot's date. Snapshots do not record one, so it comes from the file name or the modification time. */
-async function dateOf(cluster: string, file: string): Promise<string> {
-  const time = snapshotTime(cluster, basename(file)) ?? (await stat(file)).mtimeMs;
+async function dateOf(cluster: string, name: string, file: string): Promise<string> {
+  const time = snapshotTime(cluster, plainName(name)) ?? (await stat(file)).mtimeMs;
   return `${formatTimestamp(new Date(time).toISOString())} UTC`;
 }
 
@@ -125,22 +146,20 @@ async function replaceData(
   context: Context,
   given: Options<'snapshot restore'>,
   workspace: Workspace,
-  options: RestoreOptions,
+  options: RestoreOptions & OriginFinding,
 ): Promise<void> {
   const { terminal, signal } = context;
   const { plan } = workspace;
   const { recoverWithReview } = await import('../recover/recover.js');
   const targets = replacementTargets(workspace);
   const status = await snapshotStatus(options.file, { signal });
-  const snapshot = `${basename(options.file)}, dated ${await dateOf(plan.cluster.name, options.file)}`;
+  const name = backupName(plan, given.file);
+  const snapshot = `${name}, dated ${await dateOf(plan.cluster.name, name, options.file)}`;
   await recoverWithReview(context, given, plan, {
     replacements: new Map(),
     restores: true,
-    findBackup: async () => ({ ...status, ...options, path: options.file }),
-    onRestored(result) {
-      sayRestored(terminal, given, { ...result, targets });
-      if (result.bump === 0) terminal.next('restart the clients that watch or cache keys');
-    },
+    findBackup: async () => ({ ...status, file: options.file, origin: options.origin, path: given.file }),
+    onRestored: (result) => sayRestored(terminal, given, { ...result, targets }),
     async review(recovery) {
       if (!isOnlyRestore(recovery)) printRecovery(terminal, recovery);
       else printRestore(terminal, recovery);
@@ -156,11 +175,6 @@ async function replaceData(
         ['Previous data', describePreviousData(context, workspace)],
       ],
     }),
-  }).catch((error: unknown) => {
-    // If no host has a release to copy, the hint names options that this command lacks.
-    if (!(error instanceof WizardError) || !/--(node|etcd|program) /.test(error.hint ?? '')) throw error;
-    const hint = `${error.hint}\nto restore with such an option: ${command('recover --backup', String(given.file))}`;
-    throw error.code === 'engine-missing' ? new WizardError(error.code, error.message, { hint, cause: error }) : error;
   });
 }
 
@@ -184,7 +198,7 @@ function engineOf({ engine }: Options<'snapshot restore'>): EngineName | undefin
 function sayRestored(terminal: Terminal, { json }: Options<'snapshot restore'>, result: RestoreResult): void {
   const { engine, restored, revision, bump } = result;
   const targets = result.targets.map(({ name, dataDir }) => ({ name, dataDir }));
-  const common = { engine, revision, bumpedBy: bump, restored: targets };
+  const common = { engine, revision, bumpedBy: bump, restored: targets, leftOutUsers: result.access?.leftOut ?? [] };
   if (json !== true) for (const { name, dataDir } of targets) terminal.resultForScripts(`${name}  ${dataDir}`);
   if (typeof restored === 'string') {
     if (json === true) terminal.json({ tool: restored, ...common });
@@ -200,7 +214,7 @@ function sayRestored(terminal: Terminal, { json }: Options<'snapshot restore'>, 
     if (!restored.authEnabled)
       terminal.warn(`auth is disabled in this snapshot; once the cluster runs, ${command('bootstrap')} enables it`);
   }
-  sayRevision(terminal, result);
+  sayRestoredState(terminal, result);
 }
 
 const summary = ({ revision, changes, leases, users, roles, authEnabled }: SnapshotRestoreResult): string =>
@@ -236,22 +250,4 @@ function memberLayout(given: Options<'snapshot restore'>): RestoreLayout {
       { name: own, dataDir: resolve(config.dataDir), ...(walDir === undefined ? {} : { walDir: resolve(walDir) }) },
     ],
   };
-}
-
-/**
- * Returns how much to raise the revision, or undefined if that depends on the snapshot's contents. `--bump-revision`
- * and `--mark-compacted` are named as in etcdutl.
- */
-function bumpOf({ bumpRevision, markCompacted, keepRevision }: Options<'snapshot restore'>): number | undefined {
-  if (bumpRevision === undefined && markCompacted !== true) return keepRevision === true ? 0 : undefined;
-  if (keepRevision === true)
-    throw usageError('--keep-revision excludes --bump-revision and --mark-compacted', 'omit one or the other');
-  if (bumpRevision === undefined || markCompacted !== true)
-    throw usageError(
-      '--bump-revision and --mark-compacted must be used together',
-      'use both or none: otherwise watching clients could miss changes',
-    );
-  const bump = Number(bumpRevision);
-  if (/^\d{1,15}$/.test(String(bumpRevision)) && bump > 0) return bump;
-  throw usageError(`--bump-revision ${String(bumpRevision)}: must be a whole number above 0`);
 }

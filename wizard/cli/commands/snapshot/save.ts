@@ -5,6 +5,7 @@ import { responseTimeoutMs } from '../../../client/health.js';
 import { chooseSnapshotSource, saveSnapshot, snapshotName } from '../../../client/snapshot-save.js';
 import { hasResponded, isReachable, requestStatus } from '../../../client/survey.js';
 import { tryConnect } from '../../../client/transport.js';
+import { recordSavedSnapshot } from '../../../dir/saved-snapshots.js';
 import { usageError } from '../../../errors/usage.js';
 import type { HostInstallation } from '../../../operations/upkeep/on-host/installation.js';
 import { saveSnapshotFromDataDir } from '../../../operations/upkeep/on-host/snapshot.js';
@@ -29,6 +30,9 @@ export async function snapshotSaveCommand(context: Context, given: Options<'snap
     installation !== undefined && obstacle !== undefined
       ? await saveFromDisk(context, installation, target, obstacle)
       : await withClient(context, given, (client) => saveRunning(context, client, given.endpoint, target));
+  // A backup must not fail on a read-only DIR. Without the entry, a restore only trusts the snapshot's users less.
+  if (installation === undefined && given.endpoints === undefined)
+    await recordSavedSnapshot(context.dir, target.path).catch(() => {});
   const { revision, keys, size } = status;
   terminal.detail(`it has revision ${revision}, and is from ${endpoint}`);
   return {

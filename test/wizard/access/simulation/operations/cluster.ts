@@ -31,21 +31,31 @@ export const clusterOperations: Readonly<Record<string, Operation>> = {
     return true;
   },
 
+  /** `quorate snapshot restore`, while the cluster runs or after it was lost. */
   restore(world) {
     const { dir, portal, random } = world;
     const snapshot = random.pick(world.snapshots);
     if (snapshot === undefined) return false;
+    const running = random.chance(0.5) ? world.store : undefined;
+    if (running !== undefined) dir.facts();
     world.store = snapshot.snapshot();
     world.noteUnsettled();
-    world.awaitsPortal = !portal.isRunning && !dir.hasJournal;
-    for (const name of world.awaitsPortal ? world.model.namesOf('sign-in') : []) mayLoseRequested(userOf(world, name));
-    if (portal.isRunning && random.chance(0.5)) {
+    // Someone has first restored it with etcdutl. The portal then corrects its own users.
+    if (running === undefined && portal.isRunning && random.chance(0.3)) {
       portal.maintain();
       world.checkPortalUsers(snapshot);
     }
-    world.command(() => dir.update({ level: 'restored' }));
+    dir.restoreAccess(running);
+    if (running === undefined) {
+      world.awaitsPortal = !portal.isRunning && !dir.hasJournal;
+      for (const name of world.awaitsPortal ? world.model.namesOf('sign-in') : [])
+        mayLoseRequested(userOf(world, name));
+      for (const [name, user] of world.model.users) if (!world.unsettled.has(name)) user.direct.clear();
+    }
+    // The members start on this.
+    world.checkStore(running === undefined);
+    if (portal.isRunning && random.chance(0.5)) portal.maintain();
     world.command(() => dir.reconcile());
-    for (const [name, user] of world.model.users) if (!world.unsettled.has(name)) user.direct.clear();
     return true;
   },
 

@@ -1,0 +1,22 @@
+import { serviceName } from '../../wizard/plan/plan.js';
+import { bothEngines } from '../support/engines.js';
+import { restoreAfterAccessHasEnded } from '../wizard/operations/restore/ended-access.js';
+import { programOf, withCommandHost } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+import { folderWithPlan } from './site.js';
+
+for (const engine of bothEngines)
+  onServers.serial(`${engine}: a restore on hosts revives no access, and no watch misses a write`, async (t) => {
+    const network = withCommandHost(t, await bootServers(t, 3));
+    const { dir, runOk } = await folderWithPlan(t, network, { engine });
+    const unit = serviceName({ engine });
+    await runOk('apply', '--live', '--yes', ...programOf(engine));
+    await restoreAfterAccessHasEnded(t, {
+      dir,
+      endpoints: network.servers.map(({ address }) => `https://${address}:2379`),
+      on: network.admin,
+      runOk,
+      loseData: () =>
+        Promise.all(network.servers.map((host) => host.run(`systemctl stop ${unit}; rm -r /var/lib/${unit}/*`))),
+    });
+  });

@@ -1,0 +1,165 @@
+import test from 'ava';
+import { byName } from '../../../wizard/access/desired/facts.js';
+import {
+  type AccessCopy,
+  continuedAccess,
+  correctedAccess,
+  type RestoreFacts,
+} from '../../../wizard/access/desired/restored.js';
+import { fromPlanPermission } from '../../../wizard/client/permissions.js';
+import { type Given, permissionsIn, stateOf } from './access-state.js';
+
+/** The store of `Given` is the snapshot, which has revision 10. */
+interface Situation extends Given {
+  readonly passwords?: Readonly<Record<string, string>>;
+  /** The running cluster. Without it, the cluster is lost. */
+  readonly running?: Given & Pick<Situation, 'passwords'>;
+  readonly facts?: Partial<RestoreFacts>;
+}
+
+const copyOf = (given: Situation): AccessCopy => ({
+  ...stateOf(given).facts.store,
+  passwords: new Map(Object.entries(given.passwords ?? {})),
+  records: new Map(),
+});
+
+/** Lists the users besides root as `NAME:PASSWORD ROLES`, the roles outside the plan, and what the user is told. */
+function outcomeOf(situation: Situation): string {
+  const { facts: known, history } = stateOf(situation);
+  const facts = {
+    ...known,
+    plan: { ...known.plan, everDeclared: undefined },
+    history,
+    origin: 'own',
+    revision: 10,
+    keepsUsers: false,
+    keepsDirectGrants: false,
+    kitPasswords: new Map(),
+    recordedPasswords: new Map(),
+    ...situation.facts,
+  } as RestoreFacts;
+  const { running } = situation;
+  const snapshot = copyOf(situation);
+  const access = running ? continuedAccess(facts, snapshot, copyOf(running)) : correctedAccess(facts, snapshot);
+  const { users, roles, passwords, leftOut, withoutPassword, awaitingPortal } = access;
+  const login = (name: string): string => (passwords.has(name) ? `${name}:${passwords.get(name)}` : name);
+  return [
+    ...[...users].flatMap(([name, held]) => (name === 'root' ? [] : [login(name), ...held].join(' '))).sort(),
+    ...[...roles].flatMap(([role, ranges]) =>
+      facts.plan.roles.has(role)
+        ? []
+        : `role ${role} ${ranges.map(({ access, key }) => `${access} ${key}`).join(', ')}`,
+    ),
+    ...Object.entries({ leftOut, withoutPassword, awaitingPortal }).flatMap(([what, names]) =>
+      names.length === 0 ? [] : `${what} ${names}`,
+    ),
+  ].join('; ');
+}
+
+const granted = (user: string, role: string, source: 'store' | 'sign-in' = 'store') =>
+  ({ kind: 'granted', user, role, source }) as const;
+const changed = (role: string, text: string) =>
+  ({ kind: 'role-changed', user: '', role, ranges: permissionsIn(text).map(fromPlanPermission) }) as const;
+const replaced = { kind: 'password-replaced', user: 'old' } as const;
+const recorded = (revision: number, hash = 'new') => ({
+  recordedPasswords: byName([{ name: 'old', hash, at: '2029-06-01T00:00:00.000Z', revision }]),
+});
+
+/** A user and a role that were created with etcdctl. */
+const direct = {
+  storedUsers: { old: 'tool, ops' },
+  storedRoles: { tool: 'readwrite /t/' },
+  passwords: { old: 'leaked' },
+};
+const kept = 'ann team; old:leaked tool ops; role tool readwrite /t/';
+const signedIn = {
+  storedUsers: { sam: 'team' },
+  events: [{ kind: 'signed-in', user: 'sam', account: 'idp 1' }, granted('sam', 'team', 'sign-in')],
+} as const;
+
+const cases: Readonly<Record<string, readonly [Situation, string]>> = {
+  'a user from etcdctl stays': [direct, kept],
+  "the plan's users get exactly their roles": [
+    { users: { bob: 'ops' }, storedUsers: { ann: 'team, ops', bob: null } },
+    'ann team; bob ops',
+  ],
+  'on an adopted cluster, they keep direct grants': [
+    { storedUsers: { ann: 'team, ops' }, facts: { keepsDirectGrants: true } },
+    'ann team ops',
+  ],
+  'a role whose end date has passed is gone': [
+    { users: { ann: 'team 2029-06-01' }, storedUsers: { ann: 'team' } },
+    'ann',
+  ],
+  'a removed user is gone': [{ ...direct, removed: ['old'] }, 'ann team; role tool readwrite /t/'],
+  'so is one whose removal only the history has': [
+    { ...direct, events: [{ kind: 'removed', user: 'old' }] },
+    'ann team; role tool readwrite /t/',
+  ],
+  'a revoked role is gone': [
+    { ...direct, events: [granted('old', 'ops'), { kind: 'revoked', user: 'old', role: 'ops' }] },
+    'ann team; old:leaked tool; role tool readwrite /t/',
+  ],
+  'a removed role is gone': [
+    { ...direct, events: [{ kind: 'role-removed', user: '', role: 'tool' }] },
+    'ann team; old:leaked ops',
+  ],
+  'a narrowed role stays narrow': [
+    { ...direct, events: [changed('tool', 'readwrite /t/'), changed('tool', 'read /t/')] },
+    'ann team; old:leaked tool ops; role tool read /t/',
+  ],
+  'a role that was widened with etcdctl stays wide': [{ ...direct, events: [changed('tool', 'read /t/')] }, kept],
+  "a kit's password replaces the snapshot's": [
+    { passwords: { ann: 'leaked' }, facts: { kitPasswords: new Map([['ann', 'new']]) } },
+    'ann:new team',
+  ],
+  'a kit without a password has none': [
+    { passwords: { ann: 'leaked' }, facts: { kitPasswords: new Map([['ann', '']]) } },
+    'ann team',
+  ],
+  'a password that was replaced after the snapshot holds': [
+    { ...direct, events: [replaced], facts: recorded(10) },
+    kept.replace('leaked', 'new'),
+  ],
+  'a password that was removed after the snapshot is gone': [
+    { ...direct, facts: recorded(10, '') },
+    kept.replace(':leaked', ''),
+  ],
+  'a later snapshot keeps its password': [{ ...direct, events: [replaced], facts: recorded(9) }, kept],
+  'a replaced password without a recorded hash is dropped': [
+    { ...direct, events: [replaced] },
+    `${kept.replace(':leaked', '')}; withoutPassword old`,
+  ],
+  'a new user of a removed name inherits no password': [{ passwords: { ann: 'leaked' }, removed: ['ann'] }, 'ann team'],
+  'a signed-in user has the roles of the history': [signedIn, 'ann team; sam team'],
+  'but none while the history may be outdated': [
+    { ...signedIn, facts: { isLogCurrent: false } },
+    'ann team; sam; awaitingPortal sam',
+  ],
+  "another cluster's users and roles are left out": [
+    { ...direct, passwords: { ann: 'theirs' }, facts: { origin: 'foreign' } },
+    'ann team; leftOut old',
+  ],
+  'unless they are asked for': [{ ...direct, facts: { origin: 'foreign', keepsUsers: true } }, kept],
+  'of an unknown origin, a user whom the history lacks is left out': [
+    { ...direct, facts: { origin: 'unknown' } },
+    'ann team; role tool readwrite /t/; leftOut old',
+  ],
+  'and another one keeps only the recorded roles': [
+    { ...direct, events: [granted('old', 'tool')], facts: { origin: 'unknown' } },
+    'ann team; old:leaked tool; role tool readwrite /t/',
+  ],
+  'a running cluster keeps what etcdctl has changed': [
+    { ...direct, running: { storedUsers: { ann: 'team, ops', old: 'ops' }, passwords: { old: 'new' } } },
+    'ann team ops; old:new ops',
+  ],
+  'a user whom it lacks is left out': [{ ...direct, running: {} }, 'ann team; leftOut old'],
+  'or added on request, with their roles': [{ ...direct, running: {}, facts: { keepsUsers: true } }, kept],
+  'but not after a removal': [
+    { ...direct, running: {}, removed: ['old'], facts: { keepsUsers: true } },
+    'ann team; role tool readwrite /t/',
+  ],
+};
+
+for (const [title, [situation, expected]] of Object.entries(cases))
+  test(`restored access: ${title}`, (t) => t.is(outcomeOf(situation), expected));

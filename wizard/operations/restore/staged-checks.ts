@@ -1,0 +1,34 @@
+// Checks that the data in DIR/restored still fits when `deploy --restore` installs it, which may be much later.
+
+import { join } from 'node:path';
+import { pathExists } from '#pki';
+import { openHistoryFile } from '../../access/history/file.js';
+import { restoredFolder } from '../../dir/layout.js';
+import { readRestoreRecord } from '../../dir/restore-record.js';
+import { isReplacingData } from '../../dir/staged-data.js';
+import { dataStateAt } from '../../engine/data-state.js';
+import { WizardError } from '../../errors/errors.js';
+import type { Workspace } from '../../workspace.js';
+
+/** The events that may end access. An expiry is not among them, because restored data has the end dates. */
+const endingKinds: readonly string[] = ['revoked', 'removed', 'password-replaced', 'role-changed', 'role-removed'];
+
+const restoreAgain = (what: string): WizardError =>
+  new WizardError('files-refused', what, {
+    hint: [{ text: 'restore it again', command: ['snapshot', 'restore', 'FILE'] }],
+  });
+
+/** @throws {@link WizardError} `files-refused` if the data is for the other engine, or its access is outdated. */
+export async function checkStagedData({ plan, dir }: Workspace): Promise<void> {
+  const folder = join(dir, restoredFolder);
+  for (const member of plan.members) {
+    const data = join(folder, member.name);
+    if ((await dataStateAt(plan, data)) === "another engine's")
+      throw restoreAgain(`${data} was restored for the other engine: the plan says engine: ${plan.cluster.engine}`);
+  }
+  if (!(await pathExists(folder)) || (await isReplacingData(dir))) return;
+  const since = (await readRestoreRecord(dir))?.at;
+  const history = await openHistoryFile(dir).read();
+  if (since === undefined || history.some(({ kind, at }) => at > since && endingKinds.includes(kind)))
+    throw restoreAgain(`users or roles may have changed since ${folder} was created`);
+}
