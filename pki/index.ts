@@ -75,7 +75,7 @@ export {
   readWholeFile,
 } from './files/read-files.js';
 export { removeStaleTempFiles } from './files/temporary-files.js';
-export { decodeText, hasUtf16Bom, invisibleCharacters } from './files/text.js';
+export { decodeText, decodeTextLossy, hasUtf16Bom, invisibleCharacters } from './files/text.js';
 export {
   checkFreeSpace,
   ensureFolder,

@@ -1,8 +1,9 @@
 import { dirname } from 'node:path';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { shellWord } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { maxTextSize, modeOf, readBytes, textOfFile } from '../files/read-files.js';
-import { hasUtf8Bom, hasUtf16Bom } from '../files/text.js';
+import { hasUtf16Bom } from '../files/text.js';
 import { type Certificate, keyPemMatches } from '../x509/certificate.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
 
@@ -72,7 +73,7 @@ const blocks = /^-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----[ \t\r]*\n[^-
 export function serverPemFindings(bytes: Buffer, path: string, file: 'certificate' | 'key' | 'authority'): Finding[] {
   const what = file === 'key' ? file : 'certificate';
   const code = file === 'authority' ? 'authority-skipped' : (`${file}-unreadable` as const);
-  if (hasUtf8Bom(bytes)) {
+  if (getBOMEncoding(bytes) === 'utf-8') {
     const message = `it begins with a byte-order mark, so servers find no ${what} in it`;
     return [{ code, severity: 'error', message, path, hint: `sed -i '1s/^\\xef\\xbb\\xbf//' ${shellWord(path)}` }];
   }

@@ -6,7 +6,7 @@ import type { PkiError } from '#pki';
 import { decodeText, readBytes, readText } from '#pki';
 import { temporaryFolder } from '../support/folders.js';
 
-const words = 'prefix: /müller/\n名前\n';
+const words = 'prefix: /müller/\n名前 \ufffd\n';
 
 for (const [title, bytes] of [
   ['UTF-8', Buffer.from(words)],
@@ -19,17 +19,15 @@ for (const [title, bytes] of [
   });
 }
 
-for (const [title, bytes, said, encoding] of [
-  ['Latin-1', Buffer.from('a: 1\nb: /müller/\n', 'latin1'), /byte 0xfc is ü in .*, line 2$/, 'WINDOWS-1252'],
-  ['Latin-1 at the very end', Buffer.from('caf\xe9', 'latin1'), /byte 0xe9 is é in .*, line 1$/, 'WINDOWS-1252'],
-  ['UTF-16 without its mark', Buffer.from('version: 1', 'utf16le'), /is text in UTF-16 without/, 'UTF-16LE'],
-  ['UTF-16 that was cut', Buffer.from('\ufeffversion', 'utf16le').subarray(0, -1), /damaged UTF-16/, 'UTF-16'],
+for (const [title, bytes, said] of [
+  ['Latin-1', Buffer.from('a: 1\nb: /müller/\n', 'latin1'), /is not valid UTF-8 in line 2$/],
+  ['Latin-1 at the very end', Buffer.from('caf\xe9', 'latin1'), /is not valid UTF-8 in line 1$/],
+  ['UTF-16 without its mark', Buffer.from('version: 1', 'utf16le'), /UTF-16 without a byte-order mark/],
+  ['UTF-16 that was cut', Buffer.from('\ufeffa\nb', 'utf16le').subarray(0, -1), /in line 2$/],
 ] as const) {
   test(`a text is refused instead of decoded wrongly: ${title}`, (t) => {
     const error = t.throws(() => decodeText(bytes, 'plan.yaml'), { message: said, code: 'text-unreadable' });
-    const { hint = '' } = error as PkiError;
-    t.regex(hint, new RegExp(`^save it as UTF-8.*: iconv -f ${encoding} -t UTF-8 plan.yaml$`));
-    t.is(hint.includes('guess'), encoding === 'WINDOWS-1252');
+    t.regex((error as PkiError).hint ?? '', /save it as UTF-8/);
   });
 }
 

@@ -1,8 +1,7 @@
 // Reads the users to invite from a CSV file, as spreadsheets save it.
 
-import { isUtf8 } from 'node:buffer';
 import { CsvError, parse } from 'csv-parse/sync';
-import { decodeText, readBytes } from '#pki';
+import { decodeTextLossy, readBytes } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import type { Invitee } from '../operations/users/invitees.js';
@@ -55,13 +54,14 @@ const headings = {
 const maxTitleRows = 10;
 
 /**
- * Decodes the file. Excel on Windows saves "CSV" in the system's code page, so other text than UTF-8 or UTF-16 is read
- * as Windows-1252.
+ * Stands for a byte that is not UTF-8. Excel on Windows saves "CSV" in the system's code page, which the file does not
+ * name. Such a byte is a mistake only in a cell that is used.
  */
-function textOf(bytes: Buffer, path: string): string {
-  const isLegacy = !isUtf8(bytes) && !bytes.includes(0);
-  return isLegacy ? new TextDecoder('windows-1252').decode(bytes) : decodeText(bytes, path);
-}
+const undecodable = '\ufffd';
+const encodingHint = 'save the file as UTF-8: in Excel, choose the type "CSV UTF-8"';
+
+/** An undecodable byte counts as a letter, so that it can't change which rows and columns are read. */
+const mayBeUserName = (cell = ''): boolean => userNameRule(cell.replaceAll(undecodable, 'x')) === undefined;
 
 interface Row {
   readonly record: readonly string[];
@@ -85,10 +85,10 @@ function parseRows(text: string, delimiter: string, firstLine: number): readonly
 
 type Columns = Record<keyof typeof headings, number>;
 
-const toHeading = (cell: string): string => cell.toLowerCase().replace(/\(.*\)|[\s_:*-]/g, '');
+const toHeading = (cell: string): string => cell.toLowerCase().replace(/\(.*\)|[\s_:*\ufffd-]/g, '');
 
 const hasMostlyUserNames = (rows: readonly Row[], column: number): boolean =>
-  rows.filter(({ record }) => userNameRule(record[column] ?? '') === undefined).length > rows.length / 2;
+  rows.filter(({ record }) => mayBeUserName(record[column])).length > rows.length / 2;
 
 /**
  * Returns the position of each column, if the row has headings. A remark in parentheses, as in `Until (UTC)`, is
@@ -114,7 +114,7 @@ function findHeadings(rows: readonly Row[]): number {
   return rows.slice(0, maxTitleRows + 1).findIndex((row, at) => {
     const columns = columnsOf(row);
     if (columns === undefined) return false;
-    const hasTitle = rows.slice(0, at).every(({ record: [first = ''] }) => userNameRule(first) !== undefined);
+    const hasTitle = rows.slice(0, at).every(({ record: [first] }) => !mayBeUserName(first));
     return hasTitle || columns.roles !== -1 || columns.until !== -1;
   });
 }
@@ -176,6 +176,15 @@ function renameHint({ columns, rows, heading, unread }: Table): string | undefin
   return `if ${describeColumn(labels, found)} has the user names, give it the heading "user"; the others are "role" and "until"`;
 }
 
+/** Lists the cells that are used and have an undecodable byte. */
+const encodingMistakes = ({ columns, heading, rows }: Table): string[] =>
+  [heading ?? [], rows].flat().flatMap(({ record, info }) =>
+    Object.values(columns)
+      .map((column) => record[column] ?? '')
+      .filter((cell) => cell.includes(undecodable))
+      .map((cell) => `  line ${info.lines}: ${quoteValue(cell)}`),
+  );
+
 /** Finds a column that is not read, but has a future date for a user who would get permanent access. */
 function findIgnoredDates(
   { rows, heading, unread }: Table,
@@ -183,8 +192,12 @@ function findIgnoredDates(
   now: Date,
 ): number | undefined {
   const permanent = rows.filter((_, at) => invitees[at]?.until === undefined);
+  // An undecodable byte may be a letter of the month, or a no-break space.
+  const readings = (cell = ''): string[] => ['x', ' '].map((meant) => cell.replaceAll(undecodable, meant));
   return unread.find((column) =>
-    permanent.some(({ record }) => mayBeFutureDate(record[column] ?? '', heading?.record[column] ?? '', now)),
+    permanent
+      .flatMap(({ record }) => readings(record[column]))
+      .some((cell) => mayBeFutureDate(cell, heading?.record[column] ?? '', now)),
   );
 }
 
@@ -265,7 +278,7 @@ export async function readInvitees(
   if (bytes.length > maxBytes) throw refused('is too large: the limit is 1 MB', 'split it');
   let table: Table;
   try {
-    table = readTable(textOf(bytes, path));
+    table = readTable(decodeTextLossy(bytes, path));
   } catch (error) {
     throw error instanceof CsvError ? refused(`is not valid CSV: ${error.message}`) : error;
   }
@@ -274,6 +287,9 @@ export async function readInvitees(
   if (rows.length > maxInvitees) throw refused(`lists more than ${maxInvitees} users`, 'split it');
   if (lacksNameColumn(table, knownRoles))
     throw refused('has no column with the heading "name" or "user"', renameHint(table));
+  const garbled = encodingMistakes(table).slice(0, maxMistakesShown);
+  if (garbled.length > 0)
+    throw refused(`is not valid UTF-8, so no one was invited:\n${garbled.join('\n')}`, encodingHint);
   const readDays = createDateReader(rows.map(({ record }) => record[columns.until] ?? ''));
   const names = new Set<string>();
   const users = new Set([...knownUsers, ...formerUsers]);

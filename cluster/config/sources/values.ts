@@ -1,5 +1,5 @@
-import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { ClusterError } from '../../errors.js';
 import { fileProblem } from '../../given-files.js';
 import { type FlagName, type FlagValues, flagNames, flags } from '../flags/flags.js';
@@ -88,18 +88,12 @@ export async function loadConfigFile(
   return readYamlSettings(path, text);
 }
 
-/** Decodes UTF-8, or UTF-16 with a byte order mark, as etcd does. */
-function textOf(content: Buffer): string {
-  const utf16 = { fffe: 'utf-16le', feff: 'utf-16be' }[content.toString('hex', 0, 2)];
-  if (utf16 === undefined && !isUtf8(content)) throw new Error('it is not text in UTF-8');
-  return new TextDecoder(utf16).decode(content);
-}
-
 async function contentOf(path: string): Promise<string> {
   try {
     const problem = fileProblem(path, maxBytes);
     if (problem !== undefined) throw new Error(problem);
-    return textOf(await readFile(path));
+    const content = await readFile(path);
+    return new TextDecoder(getBOMEncoding(content) ?? 'utf-8', { fatal: true }).decode(content);
   } catch (cause) {
     const reason =
       (cause as NodeJS.ErrnoException).code === 'ENOENT' ? 'no such file or directory' : (cause as Error).message;

@@ -24,7 +24,7 @@ const tabs = 'User Name\tRoles\tEnd date\r\njürgen\ta, b\t2030-01-31\r\nann\r\n
 const files = {
   'UTF-8': plain,
   'UTF-8 with a byte-order mark and empty rows': `\ufeff${plain.replaceAll('\n', '\r\n')},,\r\n,,\r\n`,
-  'Windows-1252 with semicolons': Buffer.from('Name;Role;Until\r\njürgen;a, b;2030-01-31\r\nann;;\r\n', 'latin1'),
+  semicolons: 'Name;Role;Until\r\njürgen;a, b;2030-01-31\r\nann;;\r\n',
   'UTF-16 with tabs': Buffer.from(`\ufeff${tabs}`, 'utf16le'),
   'line ends of classic Mac OS': plain.replaceAll('\n', '\r'),
   'a line that names the separator': 'sep=;\nname;role;until\njürgen;a,b;2030-01-31\nann\n',
@@ -48,6 +48,30 @@ for (const [form, content] of Object.entries(files))
       { name: 'ann', roles: ['default'], until: undefined },
     ]);
   });
+
+test('bytes that are not UTF-8 do not matter in cells that are not used', async (t) => {
+  const content = 'Übersicht März\nName;E-Mail;Role;Büro\nAnn Müller;ann@example.org;a;Köln\n';
+  t.like(await read(t, Buffer.from(content, 'latin1')), [{ name: 'ann@example.org', roles: ['a'] }]);
+});
+
+for (const [cell, content, line] of [
+  ['a name', 'name,role\nann,a\njürgen,a\n', 3],
+  ['a role', 'name,role\nann,bü\n', 2],
+  ['a date', 'name,until\nann,31. März 2030\n', 2],
+  ['a heading', 'name,role\xa0\nann,a\n', 1],
+  ['names beside addresses', 'Name,Mail\njürgen,j@example.org\n', 2],
+  ['a name above a user called mail', 'jürgen\nmail\nann\n', 1],
+] as const)
+  test(`a byte that is not UTF-8 is refused with its line: ${cell}`, async (t) => {
+    const message = new RegExp(`is not valid UTF-8, so no one was invited:\n  line ${line}: [^\n]*$`);
+    const error = await t.throwsAsync(read(t, Buffer.from(content, 'latin1')), { instanceOf: WizardError, message });
+    t.regex(error.hint ?? '', /CSV UTF-8/);
+  });
+
+test('a future date in a column that is not read is noticed despite a byte that is not UTF-8', async (t) => {
+  for (const date of ['31. März 2030', '1 février 2031', '15 août 2030', '31\xa0Mar\xa02030'])
+    await t.throwsAsync(read(t, Buffer.from(`name;Frist\nann;${date}\n`, 'latin1')), { message: /has future dates/ });
+});
 
 test('what is ignored is named', async (t) => {
   const warnings: string[] = [];

@@ -51,7 +51,7 @@ test('a plan that is a pipe is refused, and one saved by Notepad or PowerShell i
   writeFileSync(cluster.at('quorate.yaml'), Buffer.from(plan.replace('/app/', '/müller/'), 'latin1'));
   const { code, stderr } = await cluster.run(['plan', '--offline']);
   t.is(code, 1);
-  t.regex(stderr, /quorate\.yaml is not UTF-8: the byte 0xfc is ü in Windows-1252 and Latin-1, line 6\nhint: save it/);
+  t.regex(stderr, /quorate\.yaml is not valid UTF-8 in line 6\nhint: save it/);
   copyFileSync(cluster.at('quorate.yaml'), cluster.at('latin1.yaml'));
   const answers = await quorate([
     'init',
@@ -61,7 +61,7 @@ test('a plan that is a pipe is refused, and one saved by Notepad or PowerShell i
     '--dir',
     cluster.at('new'),
   ]);
-  t.regex(answers.stderr, /^error: the answers can't be read: .*latin1\.yaml is not UTF-8/);
+  t.regex(answers.stderr, /^error: the answers can't be read: .*latin1\.yaml is not valid UTF-8/);
   execFileSync('rm', [cluster.at('quorate.yaml')]);
   symlinkSync('/dev/zero', cluster.at('quorate.yaml'));
   t.regex((await cluster.run(['plan', '--offline'])).stderr, /quorate\.yaml is too large/);

@@ -42,7 +42,7 @@ test('a plan that is a binary file is refused', async (t) => {
   writeFileSync(join(dir, 'quorate.yaml'), Buffer.from([0, 1, 2, 0xff, 0xfe, 0x80]));
   const { code, stderr } = await quorate(['up', '--dir', dir]);
   t.is(code, 1);
-  t.regex(stderr, /^error: .*quorate\.yaml is a binary file, not text\nhint: /);
+  t.regex(stderr, /^error: .*quorate\.yaml is a binary file, .*\nhint: /);
 });
 
 test('a plan that is a folder is refused by every command that reads it', async (t) => {
