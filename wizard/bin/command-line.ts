@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { CommanderError, Option, Command as Parser } from 'commander';
-import { commandGroups, commands, groupNotes } from '../cli/catalogue/catalogue.js';
+import { CommanderError, type CommandOptions, Command as Parser } from 'commander';
+import { aliasesOf, findSpelling, groupOf, places } from '../cli/catalogue/aliases.js';
+import { commandGroups, groupNotes } from '../cli/catalogue/catalogue.js';
 import {
   type CliCommand,
   type Context,
   defaultDir,
   type GlobalOptions,
-  globalOptions,
   type Operands,
   type ParsedCommand,
 } from '../cli/command.js';
@@ -16,19 +16,9 @@ import { cliInvocationName } from '../cli/invocation.js';
 import { warnIfNodeOutdated } from '../cli/node-release.js';
 import { Passphrases } from '../cli/passphrases.js';
 import { findMisreadArgument } from '../cli/suggestions/command-words.js';
-import {
-  findCommand,
-  flagsOf,
-  isKnown,
-  type Line,
-  optionValue,
-  splitLine,
-  startsWith,
-} from '../cli/suggestions/line.js';
-import { localPhrases } from '../cli/suggestions/synonyms.js';
-import { translate } from '../cli/suggestions/translate.js';
+import { findStrayValue, optionValue } from '../cli/suggestions/line.js';
+import { addEtcdFlags, addGlobalOptions, addSyntax, leadingWords, takeHostsFromSet } from '../cli/syntax.js';
 import type { Terminal } from '../cli/terminal.js';
-import type { Usage } from '../cli/usage.js';
 import { pkiFolder, planFile } from '../dir/layout.js';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { type NextStep, withCaller } from '../errors/hints.js';
@@ -98,16 +88,18 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
   };
 }
 
-/** The parser for `cert` in `cert list`, created on first use. */
-function parent(program: Parser, words: readonly string[]): Parser {
-  return words.reduce(
-    (at, word) =>
-      at.commands.find((known) => known.name() === word) ??
-      at
-        .command(word)
-        .summary(commandGroups[word] ?? '')
-        .description(groupNotes[word] ?? ''),
-    program,
+/** Returns the parser for these words, such as `cert list`. It and its group's parser are created on first use. */
+function parserAt(program: Parser, words: readonly string[], options: CommandOptions): Parser {
+  const word = words.at(-1);
+  if (word === undefined) return program;
+  const parent = parserAt(program, words.slice(0, -1), options);
+  return (
+    parent.commands.find((known) => known.name() === word) ??
+    parent
+      .command(word, options)
+      .aliases(aliasesOf(words))
+      .summary(commandGroups[word] ?? '')
+      .description(groupNotes[word] ?? '')
   );
 }
 
@@ -128,23 +120,23 @@ function warnOfRepeatedOptions(parser: Parser, { terminal }: Invocation): void {
 
 /**
  * Keeps `invite list` from inviting a user named "list". A script that uses a command's own name keeps working.
- * @param isSynonym - whether the command was typed in other words
+ * @param isAlias - whether the command was typed with an alias
  * @throws {@link WizardError} `usage`
  */
 async function checkFirstArgument(
   { terminal }: Invocation,
   command: ParsedCommand,
   parser: Parser,
-  isSynonym: boolean,
+  isAlias: boolean,
 ): Promise<void> {
   const word = findMisreadArgument(command, parser.args);
   if (word === undefined) return;
   // Without access to give, `invite` rejects such a word itself, with a better hint.
   const givesAccess = ['role', 'read', 'write', 'readwrite'].some((option) => option in parser.opts());
-  if (command.name === 'invite' && !isSynonym && !givesAccess) return;
+  if (command.name === 'invite' && !isAlias && !givesAccess) return;
   const problem = `${command.name} has no subcommand "${word}"`;
   const help: NextStep = { text: 'for its arguments', command: [...command.name.split(' '), '--help'] };
-  if (isSynonym)
+  if (isAlias)
     throw usageError(problem, [help, { text: `to use "${word}" as an argument, spell the command "${command.name}"` }]);
   if (!terminal.interactive || parser.optsWithGlobals<GlobalOptions>().yes === true)
     return terminal.warn(`${problem}; it is used as an argument`);
@@ -153,30 +145,21 @@ async function checkFirstArgument(
 }
 
 function addCommand(
-  program: Parser,
+  parser: Parser,
   command: ParsedCommand,
   invocation: Invocation,
-  isSynonym: boolean,
   finish: (code: ExitCode) => void,
 ): void {
-  const words = command.name.split(' ');
-  const parser = parent(program, words.slice(0, -1)).command(words.at(-1) ?? '', {
-    isDefault: command.isDefault === true,
-  });
-  addExamples(parser.summary(command.summary).description(command.summary), command, invocation);
-  for (const [name, description] of Object.entries(command.arguments ?? {})) parser.argument(name, description);
-  for (const [flags, description] of Object.entries(command.options ?? {})) parser.option(flags, description);
-  // Scripts pass --yes to every command, so commands without a confirmation accept it too.
-  const hasYes = parser.options.some(({ long }) => long === '--yes');
-  if (!hasYes) parser.addOption(new Option('-y, --yes').hideHelp());
+  addSyntax(parser.description(command.summary), command);
   warnOfRepeatedOptions(parser, invocation);
   parser.action(async () => {
-    // After an option, a mistyped command would be taken for a host of `init`.
-    if (command.isDefault && program.args[0] !== command.name && parser.args.length > 0)
-      throw usageError(
-        `unexpected ${JSON.stringify(parser.args[0])} after an option`,
-        'put the command first; quorate --help lists the commands',
-      );
+    const typed = leadingWords(invocation.args);
+    if (command.isDefault) {
+      // After an option, a command would be taken for a host of `init`.
+      if (typed.length === 0 && parser.args.length > 0) parser.error('the command has to come before its options');
+      takeHostsFromSet(parser, invocation.args);
+    }
+    const isAlias = !`${typed.join(' ')} `.startsWith(`${command.name} `);
     const given = parser.optsWithGlobals<GlobalOptions>();
     const options = new Set(parser.options.map((option) => option.attributeName()));
     const named = parser.registeredArguments
@@ -188,7 +171,7 @@ function addCommand(
     // QUORATE_DIR may have been set for this command only.
     const dir = given.dir || invocation.environment.QUORATE_DIR || undefined;
     await withCaller({ program: cliInvocationName(), dir }, async () => {
-      await checkFirstArgument(invocation, command, parser, isSynonym);
+      await checkFirstArgument(invocation, command, parser, isAlias);
       try {
         finish(await runCommand(command, context, all, parser.processedArgs));
       } catch (error) {
@@ -229,97 +212,69 @@ function newProgram({ terminal }: Invocation): Parser {
     .configureOutput({
       writeOut: (text) => terminal.result(text.trimEnd()),
       writeErr: (text) => terminal.say(text.trimEnd()),
-      outputError: (text, write) => write(text.replace(/^error:/, terminal.paint('red', 'error:'))),
+      // Commander stops at the first mistake; `reportMistakes` prints them all.
+      outputError: () => {},
       getOutHelpWidth: () => terminal.columns,
       getErrHelpWidth: () => terminal.columns,
     })
     .showSuggestionAfterError(false)
     .exitOverride();
-  for (const [flags, description] of Object.entries(globalOptions)) program.option(flags, description);
-  return program;
+  return addGlobalOptions(program).hook('preSubcommand', async (_, parser) => {
+    if (parser.name() === 'init') await addEtcdFlags(parser, program.args);
+  });
 }
 
-/** `help user add` -> `user add --help` */
-const withHelpOption = ({ words, rest }: Line): Line =>
-  words[0] === 'help' ? withHelpOption({ words: words.slice(1), rest: ['--help', ...rest] }) : { words, rest };
+/** `help user add` -> `user add --help`. Commander's own help command takes only one word. */
+const withHelpOption = (args: readonly string[]): readonly string[] =>
+  leadingWords(args)[0] === 'help' ? withHelpOption([...args.toSpliced(args.indexOf('help'), 1), '--help']) : args;
 
-/** Keeps --help and --version from loading etcd's flags. */
-const mayHaveAliases = (init: CliCommand, { rest }: Line): boolean =>
-  rest.some((arg) => arg === '--set' || (arg.startsWith('--') && !flagsOf(init).has(arg)));
-
-async function translateForCluster(typed: Line, dir: string): Promise<Line> {
-  const line = translate(typed);
-  const entry = findCommand(line.words);
-  if (entry?.name === 'init' && mayHaveAliases(entry, line))
-    return (await import('../cli/suggestions/init-aliases.js')).expandInitAliases(entry, line);
-  const [first = '', ...members] = line.words;
-  const meant = localPhrases.get(first);
-  if (meant === undefined) return line;
-  const { mode } = await (await import('../cli/suggestions/situation.js')).readCluster(dir);
-  return mode === 'local' ? translate({ ...line, words: [meant, ...members] }) : line;
+/** Whether the words name a command, or ask for the help of a group. Commander would take others for hosts of `init`. */
+function isKnown(words: readonly string[]): boolean {
+  const [first, second = 'help'] = words;
+  return (
+    first === undefined || findSpelling(words) !== undefined || (groupOf(first) !== undefined && second === 'help')
+  );
 }
 
-/**
- * These would succeed with another meaning: `user add ann --password secret` adds a second user, named after the
- * password, and `deploy --version 3.6.1` only prints Quorate's version.
- */
-function refuseStrayValues({ words, rest }: Line): void {
-  const options = rest.includes('--') ? rest.slice(0, rest.indexOf('--')) : rest;
-  const valueAfter = (flag: string): string | undefined => optionValue({ words, rest: options }, flag);
-  if (startsWith(words, 'user add') && words.length > 2 && valueAfter('--password') !== undefined)
-    throw usageError(
-      '--password takes no value',
-      'omit the value: the password is generated into the client kit; to choose one, use --password-stdin',
-    );
-  if (/^v?\d/.test(valueAfter('--version') ?? ''))
-    throw usageError(
-      '--version takes no value',
-      'init, apply and deploy choose the version of etcd with --etcd VERSION',
-    );
+async function refuse({ args, terminal, environment }: Invocation, reason?: string): Promise<ExitCode> {
+  const givenDir = optionValue(args, '--dir') || environment.QUORATE_DIR || undefined;
+  const dir = terminal.path(resolveDir(givenDir));
+  const { reportMistakes } = await import('../cli/usage.js');
+  await reportMistakes({ args, dir, givenDir, terminal, interactive: terminal.interactive }, reason);
+  return exitCodes.usage;
 }
 
 /**
  * Parses a command line and runs its command.
  * @throws what the command throws
  */
-export async function parseAndRun(invocation: Invocation): Promise<ExitCode> {
-  const { terminal, environment } = invocation;
-  const typed = withHelpOption(splitLine(invocation.args));
-  const givenDir = optionValue(typed, '--dir') || environment.QUORATE_DIR || undefined;
-  const dir = resolveDir(givenDir);
-  const line = await translateForCluster(typed, dir);
-  const usage: Usage = { line, dir: terminal.path(dir), givenDir, terminal, interactive: terminal.interactive };
-  if (!isKnown(line.words)) {
-    await (await import('../cli/usage.js')).reportUnknownCommand(usage, typed.words);
-    return exitCodes.usage;
-  }
-  refuseStrayValues(line);
-  if (
-    line.words.length === 0 &&
-    line.rest.some((arg) => ['--help', '-h'].includes(arg)) &&
-    !line.rest.includes('--all')
-  ) {
+export async function parseAndRun(typed: Invocation): Promise<ExitCode> {
+  const invocation = { ...typed, args: withHelpOption(typed.args) };
+  const { args, terminal } = invocation;
+  const words = leadingWords(args);
+  if (!isKnown(words) || findStrayValue(args) !== undefined) return refuse(invocation);
+  if (words.length === 0 && args.some((arg) => ['--help', '-h'].includes(arg)) && !args.includes('--all')) {
     terminal.result(overviewText(terminal.columns));
     return exitCodes.done;
   }
   let code: ExitCode = exitCodes.done;
+  const finish = (ended: ExitCode): void => {
+    code = ended;
+  };
   const program = newProgram(invocation);
-  for (const command of commands) {
-    if (command.kind === 'passed')
-      addExamples(program.command(command.name).summary(command.summary), command, invocation);
-    else
-      addCommand(program, command, invocation, !isKnown(typed.words), (ended) => {
-        code = ended;
-      });
+  for (const { command, words: path, isShortcut } of places) {
+    const isDefault = command.kind !== 'passed' && command.isDefault === true;
+    const parser = parserAt(program, path, { hidden: isShortcut, isDefault }).summary(command.summary);
+    addExamples(parser, command, invocation);
+    if (command.kind !== 'passed') addCommand(parser, command, invocation, finish);
   }
   groupByTask(program);
   try {
-    await program.parseAsync([...line.words, ...line.rest], { from: 'user' });
+    await program.parseAsync(args, { from: 'user' });
     return code;
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     if (error.exitCode === 0) return exitCodes.done;
-    if (error.code !== 'commander.help') await (await import('../cli/usage.js')).explainParseError(usage, error);
-    return exitCodes.usage;
+    return error.code === 'commander.help' ? exitCodes.usage : refuse(invocation, error.message);
   }
 }

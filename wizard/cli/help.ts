@@ -22,7 +22,14 @@ function formatItem(
   return isBeside ? `  ${term.padEnd(termWidth + 2)}${text.slice(column)}` : `  ${term}\n${text}`;
 }
 
-export const helpFormat: HelpConfiguration = { formatItem };
+/** The help shows only a command's own name. */
+const withoutAlias = (usage: string): string => usage.replace(/\|[\w-]+/, '');
+
+export const helpFormat: HelpConfiguration = {
+  formatItem,
+  commandUsage: (command) => withoutAlias(new Help().commandUsage(command)),
+  subcommandTerm: (command) => withoutAlias(new Help().subcommandTerm(command)),
+};
 
 export const globalOptionsText = (columns: number): string =>
   wrapText('\nFor --dir and the other options of every command, see quorate help --all.', columns);

@@ -1,12 +1,10 @@
 // Reports a command line that can't run, with what to type instead.
 
-import type { CommanderError } from 'commander';
 import { commandLineOf, type NextStep, renderHint, withCaller } from '../errors/hints.js';
 import { cliInvocationName } from './invocation.js';
-import { type Attempt, explainArguments, explainCommand, explainOption } from './suggestions/explain.js';
-import { findCommand, flagOf } from './suggestions/line.js';
-import { nouns } from './suggestions/synonyms.js';
-import { isAmbiguous } from './suggestions/translate.js';
+import type { Attempt } from './suggestions/explain.js';
+import { diagnose } from './suggestions/mistakes.js';
+import { flagOf } from './syntax.js';
 import type { Terminal } from './terminal.js';
 
 export interface Usage extends Attempt {
@@ -26,36 +24,29 @@ function printHint(terminal: Terminal, step: NextStep): void {
 
 function printHints({ terminal, givenDir }: Usage, steps: readonly NextStep[]): void {
   for (const step of steps) {
-    const dir = step.command?.includes('--dir') ? undefined : givenDir;
+    const dir = step.command?.map(flagOf).includes('--dir') ? undefined : givenDir;
     withCaller({ program: cliInvocationName(), dir }, () => printHint(terminal, step));
   }
 }
 
-/**
- * Reports an unknown or ambiguous command, with suggestions.
- * @param typed - The words as they were typed, before synonyms were translated.
- */
-export async function reportUnknownCommand(usage: Usage, typed: readonly string[]): Promise<void> {
-  const { terminal, line } = usage;
-  const hasTwoWords = typed.slice(0, 2).some((word) => nouns.has(word) || ['access', 'portal'].includes(word));
-  const what = isAmbiguous(line.words)
-    ? `${JSON.stringify(line.words.slice(0, 2).join(' '))} is ambiguous`
-    : `there is no command ${JSON.stringify(typed.slice(0, hasTwoWords ? 2 : 1).join(' '))}`;
-  terminal.say(`${terminal.paint('red', 'error:')} ${what}`);
-  printHints(usage, await explainCommand(usage));
-}
+/** etcdctl allows a password in `--user`, as NAME:PASSWORD. */
+const withoutPassword = (args: readonly string[]): string[] =>
+  args.map((arg, at) => (flagOf(arg) === '--user' || args[at - 1] === '--user' ? arg.replace(/:.*/s, '') : arg));
 
-/** Adds the usage and hints to an error that commander has printed. */
-export async function explainParseError(usage: Usage, { code, message }: CommanderError): Promise<void> {
-  const { terminal, line } = usage;
-  const command = findCommand(line.words);
-  const [, option] = /^error: unknown option '(.*)'/s.exec(message) ?? [];
-  if (command === undefined || command.kind === 'passed' || (line.words.length === 0 && option === undefined))
-    return terminal.hint('quorate --help lists the commands');
-  terminal.say(`usage: ${['quorate', command.name, ...Object.keys(command.arguments ?? {}), '[options]'].join(' ')}`);
-  if (option !== undefined) return printHints(usage, await explainOption(usage, command, flagOf(option)));
-  const isAboutArguments = ['commander.excessArguments', 'commander.missingArgument'].includes(code);
-  const steps = isAboutArguments ? await explainArguments(usage, command) : [];
-  if (steps.length > 0) printHints(usage, steps);
-  else terminal.hint(`quorate ${command.name} --help lists its options and examples`);
+/**
+ * Prints one error that names all mistakes of the command line.
+ * @param reason - Commander's message, for a mistake that is not found otherwise.
+ */
+export async function reportMistakes(usage: Usage, reason = 'the command line is not valid'): Promise<void> {
+  const { terminal } = usage;
+  const { mistakes, command, corrected } = await diagnose(usage);
+  const what = [...new Set(mistakes.map((mistake) => mistake.what))].join('; ') || reason.replace(/^error: /, '');
+  terminal.say(`${terminal.paint('red', 'error:')} ${what}`);
+  if (corrected !== undefined)
+    return printHints(usage, [{ text: 'did you mean', command: withoutPassword(corrected) }]);
+  if (command !== undefined)
+    terminal.say(`usage: ${['quorate', command.name, ...Object.keys(command.arguments ?? {}), '[options]'].join(' ')}`);
+  const steps = new Map(mistakes.flatMap((mistake) => mistake.steps).map((step) => [renderHint([step]), step]));
+  const help = command ? `${command.name} --help lists its options and examples` : '--help lists the commands';
+  printHints(usage, steps.size > 0 ? [...steps.values()] : [{ text: `quorate ${help}` }]);
 }

@@ -444,6 +444,22 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     plans('--key-type rsa-3072', { pki: { keyType: 'rsa-3072' } }),
     rejects(`${filesOnly} --key-type rsa2048`, /did you mean rsa-2048/),
   ],
+  '--days': [
+    plans(`${filesOnly} --days 30 --set certDays=90`, { pki: { certDays: 90 } }),
+    plans(`${filesOnly} --set certDays=90 --days 30`, { pki: { certDays: 30 } }),
+  ],
+  '--ca-days': [plans(`--ca-days 4000 ${filesOnly}`, { pki: { caDays: 4000 } })],
+  '--peer-port': [plans(`${filesOnly} --peer-port 7001`, { members: [{ peerPort: 7001 }] })],
+  '--image': [
+    plans(`${filesOnly} --static-pods --image example.org/etcd:v3.6.1`, {
+      cluster: { image: 'example.org/etcd:v3.6.1' },
+    }),
+  ],
+  '--memory-max': [plans(`${filesOnly} --memory-max=4G`, { cluster: { systemd: { Service: { MemoryMax: '4G' } } } })],
+  '--cpu-quota': [plans(`${filesOnly} --cpu-quota 50%`, { cluster: { systemd: { Service: { CPUQuota: '50%' } } } })],
+  '--limit-nofile': [
+    plans(`${filesOnly} --limit-nofile 9000`, { cluster: { systemd: { Service: { LimitNOFILE: 9000 } } } }),
+  ],
   '--ca-cert': [
     ['imports that CA, and accepts no other later', importsCa],
     rejects(`${filesOnly} --ca-cert missing.crt`, /does not exist/),
@@ -460,10 +476,16 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
         systemd: { Service: { MemoryMax: '4G' } },
       },
     }),
+    plans('192.0.2.1 --set certDays=9 192.0.2.2 --files-only 192.0.2.3', {
+      members: threeHosts.split(' ').map((each) => ({ host: each })),
+    }),
+    plans(`--enable-pprof false ${filesOnly} --initial-cluster-token shop`, {
+      cluster: { name: 'shop', settings: { 'enable-pprof': false } },
+    }),
     plans(`${filesOnly} --name=shop --log-level warn`, {
       cluster: { name: 'shop', settings: { 'log-level': 'warn' } },
     }),
-    plans(`--hosts ${host} --no-ssh --days 90d`, {
+    plans(`${filesOnly} --days 90`, {
       pki: { certDays: 90, longLived: undefined },
       access: { users: [{ longLived: undefined }] },
     }),
@@ -529,9 +551,9 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
   '--plain': [plans('--plain', defaults)],
 };
 
-test('the help of init has fewer than 60 lines, and its examples of --set are valid', async (t) => {
+test('the help of init has fewer than 70 lines, and its examples of --set are valid', async (t) => {
   const { stdout } = await runHere(['init', '--help']);
-  t.true(stdout.split('\n').length < 60);
+  t.true(stdout.split('\n').length < 70);
   const examples = stdout.match(/\S+\.\S+=\w+/g) ?? [];
   t.true(examples.length > 5);
   for (const example of examples) await run(t, temporaryFolder(t), 'init --dry-run --set', example);

@@ -124,7 +124,7 @@ requires('ssh', 'etcd').test('init with bad hosts or answers writes nothing', as
     ['init --etcd 3.6.0 --yes', 2, /use the etcd that it has\nhint: omit --etcd/],
     ['init --node 24.0.0 --yes', 2, /use the node that it has/],
     ['init --members 2 --yes', 2, /not 1, 3, 5 or 7/],
-    ['--yes statsu', 2, /unexpected "statsu" after an option/],
+    ['--yes statsu', 2, /there is no command "statsu"/],
   ] as const) {
     const result = await runHere(['--dir', dir, ...line.split(' ')]);
     t.is(result.code, code, line);

@@ -26,6 +26,13 @@ export const setupCommands = {
       '--ca-key <file>': 'the key of that CA, for PEM',
       '--set <path=value...>':
         'any field of the plan, as in Helm; repeatable. Such as cluster.settings.quota-backend-bytes=8G (etcd flags), cluster.systemd.Service.MemoryMax=4G (any directive), cluster.pod.resources.limits.memory=4Gi, pki.certDays=90, pki.caDays=1825, members[0].name=a, upkeep.backups.keep=30, cluster.run=statefulset',
+      '--days <n>': 'validity of certificates',
+      '--ca-days <n>': 'validity of the CA',
+      '--peer-port <port>': 'port for the traffic between members',
+      '--image <image>': 'container image of pods',
+      '--memory-max <size>': 'MemoryMax of the systemd units',
+      '--cpu-quota <percent>': 'CPUQuota of the systemd units',
+      '--limit-nofile <n>': 'LimitNOFILE of the systemd units',
       '--etcd <file>': 'the etcd to install: a version, archive or binary',
       '--node <file>': 'the Node.js for the servers: a version or archive',
       '--program <file>': 'with --installers: a release from quorate program',

@@ -77,21 +77,29 @@ const writeInstallers: Advice = ({ cluster: { mode } }) =>
         ),
       ];
 
+/** `get users` lists the users in kubectl, and reads a key in etcdctl. */
+const listOrGet =
+  (group: string): Advice =>
+  () => [step(`for the ${group}s`, `${group} list`), step(`for the key "${group}s"`, `kv get ${group}s`)];
+
 const loadKit: Advice = ({ dir, operands: [name = 'NAME'] }) => [
   { text: `to set the variables for etcdctl, load ${join(dir, kitFolder(name), `${name}.env`)} in your shell` },
 ];
 
 /**
- * Each row pairs what was typed, after synonyms are translated, with its advice. What was typed is one of:
+ * Each row pairs what was typed with its advice. What was typed is one of:
  * - the first words of an unknown command; the longest match wins
  * - an unknown option, after its command or group
  * - a command and `…`, for too many or too few arguments
  */
 const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   // The answer depends on who runs the members.
-  ['member start', start],
+  ['start, member start', start],
   ['stop, shutdown, member stop', stop],
-  ['destroy, teardown, uninstall, undeploy, purge, apply --destroy, down --volumes, down --purge', destroy],
+  [
+    'destroy, delete cluster, teardown, uninstall, undeploy, purge, apply --destroy, down --volumes, down --purge',
+    destroy,
+  ],
   ['upgrade, member upgrade', upgrade],
   ['member add --peer-urls', addMember],
 
@@ -99,7 +107,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['apply --dry-run, apply --check', run('to see what apply would do', 'plan')],
   ['apply …, apply -f, apply --file, apply --answers, config, set', edit('make the change')],
   ['init --from-snapshot, init --restore', run('once the new cluster runs', 'snapshot restore FILE')],
-  ['user add --ttl, user add --days, user grant --ttl, user approve --days', say("--until 30d ends the user's access")],
+  ['user --ttl, user --expires, user add --days, user approve --days', say("--until 30d ends the user's access")],
   ['invite --ttl, invite --expires, invite --expires-in', say('--for 2h limits the link, and --until 30d the access')],
   ['cert renew --revoke, cert renew --revoke-old', replaceKey],
   ['cert renew --san', withValue("to add a name to the members' certificates", 'apply --san', '--san')],
@@ -136,6 +144,10 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['env', loadKit],
   ['role add --prefix, role add --permission', run('for all keys with a prefix', 'role add ROLE --readwrite PREFIX')],
 
+  ['init --hosts, init --servers', run('the hosts are arguments', 'init HOST…')],
+  ['init --nodes', withValue('for the number of members', 'init --members', '--nodes')],
+  ['check, diagnose', run('to find problems', 'doctor')],
+  ['backup', run('to save a backup', 'snapshot save')],
   ['reboot', run('to restart the members, but not their hosts', 'restart')],
 
   // etcdctl does these differently.
@@ -145,7 +157,12 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
     'role grant-permission, role grant --prefix, role grant …',
     run('to add access to all keys with a prefix', 'role grant ROLE --read PREFIX'),
   ],
-  ['kv list', run('to list keys', 'kv get --as root --keys-only --prefix PREFIX')],
+  ['get users', listOrGet('user')],
+  ['get roles', listOrGet('role')],
+  ['get members', listOrGet('member')],
+  // With two arguments, as in `del role shop`, `kv del` would delete a range.
+  ['del', run('to delete a key', 'kv del KEY')],
+  ['kv list, get keys', run('to list keys', 'kv get --as root --keys-only --prefix PREFIX')],
   ['txn, lease, lock, elect, move-leader, kv --lease, kv --ttl', say("use etcdctl, after loading a kit's NAME.env")],
   ['kv --password', say(`the password of --user is read from ${passwordVariable}`)],
 ];

@@ -130,17 +130,17 @@ const findings: readonly (readonly [args: readonly string[], code: number, said:
   ],
   [['init', '--yes', '--dir', '/dev/null/x'], 1, /^error: .*\/dev\/null\/x.*\nhint: /],
   [['init', '--answers', '/nonexistent', '--dir', '/nonexistent'], 1, /^error: the answers can't be read: .*\nhint: /],
-  [['applly'], 2, /^error: there is no command "applly"\nhint: did you mean quorate apply\?\n$/],
+  [['applly'], 2, /^error: there is no command "applly"\nhint: did you mean: quorate apply\n$/],
   [['xyzzy'], 2, /^error: there is no command "xyzzy"\nhint: the commands are init, .*\n$/],
-  [['user', 'lst'], 2, /\nhint: did you mean quorate user list\?\n$/],
+  [['user', 'lst'], 2, /\nhint: did you mean: quorate user list\n$/],
   [['cert', 'xyzzy'], 2, /\nhint: the commands of cert are issue, list, .*\n$/],
-  [['plan', '--jsn'], 2, /^error: unknown option '--jsn'\nusage: .*\nhint: did you mean --json\?\n$/],
+  [['plan', '--jsn'], 2, /^error: unknown option '--jsn'\nhint: did you mean: quorate plan --json\n$/],
   [
     ['upkeep', 'extra'],
     2,
-    /^error: too many arguments for 'upkeep'.*\nusage: quorate upkeep \[options\]\nhint: quorate upkeep --help/,
+    /^error: too many arguments.*\nusage: quorate upkeep \[options\]\nhint: quorate upkeep --help/,
   ],
-  [['--dir'], 2, /^error: option '--dir <dir>' argument missing\nhint: /],
+  [['--dir'], 2, /^error: option '--dir <dir>' argument missing\nusage: .*\nhint: /],
 ];
 
 for (const [args, code, said] of findings) {

@@ -7,8 +7,10 @@ export const introduction = (withoutJson: readonly string[]): string => `# Comma
 
 In a clone, type \`npm start -- COMMAND\` for \`quorate COMMAND\`. \`--help\` on each command says the same as this page, and \`quorate help --all\` lists them.
 
-Quorate also accepts commands and options of etcdctl, kubectl, terraform and step as aliases, where it has an exact equivalent: \`put\`, \`endpoint health\`, \`user delete\`, \`describe user\`, \`certificate inspect\`, \`apply -auto-approve\`, \`-o json\`.
-The output and exit codes are Quorate's. Some others, such as \`destroy\` and \`get users\`, change nothing, exit with 2, and say what to run for your cluster. In scripts, use the names on this page.
+Some commands and options have aliases from etcdctl, kubectl, terraform and step, such as \`put\`, \`endpoint health\`, \`user delete\`, \`describe user\`, \`certificate inspect\`, \`apply -auto-approve\` and \`-o json\`.
+The output and exit codes are Quorate's. In scripts, use the names on this page.
+
+A wrong command line changes nothing, and exits with 2. Its error names all its mistakes, and the corrected command if each has only one reading. For an option that is a field of the plan, it shows the \`--set\`. For \`destroy\`, \`stop\` and similar words, it says what to run for your cluster.
 
 An argument that looks like a subcommand, as \`list\` does in \`invite list\`, needs a confirmation at a terminal, and gets a warning in a script. After an alias, it is refused.
 

@@ -3,9 +3,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { commands } from '../../../../wizard/cli/catalogue/catalogue.js';
 import { adviceTable } from '../../../../wizard/cli/suggestions/advice.js';
-import { ownFlagsOf, splitLine } from '../../../../wizard/cli/suggestions/line.js';
 import { readCluster } from '../../../../wizard/cli/suggestions/situation.js';
-import { translate } from '../../../../wizard/cli/suggestions/translate.js';
 import { withLock } from '../../../../wizard/dir/lock.js';
 import { runModes } from '../../../../wizard/plan/values.js';
 import { addDeployedMembers } from '../../../../wizard/runtime/hosts/deployed.js';
@@ -33,7 +31,7 @@ async function folderIn(t: ExecutionContext, mode: Mode, engine = 'etcd'): Promi
 
 const destructiveCommand = /remove|revoke|replace|restore|rotate-ca|kv del|compact|--prune|--data|recover$/;
 const destructiveWish =
-  /apply --(ca-cert|ca-key|members)|destroy|teardown|uninstall|undeploy|purge|--volumes|delete|\brm\b|remove|revoke|user (disable|lock)|init --(from-snapshot|snapshot|restore)|ca rotate|rotate-ca/;
+  /apply --(ca-cert|ca-key|members)|destroy|teardown|uninstall|undeploy|purge|--volumes|delete|^del$|\brm\b|remove|revoke|user (disable|lock)|init --(from-snapshot|snapshot|restore)|ca rotate|rotate-ca/;
 
 function checkSuggestedCommand(t: ExecutionContext, mode: Mode, typed: string, words: readonly string[]): void {
   const line = words.join(' ');
@@ -64,12 +62,10 @@ for (const mode of modes)
     for (const engine of engines) await checkAllAdvice(t, mode, engine);
   });
 
-test('no advice is hidden by a command, an option or a synonym', (t) => {
+test('no advice is hidden by a command, an option or an alias', (t) => {
   for (const typed of adviceTable.keys()) {
     if (typed.endsWith('…')) continue;
     const args = [...typed.split(' '), 'x'];
-    const { words, rest } = translate(splitLine(args));
-    t.deepEqual([...words, ...rest], args);
     t.throws(() => parseOnly(args), undefined, typed);
   }
 });
@@ -102,17 +98,19 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['systemd', 'member add m2', /member add m2 HOST /],
   ['local', 'cert renew m1 --san lb.test', /: quorate apply --san lb.test /],
   ['local', 'get users', /quorate user list --dir DIR\n.*quorate kv get users --dir DIR$/],
-  ['local', 'get alarms --endpoints=https://a:1', /quorate status --endpoints https:\/\/a:1 /],
+  ['local', 'get members --endpoints=https://a:1', /quorate member list --endpoints https:\/\/a:1 /],
+  ['local', 'start', /: quorate up --detach --dir DIR$/],
   ['local', 'cert renew bea --revoke-old', /cert revoke bea .*\n.*cert renew --new-key bea /],
   ['local', 'apply --dry-run', /: quorate plan --dir DIR$/],
-  ['none', 'matrix', /\nto .*: quorate access matrix --help/],
+  ['none', 'matrix', /^did you mean: quorate access matrix /],
+  ['none', 'kubernetes', /\nto .*: quorate kubeadm --help/],
   ['local', 'user add ann', /^add --role ROLE, with one of notes, root;/],
   ['local', 'deploy --remove', /^stop the members: quorate down --dir DIR; then delete the folder DIR;/],
   ['none', 'deploy --version 3.6.1', /--etcd VERSION$/],
   ['none', 'invite ann --expires 1h', /^--for 2h limits the link/],
   ['local', 'user add ann --days 7', /^--until 30d ends the user's access/],
   ['none', 'init --from-snapshot a.db', /snapshot restore FILE /],
-  ['none', 'deploy --remote', /^the options of deploy are --yes, /],
+  ['none', 'deploy --remote', /^quorate deploy --help lists its options/],
   ['none', 'user remote ann', /^the commands of user are add, /],
   ['none', 'uninvite ann', /^the commands are /],
   ['none', 'constructor', /^the commands are /],
@@ -130,7 +128,11 @@ for (const [mode, typed, expected] of answers)
 test('apply takes each option of init, or says what works instead', async (t) => {
   const dir = await folderIn(t, 'local');
   const [ofInit = [], ofApply = []] = ['init', 'apply'].map((name) =>
-    commands.filter((command) => command.name === name).flatMap((command) => [...ownFlagsOf(command)]),
+    commands
+      .flatMap((command) =>
+        command.name === name && command.kind !== 'passed' ? Object.keys(command.options ?? {}) : [],
+      )
+      .map((syntax) => [/--[\w-]+/.exec(syntax)?.[0] ?? '', syntax.includes('<')] as const),
   );
   for (const [flag, takesValue] of ofInit.filter(([each]) => !ofApply.some(([own]) => own === each))) {
     const { stderr } = await runHere(['apply', flag, ...(takesValue ? ['3'] : []), '--dir', dir]);
