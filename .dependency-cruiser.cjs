@@ -38,7 +38,6 @@ const layersByFolder = {
       'process-limits',
       'given-files',
       'logger',
-      'shell-word',
       'metrics',
     ],
   ],

@@ -15,7 +15,3 @@ export function setCommandRenderer(renderer: CommandRenderer): void {
  * command('cert renew') // quorate cert renew --dir prod
  */
 export const command: CommandRenderer = (words) => render(words);
-
-/** Quotes a path, if needed, so that a shell reads it as one word. */
-export const shellWord = (path: string): string =>
-  /^[\w./:=@%+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;

@@ -1,7 +1,7 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { quote as shellWord } from 'shlex';
 import { ClusterError } from '../errors.js';
 import { readErrorMessages } from '../given-files.js';
-import { shellWord } from '../shell-word.js';
 import {
   type BoltMeta,
   bucketFlag,

@@ -1,7 +1,7 @@
 // Validates passphrases and opens encrypted keys. Keys are encrypted by key-encryption.ts, which is loaded only on
 // demand.
 import { createPrivateKey, type KeyObject } from 'node:crypto';
-import { shellWord } from '../commands.js';
+import { quote as shellWord } from 'shlex';
 import { PkiError } from '../errors.js';
 import { DerError, derTags, readChildren, readValue } from '../x509/der.js';
 import { isEncrypted, keyFromPem } from '../x509/keys.js';

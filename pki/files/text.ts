@@ -2,7 +2,7 @@
 // guessing wrongly would silently change key prefixes, names and passphrases.
 
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
-import { shellWord } from '../commands.js';
+import { quote as shellWord } from 'shlex';
 import { PkiError } from '../errors.js';
 
 /** Whether the bytes start with a UTF-16 byte-order mark. Of etcd's configuration files, only YAML may be UTF-16. */

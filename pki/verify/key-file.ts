@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
-import { shellWord } from '../commands.js';
+import { quote as shellWord } from 'shlex';
 import { PkiError } from '../errors.js';
 import { maxTextSize, modeOf, readBytes, textOfFile } from '../files/read-files.js';
 import { hasUtf16Bom } from '../files/text.js';

@@ -1,6 +1,6 @@
 // Recognises certificates, revocation lists, keys and requests by their content, in any of the usual containers.
 
-import { shellWord } from '../commands.js';
+import { quote as shellWord } from 'shlex';
 import { PkiError } from '../errors.js';
 import { contextTag, DerError, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
 import { looksLikeRevocationList } from './fields.js';

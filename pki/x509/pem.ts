@@ -1,5 +1,5 @@
 // Parses PEM (RFC 7468). Where one block is expected, the file must have exactly one, with the expected label.
-import { shellWord } from '../commands.js';
+import { quote as shellWord } from 'shlex';
 import { PkiError, type PkiErrorCode } from '../errors.js';
 
 /** The expected PEM content, and the error code to throw otherwise. */

@@ -24,5 +24,5 @@ test('a member loads neither a client nor what only the wizard needs: three of t
   const serve = Object.keys(outputs).filter((file) => outputs[file]?.entryPoint?.endsWith('cli/commands/serve.js'));
   t.is(serve.length, 1);
   const files = new Set([...loadedWith('dist/bundle/process.js'), ...loadedWith(serve[0] ?? '')]);
-  t.deepEqual(packagesIn(files), ['@exodus/bytes', 'long', 'protobufjs']);
+  t.deepEqual(packagesIn(files), ['@exodus/bytes', 'long', 'protobufjs', 'shlex']);
 });
