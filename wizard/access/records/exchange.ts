@@ -3,13 +3,12 @@
 // pass through a reverse proxy.
 
 import { createHmac, hash, randomUUID } from 'node:crypto';
-import { request } from 'node:https';
 import * as z from 'zod';
 import { tunnelOption } from '../../client/transport.js';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { listenAddressOf } from '../../plan/portal-listen.js';
-import { readAtMost } from '../../util/input.js';
+import { sendRequest } from '../../util/http.js';
 import { type AccessHistory, eventSchema } from '../history/events.js';
 import { certificateSchema } from './invitations.js';
 import { revocationsSchema } from './revocations.js';
@@ -93,15 +92,16 @@ async function post(address: string, token: string, body: Uint8Array): Promise<U
   const url = new URL(address + exchangePath);
   const tunnel = await tunnelOption(hostOfUrl(url), httpsPortOf(url));
   const headers = { 'content-type': 'application/octet-stream', authorization: `Bearer ${token}` };
-  const signal = AbortSignal.timeout(timeoutMs);
-  return new Promise((resolve, reject) => {
-    // The TLS certificate is not verified, because the encrypted messages authenticate the portal. An empty `ca` avoids
-    // loading the system's CAs.
-    const options = { ...tunnel, method: 'POST', headers, signal, agent: false, ca: [], rejectUnauthorized: false };
-    request(url, options, (response) => resolve(readAtMost(response, maxExchangeBytes, () => new Error('too large'))))
-      .on('error', reject)
-      .end(body);
-  });
+  const options = {
+    method: 'POST',
+    headers,
+    body,
+    signal: AbortSignal.timeout(timeoutMs),
+    maxResponseBytes: maxExchangeBytes,
+  };
+  // The TLS certificate is not verified, because the encrypted messages authenticate the portal. An empty `ca` avoids
+  // loading the system's CAs.
+  return (await sendRequest(url, { ...options, ...tunnel, proxy: false, ca: [], rejectUnauthorized: false })).body;
 }
 
 /**

@@ -1,19 +1,16 @@
 // Requests to the portal, from the machine of a user.
 
 import { X509Certificate } from 'node:crypto';
-import { type RequestOptions, request } from 'node:https';
-import type { TLSSocket } from 'node:tls';
 import { WizardError } from '../../errors/errors.js';
 import { type PortalAddress, publicKeyPin } from '../../operations/portal/contact.js';
-import { readAtMost } from '../../util/input.js';
+import { type HttpRequest, sendRequest } from '../../util/http.js';
 import { refusalHeader } from '../errors.js';
-import { proxyOptionsFor } from '../proxy.js';
 
 const timeoutMs = 30_000;
 const maxResponseBytes = 1024 * 1024;
 const isRunningHint = 'ask the administrator whether quorate portal is running';
 
-interface Call extends Pick<RequestOptions, 'cert' | 'key' | 'signal'> {
+interface Call extends Pick<HttpRequest, 'cert' | 'key' | 'signal'> {
   readonly path: string;
   readonly body?: object;
   /** Skips TLS verification. Only for requests without secrets, whose response is signed. */
@@ -27,56 +24,36 @@ export interface RawResponse {
 }
 
 /** Sends a request after verifying the portal's TLS key against the pin in the link. */
-export function sendPortalRequest(
+export async function sendPortalRequest(
   { url, pin }: PortalAddress,
   { path, body = {}, isSigned = false, signal, ...tls }: Call,
 ): Promise<RawResponse> {
-  return new Promise((resolve, reject) => {
-    const timeout = AbortSignal.timeout(timeoutMs);
-    const options = {
-      ...tls,
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
-      ...proxyOptionsFor(url),
-      // With a pin, the portal's key is compared instead, because its CA is not known here yet.
-      rejectUnauthorized: pin === undefined && !isSigned,
-    };
-    const fail = (cause: Error): void => {
-      const why = timeout.aborted ? `no response in ${timeoutMs / 1000} seconds` : cause.message;
-      const details = { url, hint: `check your VPN or firewall, or ${isRunningHint}`, cause };
-      const isOwn = cause instanceof WizardError || signal?.aborted;
-      reject(isOwn ? cause : new WizardError('not-running', `the portal ${url} does not answer: ${why}`, details));
-    };
-    const sent = request(url + path, options, (response) => {
-      readAtMost(response, maxResponseBytes, () => new Error('the response is too large')).then(
-        (bytes) =>
-          resolve({
-            status: response.statusCode ?? 0,
-            body: bytes.toString(),
-            refusal: response.headers[refusalHeader]?.toString(),
-          }),
-        fail,
-      );
+  const timeout = AbortSignal.timeout(timeoutMs);
+  const checkPin = (certificate: Buffer | undefined): Error | undefined => {
+    if (certificate !== undefined && publicKeyPin(new X509Certificate(certificate)) === pin) return undefined;
+    const hint = 'nothing was sent; ask the administrator for a new link over a different channel';
+    return new WizardError('not-running', `${url} is not the portal of this link: its key does not match`, {
+      url,
+      hint,
     });
-    sent.on('error', fail);
-    sent.on('socket', (socket) => {
-      socket.once('secureConnect', () => {
-        const { raw } = (socket as TLSSocket).getPeerCertificate();
-        if (pin === undefined || isSigned || (raw !== undefined && publicKeyPin(new X509Certificate(raw)) === pin)) {
-          sent.end(JSON.stringify(body));
-          return;
-        }
-        const hint = 'nothing was sent; ask the administrator for a new link over a different channel';
-        sent.destroy(
-          new WizardError('not-running', `${url} is not the portal of this link: its key does not match`, {
-            url,
-            hint,
-          }),
-        );
-      });
-    });
+  };
+  const response = await sendRequest(url + path, {
+    ...tls,
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(body),
+    signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
+    maxResponseBytes,
+    // With a pin, the portal's key is compared instead, because its CA is not known here yet.
+    rejectUnauthorized: pin === undefined && !isSigned,
+    checkPeer: pin === undefined || isSigned ? undefined : checkPin,
+  }).catch((cause: Error) => {
+    if (cause instanceof WizardError || signal?.aborted) throw cause;
+    const why = timeout.aborted ? `no response in ${timeoutMs / 1000} seconds` : cause.message;
+    const details = { url, hint: `check your VPN or firewall, or ${isRunningHint}`, cause };
+    throw new WizardError('not-running', `the portal ${url} does not answer: ${why}`, details);
   });
+  return { status: response.status, body: String(response.body), refusal: response.headers[refusalHeader]?.toString() };
 }
 
 /**

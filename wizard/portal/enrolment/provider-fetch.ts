@@ -1,6 +1,4 @@
-import { request } from 'node:https';
-import { readAtMost } from '../../util/input.js';
-import { proxyOptionsFor } from '../proxy.js';
+import { sendRequest } from '../../util/http.js';
 
 const maxResponseBytes = 1024 * 1024;
 
@@ -18,29 +16,18 @@ export type ProviderFetch = (
 /** Creates a `fetch` with a CA and a proxy, which Node.js's own does not accept. It does not follow redirects. */
 export const providerFetch =
   (ca: string | undefined, proxy: string | undefined): ProviderFetch =>
-  (url, { method, headers, body, signal }) =>
-    new Promise((resolve, reject) => {
-      const options = {
-        method,
-        headers: Object.fromEntries(new Headers(headers)),
-        ...proxyOptionsFor(url, proxy),
-        ca,
-        signal,
-      };
-      const sent = request(url, options, (response) => {
-        const read = async (): Promise<Response> => {
-          const bytes = await readAtMost(response, maxResponseBytes, () => new Error('the response is too large'));
-          const received = Object.entries(response.headers).map(([name, value]): [string, string] => [
-            name,
-            String(value),
-          ]);
-          return new Response(bytes.length === 0 ? null : bytes, {
-            status: response.statusCode ?? 502,
-            headers: received,
-          });
-        };
-        resolve(read());
-      });
-      sent.on('error', reject);
-      sent.end(body === undefined || body === null ? undefined : String(body));
+  async (url, { method, headers, body, signal }) => {
+    const response = await sendRequest(url, {
+      method,
+      headers: Object.fromEntries(new Headers(headers)),
+      body: body?.toString(),
+      ca,
+      proxy,
+      signal,
+      maxResponseBytes,
     });
+    return new Response(response.body.length === 0 ? null : response.body, {
+      status: response.status,
+      headers: Object.entries(response.headers).map(([name, value]): [string, string] => [name, String(value)]),
+    });
+  };
