@@ -50,7 +50,9 @@ function addAutoApprove(parser: Parser): void {
 
 /** Makes an option short for `--set PATH=VALUE`. They share one list, so that the last value of a field wins. */
 const setsField = (parser: Parser, flag: string, path: string): Parser =>
-  parser.on(`option:${flag.slice(2)}`, (value = 'true') => parser.emit('option:set', `${path}=${value}`));
+  parser.on(`option:${flag.slice(2)}`, (value = 'true') =>
+    parser.setOptionValue('set', [...(parser.getOptionValue('set') ?? []), `${path}=${value}`]),
+  );
 
 export function addSyntax<Kind extends Parser>(parser: Kind, command: ParsedCommand): Kind {
   for (const [name, description] of Object.entries(command.arguments ?? {})) parser.argument(name, description);
