@@ -82,7 +82,7 @@ export function runGuarded(
  * any file.
  */
 const leavesRootKit =
-  /^(plan|down|pull|logs|program|completion|version|join|user (renew|request)|cert (?!revoke|rotate-ca).*)$/;
+  /^(plan|down|pull|logs|program|completion|version|join|user (renew|request|export)|cert (?!revoke|rotate-ca).*)$/;
 
 /** Matches the commands that name outdated installers in their own result. */
 const reportsInstallers = /^(init|apply)$/;

@@ -289,7 +289,7 @@ export async function readInvitees(
     throw refused('has no column with the heading "name" or "user"', renameHint(table));
   const garbled = encodingMistakes(table).slice(0, maxMistakesShown);
   if (garbled.length > 0)
-    throw refused(`is not valid UTF-8, so no one was invited:\n${garbled.join('\n')}`, encodingHint);
+    throw refused(`is not valid UTF-8, so nothing was changed:\n${garbled.join('\n')}`, encodingHint);
   const readDays = createDateReader(rows.map(({ record }) => record[columns.until] ?? ''));
   const names = new Set<string>();
   const users = new Set([...knownUsers, ...formerUsers]);
@@ -322,13 +322,13 @@ export async function readInvitees(
   });
   if (mistakes.length > 0)
     throw refused(
-      `has mistakes, so no one was invited:\n${mistakes.slice(0, maxMistakesShown).join('\n')}`,
+      `has mistakes, so nothing was changed:\n${mistakes.slice(0, maxMistakesShown).join('\n')}`,
       renameHint(table),
     );
   const dates = findIgnoredDates(table, invitees, now);
   if (dates !== undefined)
     throw refused(
-      `has future dates in ${describeColumn(table.heading, dates)}, but the access would be permanent, so no one was invited`,
+      `has future dates in ${describeColumn(table.heading, dates)}, but the access would be permanent, so nothing was changed`,
       'if the access ends on these dates, put them in a column with the heading "until"; otherwise delete them',
     );
   if (ignored.length > 0)

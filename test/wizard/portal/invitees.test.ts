@@ -63,7 +63,7 @@ for (const [cell, content, line] of [
   ['a name above a user called mail', 'jürgen\nmail\nann\n', 1],
 ] as const)
   test(`a byte that is not UTF-8 is refused with its line: ${cell}`, async (t) => {
-    const message = new RegExp(`is not valid UTF-8, so no one was invited:\n  line ${line}: [^\n]*$`);
+    const message = new RegExp(`is not valid UTF-8, so nothing was changed:\n  line ${line}: [^\n]*$`);
     const error = await t.throwsAsync(read(t, Buffer.from(content, 'latin1')), { instanceOf: WizardError, message });
     t.regex(error.hint ?? '', /CSV UTF-8/);
   });

@@ -69,7 +69,7 @@ export async function concludeRevocation(
   await checkCopiedLists(workspace, verifications);
   const left = await stillWorksAtEnd(workspace, given, { ...ended, verifications, uploadFailure });
   const result = await describe({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
-  const code = printSummary(context.terminal, { ...result, verifications });
+  const code = printSummary(context.terminal, { verifications, ...result });
   if (uploadFailure !== undefined) throw uploadFailure;
   return code;
 }

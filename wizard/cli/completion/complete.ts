@@ -132,8 +132,10 @@ const byCommand: Readonly<Record<string, CompletionSource>> = {
   'cert show': 'bearers',
   'member remove': 'members',
   'member replace': 'members',
+  'user export': 'users',
   'user remove': 'users',
   'user renew': 'users',
+  'user reset': 'users',
   'user show': 'users',
 };
 

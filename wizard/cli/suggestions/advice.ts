@@ -2,7 +2,7 @@
 // do damage, or if --help can't give the answer. Suggest a destructive command only if the typed one was destructive.
 
 import { join } from 'node:path';
-import { kitFolder, membersFolder } from '../../dir/layout.js';
+import { membersFolder } from '../../dir/layout.js';
 import { manualPath } from '../../version.js';
 import { passwordVariable } from '../given-secrets.js';
 import { addMember, destroy, movePorts, resize, start, stop, upgrade } from './member-advice.js';
@@ -82,10 +82,6 @@ const listOrGet =
   (group: string): Advice =>
   () => [step(`for the ${group}s`, `${group} list`), step(`for the key "${group}s"`, `kv get ${group}s`)];
 
-const loadKit: Advice = ({ dir, operands: [name = 'NAME'] }) => [
-  { text: `to set the variables for etcdctl, load ${join(dir, kitFolder(name), `${name}.env`)} in your shell` },
-];
-
 /**
  * Each row pairs what was typed with its advice. What was typed is one of:
  * - the first words of an unknown command; the longest match wins
@@ -134,14 +130,14 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
 
   // A signing request is approved as a user.
   ['cert sign, sign, user sign, cert approve, approve', approveRequest()],
-  ['user add --csr, user add --request, cert issue --csr', approveRequest('--csr', '--request')],
+  ['user add --request, cert issue --csr', approveRequest('--csr', '--request')],
 
   // These are options of another command.
   ['user extend', run('to move an end date', 'user grant USER ROLE --until DATE')],
+  ['user import', run('to add the users of a spreadsheet', 'user add --from FILE')],
   ['config set', run('to change a setting', 'apply --set NAME=VALUE')],
   ['cert add-san', run("to add a name to the members' certificates", 'apply --san NAME')],
   ['generate, systemd', findUnits],
-  ['env', loadKit],
   ['role add --prefix, role add --permission', run('for all keys with a prefix', 'role add ROLE --readwrite PREFIX')],
 
   ['init --hosts, init --servers', run('the hosts are arguments', 'init HOST…')],

@@ -16,7 +16,8 @@ import { grantsOf, roleQuestion } from '../../cli/prompts/role-questions.js';
 import { additionDialogue, invitationDialogue } from '../../cli/prompts/user-dialogues.js';
 import { type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
-import { checkPathExists, commandTask, type MenuTask, pathAnswer } from './task.js';
+import { userNameRule } from '../../plan/rules.js';
+import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer } from './task.js';
 
 // The wizard's tasks for users and roles.
 
@@ -80,6 +81,31 @@ function prefixTasks(users: readonly User[]): readonly MenuTask[] {
   ];
 }
 
+/** The tasks that copy a user's access or kit. */
+function copyingTasks(users: readonly User[]): readonly MenuTask[] {
+  const colleague: MenuTask = {
+    id: 'copy-user',
+    label: 'add a colleague of a user',
+    description: 'with the same roles and end dates',
+    questions: [userQuestion(users), createTextQuestion('colleague', 'Name of the new user', '', userNameRule)],
+    confirmation: 'here',
+    command: (answers) => ['user', 'add', textAnswer(answers, 'colleague'), '--like', textAnswer(answers, 'name')],
+  };
+  const withKits = users.filter(({ key }) => key === undefined || key === 'elsewhere');
+  const exporting: MenuTask = {
+    id: 'export-user',
+    label: "export a user's kit",
+    description: 'as .tar.gz or .zip, or encrypted as .kit',
+    questions: [userQuestion(withKits)],
+    followUps: (answers) => [
+      createTextQuestion('file', 'File', `${textAnswer(answers, 'name')}.tar.gz`, checkPathAbsent),
+    ],
+    confirmation: 'not needed',
+    command: (answers) => ['user', 'export', textAnswer(answers, 'name'), '--out', pathAnswer(answers, 'file')],
+  };
+  return withKits.length === 0 ? [colleague] : [colleague, exporting];
+}
+
 export function userTasks(plan: Plan): readonly MenuTask[] {
   const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
   const adding = additionTask(plan);
@@ -114,20 +140,29 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
     confirmation: 'not needed',
     command: ({ name }) => ['user', 'show', String(name)],
   };
+  const fromFile: MenuTask = {
+    id: 'import-users',
+    label: 'add the users of a spreadsheet',
+    description: 'from a CSV file with the columns name, role and until',
+    questions: [createTextQuestion('file', 'CSV file', '', checkPathExists)],
+    confirmation: 'here',
+    command: (answers) => ['user', 'add', '--from', pathAnswer(answers, 'file')],
+  };
   const forAnyCluster = [adding, invitation, approval, listing];
-  return users.length === 0 ? forAnyCluster : [...forAnyCluster, showing, ...prefixTasks(users), removal];
+  if (users.length === 0) return [...forAnyCluster, fromFile];
+  return [...forAnyCluster, showing, ...prefixTasks(users), removal, fromFile, ...copyingTasks(users)];
 }
 
 /** The tasks that replace or revoke a user's credentials. */
 export function credentialTasks(plan: Plan): readonly MenuTask[] {
   const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
   const revocation: MenuTask = {
-    id: 'revoke-certificates',
-    label: 'revoke a leaked kit',
-    description: "revokes the user's certificates, and replaces their password",
+    id: 'reset-user',
+    label: 'replace a lost or leaked kit',
+    description: "revokes the user's certificates and password, and gives a new kit or invitation",
     questions: [userQuestion(users)],
     confirmation: 'by the command',
-    command: ({ name }) => ['cert', 'revoke', String(name), '--reason', 'key-compromise'],
+    command: ({ name }) => ['user', 'reset', String(name)],
   };
   return users.length === 0 ? [] : [revocation];
 }

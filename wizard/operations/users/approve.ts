@@ -35,6 +35,7 @@ import { quoteIfNeeded, quoteValue } from '../../util/format.js';
 import type { Workspace } from '../../workspace.js';
 import { hasRevokedKit } from '../credentials/certificates.js';
 import { type AddedUsers, addUsers } from './add.js';
+import type { UserRequest } from './new-user.js';
 import { invalidAnswerError } from './refusals.js';
 
 interface Approval {
@@ -42,6 +43,7 @@ interface Approval {
   readonly csr: CertificateRequest;
   readonly roles: readonly string[];
   readonly permissions: readonly PlanPermission[];
+  readonly grants?: UserRequest['grants'];
   /** When the roles end, in the plan's format. */
   readonly until?: string | undefined;
   readonly beforeAuth?: boolean | undefined;

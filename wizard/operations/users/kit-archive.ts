@@ -1,5 +1,5 @@
-import { mkdir, rm } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { rm } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import * as z from 'zod';
 import { privateMode, readTextIfPresent, writeNewFile } from '#pki';
@@ -21,7 +21,7 @@ const maxBytes = 1024 * 1024;
 const maxTextBytes = 64 * 1024;
 
 /** Every file that the kit of this user may have. */
-function packedPaths(name: string): readonly string[] {
+export function kitPaths(name: string): readonly string[] {
   const { ca, certificate, key, environment, readme, password } = kitFiles(name);
   const ofApplications = applicationNames.flatMap((application) =>
     Object.values(applicationFiles({ name, application })),
@@ -40,7 +40,7 @@ const shape = z
     files: z.record(z.string(), z.string().max(maxTextBytes)),
   })
   .refine(({ name, files }) => {
-    const known = packedPaths(name).map((path) => basename(path));
+    const known = kitPaths(name).map((path) => basename(path));
     return Object.keys(files).every((file) => known.includes(file));
   });
 
@@ -52,7 +52,7 @@ type KitArchive = z.infer<typeof shape>;
  */
 export async function writePackedKit(dir: string, name: string, file: string): Promise<string> {
   const { environment } = kitFiles(name);
-  const paths = packedPaths(name);
+  const paths = kitPaths(name);
   const texts = await Promise.all(paths.map((path) => readTextIfPresent(join(dir, path))));
   const files = Object.fromEntries(
     paths.flatMap((path, position) => {
@@ -79,10 +79,7 @@ export async function writePackedKits(
 ): Promise<ReadonlyMap<string, string>> {
   const passphrases = new Map<string, string>();
   try {
-    for (const [name, file] of files) {
-      if (files.size > 1) await mkdir(dirname(file), { recursive: true });
-      passphrases.set(name, await writePackedKit(dir, name, file));
-    }
+    for (const [name, file] of files) passphrases.set(name, await writePackedKit(dir, name, file));
   } catch (error) {
     // Their passphrases were never shown, so the files are useless.
     for (const name of passphrases.keys()) await rm(files.get(name) ?? '', { force: true });
@@ -122,4 +119,7 @@ export async function unpackKit(bytes: Uint8Array, passphrase: string, where: st
 }
 
 const noArchive = (where: string, cause?: unknown): WizardError =>
-  new WizardError('files-refused', `${where} is not a client kit packed by quorate user add --pack`, { cause });
+  new WizardError('files-refused', `${where} is not an encrypted client kit`, {
+    cause,
+    hint: 'if it is a .tar.gz or .zip, unpack it, and name the folder',
+  });

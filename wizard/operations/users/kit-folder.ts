@@ -102,10 +102,19 @@ export async function installKitKey(
     throw tampered(`${certificate} is for ${quoteValue(found.commonName)}, not for ${name}`);
   if (given !== undefined && (await readTextIfPresent(key)) !== given) await writeNewFile(key, given, privateMode);
   if (shellFile === kitLoaderFile) await updateLoader(folder, name);
-  const { ca, environment } = pathsIn(folder, name);
+  const { environment } = pathsIn(folder, name);
   const settings = await readText(environment);
-  const paths = { CACERT: ca, CERT: certificate, KEY: key };
-  const own = Object.entries(paths).reduce(
+  const own = withPathsIn(folder, name, settings);
+  if (own === settings) return;
+  // Update the README first, because its old path is read from the settings, which still contain it.
+  await updateReadme(folder, settings);
+  await replaceFile(environment, own, privateMode);
+}
+
+/** Changes the paths in a kit's settings to the files in this folder. */
+export function withPathsIn(folder: string, name: string, settings: string): string {
+  const { ca, certificate, key } = pathsIn(folder, name);
+  return Object.entries({ CACERT: ca, CERT: certificate, KEY: key }).reduce(
     (text, [variable, path]) =>
       text.replace(
         new RegExp(`^export ETCDCTL_${variable}=.*$`, 'm'),
@@ -113,10 +122,6 @@ export async function installKitKey(
       ),
     settings,
   );
-  if (own === settings) return;
-  // Update the README first, because its old path is read from the settings, which still contain it.
-  await updateReadme(folder, settings);
-  await replaceFile(environment, own, privateMode);
 }
 
 /** Rewrites the kit's loader script completely, so that a shell sources nothing that was added to it in transit. */

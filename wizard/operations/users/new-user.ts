@@ -13,15 +13,18 @@ import { endDatesOf } from '../../plan/until.js';
 import { quoteValue } from '../../util/format.js';
 import { AccessDecision } from './decision.js';
 import { resolveRoles } from './own-role.js';
-import { invalidAnswerError, requireUser } from './refusals.js';
+import { invalidAnswerError } from './refusals.js';
 import type { AccessState } from './state.js';
+
+/** The roles of one user, with the end dates of those that have one. Without `until`, an existing user keeps theirs. */
+export type UserGrants = Pick<User, 'roles' | 'until'>;
 
 export interface UserRequest {
   readonly name: string;
   readonly roles: readonly string[];
   readonly permissions: readonly PlanPermission[];
-  /** The users exist, and each keeps their own roles instead of getting `roles`. */
-  readonly keepsRoles?: boolean;
+  /** By user, the access to give instead of `roles` and `until`. */
+  readonly grants?: ReadonlyMap<string, UserGrants> | undefined;
   readonly application?: ApplicationName | undefined;
   readonly until?: string | undefined;
   /** Deletes the end dates of an existing user. */
@@ -162,11 +165,11 @@ export function decideNewUsers(
     requireValidName(name);
     if (name === rootUserAndRole) throw invalidAnswerError('the user root always exists', 'choose another name');
     refuseInvitedUser(state.plan, name);
-    const roles = request.keepsRoles ? requireUser(state.plan, name).roles : requested;
+    const dates = (until !== undefined || isPermanent) && { until: endDatesOf(requested, until) };
+    const grants = request.grants?.get(name) ?? { roles: requested, ...dates };
     const user: User = {
       name,
-      roles,
-      ...((until !== undefined || isPermanent) && { until: endDatesOf(roles, until) }),
+      ...grants,
       ...(longLived && { longLived }),
       ...(application && { application }),
       password: Boolean(password) || usesGateway(request),
@@ -175,7 +178,7 @@ export function decideNewUsers(
     const entry = mergeUser(decision.user(name), user);
     decision.putUser(entry, namedRoles(decision, request, entry));
     decision.kits.set(name, user);
-    if (user.until !== undefined) decision.redated.set(name, roles);
+    if (user.until !== undefined) decision.redated.set(name, user.roles);
   }
   return decision;
 }

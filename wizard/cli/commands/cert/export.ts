@@ -153,6 +153,10 @@ function formatOf(given: Options<'cert export'>, terminal: Terminal): ExportForm
         ? `${flagOf(option)} needs --format ${formats.join(' or ')}`
         : `${flagOf(option)} can't be used with --format ${format}`,
     );
+  if (isFolderFormat(format) && /\.(tar\.gz|tgz|zip)$/i.test(given.out ?? ''))
+    throw usageError(`--format ${format} writes a folder, not an archive`, [
+      { text: 'for a client kit in one file', command: ['user', 'export', 'NAME', '--out', given.out ?? ''] },
+    ]);
   if (given.out === '') wrong.push('--out is empty');
   if (toStdout && given.json === true) wrong.push('--out - and --json both write to stdout');
   if (toStdout && isFolderFormat(format))

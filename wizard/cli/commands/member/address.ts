@@ -29,7 +29,7 @@ async function memberOnServer(context: Context, plan: Plan, name: string, login:
   };
 }
 
-interface NamedAddress {
+export interface NamedAddress {
   readonly name: string;
   readonly address?: string | undefined;
 }
@@ -48,6 +48,21 @@ export function parseMemberArguments(given: NamedAddress): NamedAddress {
   if (given.address !== undefined)
     throw usageError(`${name} has two addresses: ${address} and ${given.address}`, 'give the address once');
   return { name, address };
+}
+
+/**
+ * Reads the arguments of `member add`. Two plain words are a name and its address, unless the members use loopback and
+ * the second word can only be a name.
+ */
+export function parseMemberList({ members }: Plan, words: readonly string[]): readonly NamedAddress[] {
+  const [name = '', second = ''] = words;
+  const isName =
+    members.every(({ host }) => isLoopback(host)) && /^[a-z][a-z\d-]*$/i.test(second) && !isLoopback(second);
+  if (words.length === 2 && !second.includes('=') && !isName) return [parseMemberArguments({ name, address: second })];
+  const listed = words.map((word) => parseMemberArguments({ name: word }));
+  const twice = listed.find((each, at) => listed.findIndex((other) => other.name === each.name) < at);
+  if (twice !== undefined) throw usageError(`${twice.name} is listed twice`);
+  return listed;
 }
 
 /** Splits `ADDRESS,PEERHOST`. If only digits follow the comma, they are a peer port and stay part of the address. */

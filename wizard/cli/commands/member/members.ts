@@ -1,4 +1,5 @@
 import { formatHexId } from '#cluster';
+import { checkEach } from '../../../errors/check-each.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -28,7 +29,9 @@ import { printRecovery, sayRestoredState } from '../recovery-review.js';
 import { withClient } from '../store-connection.js';
 import {
   chooseAddress,
+  type NamedAddress,
   parseMemberArguments,
+  parseMemberList,
   readNewMember,
   readReplacement,
   refuseUsedAddress,
@@ -52,26 +55,54 @@ export async function listMembersCommand(context: Context, given: Options<'membe
   };
 }
 
-/** `quorate member add` */
-export async function addMemberCommand(context: Context, typed: Options<'member add'>): Promise<ExitCode> {
-  const given = { ...typed, ...parseMemberArguments(typed) };
-  const { name, address } = given;
-  const plan = await readPlan(context);
-  const wanted =
-    address === undefined ? await chooseAddress(plan, name) : await readNewMember(context, plan, name, address);
-  const member = withClusterAddresses(plan, wanted);
-  context.terminal.holdMessages();
-  const { outcome: added, wasVoter } = await addMember(openWorkspace(context, plan), member, membershipOptions(given));
-  if (wasVoter) {
-    if (given.json === true) context.terminal.json({ name, state: added });
-    return conclude(context, { headline: `${name} is a voter already` });
-  }
-  // A learner rejects clients, so they are updated by the run that promotes it.
-  if (added === 'voter') await printNewEndpoints(context, plan);
-  return conclude(context, await describeAdding(context, given, member.name, added));
+/** Chooses and checks the address of each new member, before any is added. */
+async function readNewMembers(
+  context: Context,
+  plan: Plan,
+  listed: readonly NamedAddress[],
+): Promise<readonly Member[]> {
+  const added: Member[] = [];
+  await checkEach(listed, async ({ name, address }) => {
+    const grown = { ...plan, members: [...plan.members, ...added] };
+    const wanted =
+      address === undefined ? await chooseAddress(grown, name) : await readNewMember(context, grown, name, address);
+    const member = { addresses: [], ...withClusterAddresses(plan, wanted) };
+    refuseUsedAddress(member, added);
+    added.push(member);
+  });
+  return added;
 }
 
-const membershipOptions = (given: Omit<Options<'member add'>, 'address'>): MembershipOptions => ({
+/** `quorate member add`. It stops at a learner that the user has to start, because a cluster takes only one. */
+export async function addMemberCommand(context: Context, given: Options<'member add'>): Promise<ExitCode> {
+  const { terminal } = context;
+  const before = await readPlan(context);
+  const listed = parseMemberList(before, given.names);
+  const members = await readNewMembers(context, before, listed);
+  const states: { readonly name: string; readonly state: JoinOutcome }[] = [];
+  let hasNewEndpoints = false;
+  for (const [at, member] of members.entries()) {
+    const { name } = member;
+    terminal.holdMessages();
+    const { outcome, wasVoter } = await addMember(await readWorkspace(context), member, membershipOptions(given));
+    states.push({ name, state: outcome });
+    // A learner rejects clients, so they are updated by the run that promotes it.
+    hasNewEndpoints ||= outcome === 'voter' && !wasVoter;
+    const isLast = outcome !== 'voter' || at === members.length - 1;
+    if (isLast && hasNewEndpoints) await printNewEndpoints(context, before);
+    const repeat = listed.length > 1 ? given.names : [name, String(listed[at]?.address ?? member.host)];
+    const adding = { name, outcome, isJson: given.json === true, repeat: command('member add', ...repeat) };
+    printSummary(
+      terminal,
+      wasVoter ? { headline: `${name} is a voter already` } : await describeAdding(context, adding),
+    );
+    if (isLast) break;
+  }
+  if (given.json === true) terminal.json(members.length === 1 ? { ...states[0] } : { members: states });
+  return states.every(({ state }) => state === 'voter') ? exitCodes.done : exitCodes.pending;
+}
+
+const membershipOptions = (given: Omit<Options<'member add'>, 'names'>): MembershipOptions => ({
   release: parseReleaseOptions(given),
 });
 
@@ -102,20 +133,25 @@ function conclude({ terminal }: Context, result: Summary): ExitCode {
   return result.isDone === false ? exitCodes.pending : exitCodes.done;
 }
 
+interface Adding {
+  readonly name: string;
+  readonly outcome: JoinOutcome;
+  /** The command that promotes a learner once it runs. */
+  readonly repeat: string;
+  readonly isJson: boolean;
+  readonly isReplaced?: boolean;
+}
+
 /** Returns the command's summary. For a learner, it also suggests how to start and promote it. */
 async function describeAdding(
   context: Context,
-  given: Options<'member add' | 'member replace'>,
-  name: string,
-  added: JoinOutcome,
-  isReplaced = false,
+  { name, outcome, repeat, isJson, isReplaced = false }: Adding,
 ): Promise<Summary> {
   const { terminal } = context;
-  if (given.json === true) terminal.json({ name, state: added });
   const plan = await readPlan(context);
   await warnOfTimerObstacles(context, plan, [name]);
   const member = plan.members.find((each) => each.name === name);
-  if (added === 'voter') {
+  if (outcome === 'voter') {
     const headline = `${name} has joined the cluster as a voter${member === undefined ? '' : `, at ${clientUrl(member)}`}`;
     return { headline };
   }
@@ -124,9 +160,8 @@ async function describeAdding(
       'promote it without waiting until it is healthy: on an idle cluster, etcd may need the promotion for that',
     );
   if (isReplaced) terminal.say('if clients know its address, promote it at once: a learner rejects their writes');
-  if (member !== undefined) await suggestStart(context, plan, member, { isReplaced, isJson: given.json === true });
-  const address = String(given.address ?? member?.host);
-  terminal.next('promote it to a voter', command(isReplaced ? 'member replace' : 'member add', name, address));
+  if (member !== undefined) await suggestStart(context, plan, member, { isReplaced, isJson });
+  terminal.next('promote it to a voter', repeat);
   return { headline: `${name} was added as a learner, and has to be started`, isDone: false };
 }
 
@@ -205,7 +240,10 @@ export async function replaceMemberCommand(context: Context, typed: Options<'mem
     onRestored: (result) => sayRestoredState(context.terminal, result),
   });
   if (isRolledBack) await reconcileUsersAndReport(await readWorkspace(context));
-  const result = await describeAdding(context, given, name, added, true);
+  const isJson = given.json === true;
+  if (isJson) context.terminal.json({ name, state: added });
+  const repeat = command('member replace', name, given.address ?? member.host);
+  const result = await describeAdding(context, { name, outcome: added, repeat, isJson, isReplaced: true });
   if (!plan.members.map(clientUrl).includes(clientUrl(member))) await printNewEndpoints(context, plan);
   return conclude(context, result);
 }

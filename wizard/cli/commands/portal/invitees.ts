@@ -1,18 +1,14 @@
 // Determines which users `quorate invite` invites, and with which roles.
 
-import { resolve } from 'node:path';
 import { pathExists } from '#pki';
-import { readRoster } from '../../../access/records/roster.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { ownersOutsidePlan } from '../../../operations/credentials/name-owner.js';
 import type { Invitee } from '../../../operations/users/invitees.js';
-import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
+import { type Plan, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
-import { parseDuration } from '../../../plan/until.js';
-import { readInvitees } from '../../../portal/invitees-csv.js';
 import { quoteValue } from '../../../util/format.js';
 import { reopenWorkspace } from '../../../workspace.js';
 import type { Options } from '../../catalogue/options.js';
@@ -23,6 +19,7 @@ import { findMisreadArgument } from '../../suggestions/command-words.js';
 import { requirePlanFile } from '../plan-file.js';
 import { parsePrefixOptions } from '../role/permissions.js';
 import { noEndDate, parseUntilOption } from '../until.js';
+import { readUserList } from './user-list.js';
 
 async function isUser({ dir, now }: Context, plan: Plan, name: string): Promise<boolean> {
   if (usersOf(plan).some((user) => user.name === name)) return true;
@@ -79,8 +76,7 @@ export async function chooseInvitees(
 ): Promise<readonly Invitee[]> {
   const given = await completeOptions(context, typed, mayAsk);
   const { name = '', from, role: roles = [] } = given;
-  const now = context.now();
-  const defaults = { roles, until: parseUntilOption(given, context) };
+  const until = parseUntilOption(given, context);
   const permissions = parsePrefixOptions(context, given);
   if ((from === undefined) === (given.name === undefined))
     throw usageError(
@@ -89,22 +85,7 @@ export async function chooseInvitees(
     );
   if (/\.csv$/i.test(name) && (await pathExists(name)))
     throw usageError(`${quoteValue(name)} is a file, not a user`, command('invite --from', name));
-  if (from !== undefined && permissions.length > 0)
-    throw usageError(
-      'the users of a file need existing roles',
-      `create one with ${command('role add')}, and add --role`,
-    );
+  if (from !== undefined) return readUserList(context, given, from);
   await requirePlanFile(context);
-  const isPermanent = given.until === noEndDate;
-  if (from === undefined) return [{ name, ...defaults, permissions, isPermanent }];
-  const { plan } = await reopenWorkspace(context);
-  const invitees = await readInvitees(resolve(from), {
-    defaults: { ...defaults, isDuration: parseDuration(given.until ?? '') > 0 },
-    knownRoles: [rootUserAndRole, ...plan.access.roles.map((role) => role.name)],
-    knownUsers: usersOf(plan).map((user) => user.name),
-    formerUsers: (await readRoster(plan, context.dir, now)).removed.map((user) => user.name),
-    now,
-    warn: (text) => context.terminal.warn(text),
-  });
-  return invitees.map((each) => ({ ...each, isPermanent: isPermanent && each.until === undefined }));
+  return [{ name, roles, until, permissions, isPermanent: given.until === noEndDate }];
 }

@@ -31,7 +31,12 @@ const maxArchiveBytes = 1024 * 1024;
 export async function userKitCommand(context: Context, given: Options<'user kit'>): Promise<CommandResult> {
   const { terminal, signal } = context;
   const givenPath = await kitPathOf(context, given.kit ?? '.');
-  const found = await findKit((await isFolder(givenPath)) ? givenPath : await unpacked(context, givenPath, given));
+  const isUnpacked = await isFolder(givenPath);
+  if (isUnpacked && given.out !== undefined)
+    throw usageError(`--out has no effect, because ${terminal.path(givenPath)} is unpacked already`, [
+      { text: 'to write a kit into one file', command: ['user', 'export', basename(givenPath), '--out', given.out] },
+    ]);
+  const found = await findKit(isUnpacked ? givenPath : await unpacked(context, givenPath, given));
   await installKitKey(found, resolveOptionalPath(given.key));
   const { name, folder } = found;
   const client = await connectWithKit(context, found);

@@ -1,11 +1,11 @@
 import { keyToLatin1, type LeaseInfo } from '#cluster';
 import { describeDifference } from '../../../access/difference.js';
 import { formatKey } from '../../../access/format-keys.js';
-import type { PortalView } from '../../../access/records/synchronize.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
 import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { withDirLedger } from '../../../dir/authority.js';
-import { type ExitCode, WizardError } from '../../../errors/errors.js';
+import { checkEach } from '../../../errors/check-each.js';
+import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { renderHint } from '../../../errors/hints.js';
 import { resumeAfterFailureHint } from '../../../errors/store-hints.js';
 import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
@@ -31,33 +31,56 @@ import { requireConfirmation } from '../confirm.js';
 import { readWorkspace } from '../plan-file.js';
 import { stillWorksAtEnd } from '../revocation.js';
 
+/** Runs `quorate user remove`. A failure of the store or a host is thrown last, so that all certificates are revoked. */
 export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<ExitCode> {
-  const { terminal, dir } = context;
-  const { name } = given;
-  const workspace = await readWorkspace(context);
-  requireRemovableName(name);
-  const view = await synchronizePortal(workspace.plan, dir, context.now());
-  await review(context, given, workspace, view);
+  const { terminal } = context;
+  const names = [...new Set(given.names)];
+  await review(context, given, await readWorkspace(context), names);
 
-  terminal.holdMessages();
-  const removed = await removeUser(workspace, name);
-  const removal = { ...removed, stillWorks: await stillWorksAtEnd(workspace, given, removed) };
-  const { store, uploadFailure, leasesError } = removal;
-  if (given.json === true) terminal.json(removalJson(name, removal));
+  const removals: (readonly [name: string, removal: UserRemoval])[] = [];
+  const codes: ExitCode[] = [];
+  for (const name of names) {
+    const workspace = await readWorkspace(context);
+    terminal.holdMessages();
+    const removed = await removeUser(workspace, name);
+    const removal = { ...removed, stillWorks: await stillWorksAtEnd(workspace, given, removed) };
+    removals.push([name, removal]);
+    codes.push(await printRemoval(context, workspace, name, removal));
+  }
+  const users = removals.map(([name, removal]) => removalJson(name, removal));
+  if (given.json === true) terminal.json(users.length === 1 ? { ...users[0] } : { users });
+  requireComplete(removals);
+  const [, last] = removals.at(-1) ?? [];
+  if (last !== undefined) await sayHowToReject(await readWorkspace(context), last);
+  return codes.find((code) => code !== exitCodes.done) ?? exitCodes.done;
+}
+
+async function printRemoval(
+  { terminal }: Context,
+  workspace: Workspace,
+  name: string,
+  removal: UserRemoval,
+): Promise<ExitCode> {
   await reportCrlDistribution(workspace, removal);
   detailsOf(name, removal).forEach(terminal.detail);
-  if (leasesError !== undefined) {
-    terminal.warn(`leases of ${name} may remain, but could not be listed: ${leasesError}`);
+  if (removal.leasesError !== undefined) {
+    terminal.warn(`leases of ${name} may remain, but could not be listed: ${removal.leasesError}`);
     terminal.hint('etcdctl lease list shows all leases');
   }
-  const code = printSummary(terminal, describeRemoval(name, removal));
-  if (typeof store !== 'string') {
-    const hint = resumeAfterFailureHint(store.isRunning, 'start the cluster');
-    throw new WizardError('not-running', `${name} is still in the store: ${store.unreachable}`, { hint });
+  return printSummary(terminal, describeRemoval(name, removal));
+}
+
+function requireComplete(removals: readonly (readonly [name: string, removal: UserRemoval])[]): void {
+  const left = removals.flatMap(([name, { store }]) => (typeof store === 'string' ? [] : { name, ...store }));
+  const [first] = left;
+  if (first !== undefined) {
+    const who = `${formatNames(left.map(({ name }) => name))} ${left.length === 1 ? 'is' : 'are'}`;
+    const hint = resumeAfterFailureHint(first.isRunning, 'start the cluster');
+    throw new WizardError('not-running', `${who} still in the store: ${first.unreachable}`, { hint });
   }
-  if (uploadFailure !== undefined) throw uploadFailure;
-  await sayHowToReject(workspace, removal);
-  return code;
+  // Each upload has the revocations of all earlier removals.
+  const failure = removals.at(-1)?.[1].uploadFailure;
+  if (failure !== undefined) throw failure;
 }
 
 /**
@@ -70,24 +93,28 @@ async function sayHowToReject(workspace: Workspace, { verifications }: UserRemov
   if (member !== undefined) workspace.report.hint(renderHint(await enforcementSteps(workspace, member)));
 }
 
-/** Says what the removal involves, and asks for confirmation. */
+/** Checks all names, says what the removal involves, and asks for confirmation. */
 async function review(
   context: Context,
   given: Options<'user remove'>,
   workspace: Workspace,
-  { store }: PortalView,
+  names: readonly string[],
 ): Promise<void> {
-  const { plan, report } = workspace;
-  const { name } = given;
-  const certificates = await countRevocableCertificates(workspace, name);
-  const isKnown = [...usersOf(plan), ...(store?.people ?? [])].some((user) => user.name === name);
-  if (!isKnown && certificates === 0) {
+  const { plan, dir, now, report } = workspace;
+  names.forEach(requireRemovableName);
+  const { store } = await synchronizePortal(plan, dir, now());
+  const known = new Set([...usersOf(plan), ...(store?.people ?? [])].map(({ name }) => name));
+  let certificates = 0;
+  await checkEach(names, async (name) => {
+    const count = await countRevocableCertificates(workspace, name);
+    certificates += count;
+    if (known.has(name) || count > 0) return;
     await checkUserToRemove(workspace, name);
     report.say(`${name} is not in the plan and has no valid certificate`);
-  }
+  });
   const which = certificates === 1 ? 'the certificate' : `${certificates} certificates`;
   const revoking = certificates === 0 ? '' : ` and revoke ${which}`;
-  await requireConfirmation(context, given, `Remove ${name}${revoking}? This can't be undone.`);
+  await requireConfirmation(context, given, `Remove ${names.join(', ')}${revoking}? This can't be undone.`);
 }
 
 async function countRevocableCertificates(workspace: Workspace, name: string): Promise<number> {

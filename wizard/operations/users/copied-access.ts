@@ -1,0 +1,76 @@
+// Decides the access of new users who are described by another user, or by the rows of a file. Pure.
+
+import { reportAccess } from '../../access/desired/report.js';
+import { command } from '../../errors/hints.js';
+import { invitedUsersOf, rootUserAndRole } from '../../plan/plan.js';
+import { endDatesOf, parseExpiry, toPlanExpiry } from '../../plan/until.js';
+import { quoteIfNeeded } from '../../util/format.js';
+import { didYouMean } from '../../util/nearest.js';
+import { findLaterDecision, givesAccess, type Invitee, setsEndDate, withFirstEndDate } from './invitees.js';
+import type { UserGrants } from './new-user.js';
+import { invalidAnswerError } from './refusals.js';
+import type { AccessState } from './state.js';
+
+/**
+ * Returns the roles that a user has now, with their end dates.
+ * @throws {@link WizardError} `answer-refused` if there are none, or the plan lacks one.
+ */
+export function grantsLike({ plan, facts, unreachable }: AccessState, model: string): UserGrants {
+  const [report] = reportAccess(facts, unreachable === undefined, [model]);
+  if (report === undefined) {
+    const hint = didYouMean(model, [...(facts.plan?.users.keys() ?? [])]) ?? `${command('user list')} shows all users`;
+    throw invalidAnswerError(`there is no user ${quoteIfNeeded(model)}`, hint);
+  }
+  const isCurrent = (until: string | undefined): boolean =>
+    until === undefined || parseExpiry(until) > facts.now.getTime();
+  const held = report.grants.filter(({ state, until }) => ['active', 'unverified'].includes(state) && isCurrent(until));
+  const instead = 'name the access with --role, --read or --readwrite';
+  if (held.length === 0) throw invalidAnswerError(`${model} has no role`, instead);
+  const unplanned = held.find(
+    ({ role }) => role !== rootUserAndRole && !plan.access.roles.some(({ name }) => name === role),
+  );
+  if (unplanned !== undefined)
+    throw invalidAnswerError(
+      `${model} has the role ${quoteIfNeeded(unplanned.role)}, which is not in the plan`,
+      instead,
+    );
+  const dates = held.flatMap(({ role, until }) => (until === undefined ? [] : [[role, toPlanExpiry(until)]]));
+  return { roles: held.map(({ role }) => role), ...(dates.length > 0 && { until: Object.fromEntries(dates) }) };
+}
+
+export interface RowChoice {
+  readonly grants: ReadonlyMap<string, UserGrants>;
+  readonly skipped: readonly { readonly name: string; readonly reason: string }[];
+}
+
+/**
+ * Chooses the rows of a file that undo no later decision about their user, since the file may be old.
+ * @param revoked - The users whose kit is revoked.
+ * @throws {@link WizardError} `answer-refused` if new users lack a role.
+ */
+export function chooseRows(state: AccessState, rows: readonly Invitee[], revoked: readonly string[]): RowChoice {
+  const { plan, facts } = state;
+  const invited = new Set(invitedUsersOf(plan).map(({ name }) => name));
+  const reasonToSkip = (row: Invitee): string | undefined => {
+    if (invited.has(row.name)) return 'was invited, and gets kits from the portal';
+    return revoked.includes(row.name) ? 'has a revoked kit' : findLaterDecision(state, row, undefined);
+  };
+  const grants = new Map<string, UserGrants>();
+  const skipped: RowChoice['skipped'][number][] = [];
+  for (const row of rows.map((each) => withFirstEndDate(state, each))) {
+    const { name, until } = row;
+    const reason = reasonToSkip(row);
+    const roles = givesAccess(row) ? row.roles : (facts.plan?.users.get(name)?.roles ?? []);
+    if (reason !== undefined) skipped.push({ name, reason });
+    else grants.set(name, { roles, ...(setsEndDate(row) && { until: endDatesOf(roles, until) }) });
+  }
+  const lacking = [...grants].flatMap(([name, { roles }]) =>
+    roles.length === 0 && !facts.plan?.users.has(name) ? name : [],
+  );
+  if (lacking.length > 0)
+    throw invalidAnswerError(
+      `these new users have no role: ${lacking.join(', ')}`,
+      'fill in the column "role", or add --role ROLE',
+    );
+  return { grants, skipped };
+}

@@ -1,0 +1,43 @@
+// Finds a user's client kit in DIR, for commands that hand it out.
+
+import { join } from 'node:path';
+import { pathExists } from '#pki';
+import { openHistoryFile } from '../../access/history/file.js';
+import { summarizeHistory } from '../../access/history/log.js';
+import { authDisabledError, findWithheldKits } from '../../artifacts/withheld-kits.js';
+import { kitFiles, kitFolder } from '../../dir/layout.js';
+import { command } from '../../errors/hints.js';
+import { type User, usersOf } from '../../plan/plan.js';
+import type { Workspace } from '../../workspace.js';
+import { hasRevokedKit } from '../credentials/certificates.js';
+import { invalidAnswerError, requireUser } from './refusals.js';
+
+export interface IssuedKit {
+  readonly user: User;
+  readonly folder: string;
+}
+
+async function getsKitsFromPortal({ plan, dir }: Workspace, name: string): Promise<boolean> {
+  const planned = usersOf(plan).find((user) => user.name === name);
+  if (planned !== undefined) return planned.key === 'portal';
+  return summarizeHistory(await openHistoryFile(dir).read()).users.get(name)?.claim?.account !== undefined;
+}
+
+/** @throws {@link WizardError} `answer-refused` unless DIR has a kit of this user whose certificate is not revoked. */
+export async function requireIssuedKit(workspace: Workspace, name: string): Promise<IssuedKit> {
+  const { plan, dir } = workspace;
+  if (await getsKitsFromPortal(workspace, name))
+    throw invalidAnswerError(
+      `${name} gets kits from the portal, and only their devices have the keys`,
+      `for another device: ${command('invite', name)}`,
+    );
+  const user = requireUser(plan, name);
+  if (!(await pathExists(join(dir, kitFiles(name).certificate)))) {
+    if ((await findWithheldKits(plan, dir)).includes(name)) throw authDisabledError([name]);
+    const creation = user.key === 'existing' ? command('user add', name, '--role', 'ROLE') : command('apply');
+    throw invalidAnswerError(`${name} has no client kit`, `to create one: ${creation}`);
+  }
+  if (await hasRevokedKit(dir, name))
+    throw invalidAnswerError(`the certificate of ${name} is revoked`, `for a new kit: ${command('user reset', name)}`);
+  return { user, folder: join(dir, kitFolder(name)) };
+}
