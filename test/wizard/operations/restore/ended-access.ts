@@ -13,7 +13,7 @@ export interface RestoreScene {
   readonly endpoints: readonly string[];
   /** Wraps the command line of a client. */
   readonly on: NonNullable<EtcdctlOptions['on']>;
-  /** Runs a command that has to succeed, and returns its output. */
+  /** Runs a command that has to succeed, and returns its stdout, perhaps with more. */
   runOk(...args: readonly string[]): Promise<string>;
   /** Stops all members, and deletes their data. */
   loseData(): Promise<unknown>;
@@ -71,7 +71,7 @@ export async function restoreAfterAccessHasEnded(t: ExecutionContext, scene: Res
     t.is(await root('get', '--prefix', '/app/'), '/app/a\nsaved\n', state);
     await root('put', '/app/later', state);
     // etcdctl waits for up to two minutes before it connects again.
-    await until('the watch gets the write or an error', () => /later|compacted/.test(watch.output()), 150_000);
+    await until('the watch gets the write or an error', () => /later|watch was canceled/.test(watch.output()), 150_000);
     await watch.stop();
     await untilAllAreDenied();
     t.true(await isAllowed({ ...as('app'), login: `tool:${password}` }, 'get', '/app/a'), state);
