@@ -51,17 +51,12 @@ const kept = (cluster: LocalCluster) =>
   });
 
 /** Down, the data away, and what the snapshot holds in its place. */
-async function replaceBy(
-  t: ExecutionContext,
-  cluster: LocalCluster,
-  snapshot: string,
-  ...flags: string[]
-): Promise<string> {
+async function replaceBy(t: ExecutionContext, cluster: LocalCluster, snapshot: string): Promise<string> {
   succeeded(t, await cluster.quorate('down'));
   for (const name of cluster.members) {
     await rename(join(cluster.dir, 'data', name), join(folder, `${name}.${Math.random()}.old`));
   }
-  const said = succeeded(t, await cluster.quorate('snapshot', 'restore', snapshot, ...flags));
+  const said = succeeded(t, await cluster.quorate('snapshot', 'restore', snapshot, '--keep-revision'));
   succeeded(t, await cluster.quorate('up', '--detach'));
   return said;
 }
@@ -143,7 +138,7 @@ etcd.serial('a member of no plan is restored by the flags that it is started wit
   const flags = ['--name=m2', '--initial-cluster=m1=https://a:2380,m2=https://b:2380'];
   const walDir = file('elsewhere.log');
   const own = ['--initial-advertise-peer-urls=https://b:2380', `--data-dir=${dataDir}`, `--wal-dir=${walDir}`];
-  const where = [...flags, ...own];
+  const where = [...flags, ...own, '--keep-users'];
   const said = JSON.parse(succeeded(t, await runHere(['snapshot', 'restore', file('back.db'), ...where, '--json'])));
   t.like(said, { authEnabled: true, restored: [{ name: 'm2', dataDir }] });
   t.deepEqual(
@@ -202,7 +197,7 @@ withMountNamespace('etcd').serial(
     const small = await mkdtemp(join(folder, 'small-'));
     const script = `mount -t tmpfs -o size=64k tmpfs "$0" || exit 99
       "$1" "$2" snapshot save "$0/x.db" --dir "$3"; echo "save: $?"
-      "$1" "$2" snapshot restore "$4" --data-dir "$0/data" >&2; echo "restore: $?"
+      "$1" "$2" snapshot restore "$4" --keep-users --data-dir "$0/data" >&2; echo "restore: $?"
       ls -A "$0"`;
     const args = [...mountNamespace, 'sh', '-c', script, small, process.execPath, main, ours.dir, file('back.db')];
     const { stdout, stderr } = await execute('unshare', args);

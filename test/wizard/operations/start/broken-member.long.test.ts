@@ -93,6 +93,7 @@ test('a member that was restored alone from a snapshot is named, and the others 
   const { code, stderr } = await cluster.run([
     'snapshot',
     'restore',
+    '--keep-users',
     snapshot,
     '--data-dir',
     cluster.at('data/m2'),
