@@ -12,7 +12,7 @@ import { withValue } from '../plan/yaml-edit.js';
 import { readYamlValue } from '../plan/yaml-text.js';
 import { type PlanRecord, readRecord } from './applied-plan.js';
 import { planFile } from './layout.js';
-import { parseDirPlan, readPlanFile } from './plan-store.js';
+import { parseDirPlan, parseOwnPlan, readPlanFile } from './plan-store.js';
 import { findOutdatedPlan, latestRevision } from './revisions.js';
 import type { Session } from './session.js';
 
@@ -118,13 +118,13 @@ export async function draftPlan(editor: PlanEditor, edit: PlanEdit, explain?: Ex
   const record = await readRecord(dir);
   const written = (await readPlanFile(dir, record)) ?? '';
   const base = edited?.text ?? record.text ?? written;
-  const { plan: before } = await parseDirPlan(dir, base);
+  const { plan: before } = await parseOwnPlan(editor, base);
   const ours = edit(base, before);
   const mayEditNewer = isUrgent && edit !== noEdit && (await isOnlyPlanOutdated(dir, record, written));
   if (ours === base && !mayEditNewer) return { before, plan: before, texts: undefined };
   const revision = Math.max(await latestRevision(dir, record), revisionOf(written)) + 1;
   const own = withRevision(ours, revision);
-  const { plan } = await parseDirPlan(dir, own).catch((error: unknown) => Promise.reject(explain?.(error) ?? error));
+  const { plan } = await parseOwnPlan(editor, own).catch((error: unknown) => Promise.reject(explain?.(error) ?? error));
   const { text, ...remark } = await editPlanFile(editor, record, written, { base, ours }).catch((error: unknown) => {
     if (!isUrgent || !(error instanceof WizardError || error instanceof PkiError)) throw error;
     const warning = `${planFile} lacks this change, and can't be applied until it has it; ${command('plan')} says why`;

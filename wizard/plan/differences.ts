@@ -57,7 +57,7 @@ function compare(difference: Difference): Difference[] {
 }
 
 /** Leaves out the fields that Quorate maintains, and that ask for no change to the cluster. */
-const declaredBy = ({ revision, members, ...plan }: Plan): object => ({
+const declaredBy = ({ revision, awaitsCompaction, members, ...plan }: Plan): object => ({
   ...plan,
   members: members.map(({ joins, ...member }) => member),
 });

@@ -5,7 +5,10 @@ import { canonicalHost, httpsUrl, isIpAddress, isUnspecified, isWildcardName } f
 import type { DeepReadonly, planSchema } from './schema.js';
 import { defaultPki, planVersion } from './values.js';
 
-export type Plan = DeepReadonly<z.output<typeof planSchema>>;
+export type Plan = DeepReadonly<z.output<typeof planSchema>> & {
+  /** No field of the file. Set while members keep their history, because no apply has enabled compaction yet. */
+  readonly awaitsCompaction?: true;
+};
 export type Member = Plan['members'][number];
 export type Role = Plan['access']['roles'][number];
 export type User = Plan['access']['users'][number];

@@ -5,18 +5,17 @@ import { environmentFile, type Variables } from '#templates';
 import { crlFileName, memberFiles, memberFolder } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { httpsUrl } from '../plan/address.js';
+import { compactsByDefault, defaultRetention, retentionVariable } from '../plan/compaction.js';
 import { mergeListeners, ownListeners } from '../plan/listeners.js';
 import {
   clientUrl,
   effectiveSettings,
-  isFilesOnly,
   type Member,
   type Plan,
   peerListenAddress,
   peerUrl,
   plannedEtcdVersion,
 } from '../plan/plan.js';
-import { isLongLived } from '../plan/validity.js';
 import type { RuntimeFile } from './runtime-file.js';
 
 /** The paths of a member's folders, as the member itself sees them. */
@@ -29,14 +28,6 @@ interface Placement {
    * kubeadm's etcd does.
    */
   readonly hasOwnHost: boolean;
-}
-
-/** Enables automatic compaction where upkeep may not be scheduled, because the history of keys would fill the store. */
-function compactionDefaults(plan: Plan, member: Member): Variables {
-  const isConfigured = effectiveSettings(plan, member)['auto-compaction-mode'] === 'revision';
-  const mayLackUpkeep = isFilesOnly(plan) || (isLongLived(plan) && plan.cluster.run === 'static-pod');
-  if (!mayLackUpkeep || plan.upkeep?.keepHistory === true || isConfigured) return {};
-  return { ETCD_AUTO_COMPACTION_RETENTION: '24h' };
 }
 
 /** A member's settings as ETCD_* variables, which both engines read. */
@@ -76,7 +67,7 @@ export function memberSettings(
     ETCD_PEER_CLIENT_CERT_AUTH: 'true',
     ETCD_PEER_CRL_FILE: join(revocations, crlFileName),
     ...engineFor(plan).settings(certificates, plan.pki.peerDomain),
-    ...compactionDefaults(plan, member),
+    ...(compactsByDefault(plan, member) && { [retentionVariable]: defaultRetention }),
     ...Object.fromEntries(own),
   };
 }

@@ -26,13 +26,16 @@ function variablesOf(plan: Plan) {
 
 const filesOnly = { filesOnly: true };
 const pods = { run: 'static-pod' };
-const longLived = { pki: { longLived: true } };
+const onHosts = { upkeep: { onHosts: true } };
 
 const retentionCases: readonly (readonly [situation: string, plan: Plan, retention?: string])[] = [
-  ['units that are deployed over SSH', planWith({})],
-  ['long-lived units', planWith({}, longLived)],
-  ['static pods', planWith(pods)],
-  ['long-lived static pods', planWith(pods, longLived), '24h'],
+  ['local members', planWith({ run: 'local' }), '24h'],
+  ['local members, with keepHistory', planWith({ run: 'local' }, { upkeep: { keepHistory: true } })],
+  ['local members of an earlier release', { ...planWith({ run: 'local' }), awaitsCompaction: true }],
+  ['units', planWith({}), '24h'],
+  ['units with upkeep on the hosts', planWith({}, onHosts)],
+  ['static pods', planWith(pods), '24h'],
+  ['files only, with upkeep on the hosts', planWith(filesOnly, onHosts), '24h'],
   ['files only', planWith(filesOnly), '24h'],
   ['files only, with keepHistory', planWith(filesOnly, { upkeep: { keepHistory: true } })],
   ['files only, by revision', planWith({ ...filesOnly, settings: { 'auto-compaction-mode': 'revision' } })],

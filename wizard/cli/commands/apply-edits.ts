@@ -86,5 +86,8 @@ export async function readApplyTarget(session: Context, given: Options<'apply'>)
   const { plan } = await parseDirPlan(dir, text).catch((error: unknown) => Promise.reject(asUsageError(error)));
   refuseReplacedUsers(before, plan, edits);
   await requireIssuable(dir, before, plan, context.now());
-  return { workspace: await readWorkspace({ ...context, edited: { text } }, { allWarnings: true }), savedText };
+  return {
+    workspace: await readWorkspace({ ...context, edited: { ...edited, text } }, { allWarnings: true }),
+    savedText,
+  };
 }

@@ -76,7 +76,9 @@ const withoutAccess = Object.keys(planSchema.shape).flatMap((section) => (sectio
 
 export async function deployCommand(session: Context, given: Options<'deploy'>): Promise<CommandResult> {
   const fields = given.keepAccess === true ? withoutAccess : undefined;
-  const context = deploysPlan(given) ? await withEditedPlan(session, fields) : session;
+  const { edited } = deploysPlan(given) ? await withEditedPlan(session, fields) : session;
+  // New defaults are left to `apply`, which lists them.
+  const context = { ...session, edited: edited && { text: edited.text } };
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);

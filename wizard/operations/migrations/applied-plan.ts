@@ -16,7 +16,7 @@ import { filesBeforeDirMove } from '../../artifacts/own-paths.js';
 import { describeLostRecord, readRecord } from '../../dir/applied-plan.js';
 import { kitsFolder, planFile } from '../../dir/layout.js';
 import { withLock } from '../../dir/lock.js';
-import { parseDirPlan } from '../../dir/plan-store.js';
+import { parseOwnPlan } from '../../dir/plan-store.js';
 import { replaceRecord } from '../../dir/record-write.js';
 import { findOutdatedPlan } from '../../dir/revisions.js';
 import { WizardError } from '../../errors/errors.js';
@@ -100,7 +100,7 @@ export function restoreRecord(given: Workspace): Promise<WizardError | undefined
     const record = await readRecord(dir);
     if (record.state === 'present' || record.state === 'unapplied') return undefined;
     const text = await readText(join(dir, planFile));
-    const workspace = openWorkspace(given, (await parseDirPlan(dir, text)).plan);
+    const workspace = openWorkspace(given, (await parseOwnPlan({ dir }, text)).plan);
     const lost = describeLostRecord(dir, record.state);
     const outdated = await findOutdatedPlan(dir, record, text);
     if (outdated !== undefined)

@@ -34,9 +34,14 @@ for (const [row, [title, { edit, commands = [] }]] of Object.entries(states).ent
     test(`${engine}: a DIR of 0.9.0 with ${title} opens, and nobody's access changes`, async (t) => {
       const cluster = await plannedCluster(t, { engine });
       const released = await releasedMain('0.9.0');
-      const exits = async (code: number, line: string, program?: string): Promise<void> => {
+      const exits = async (code: number, line: string, program?: string): Promise<string> => {
         const ended = await quorate([...line.split(' '), '--dir', cluster.dir], '', {}, program);
         t.is(ended.code, code, `${line}: ${ended.stdout}${ended.stderr}`);
+        return ended.stdout;
+      };
+      const compacts = (): boolean => {
+        const pid = Number.parseInt(readFileSync(cluster.at('run/m1.pid'), 'utf8'), 10);
+        return readFileSync(`/proc/${pid}/environ`, 'utf8').includes('ETCD_AUTO_COMPACTION_RETENTION=24h');
       };
       const writes = (user: string, key: string) => isAllowed(asUser(cluster, user), 'put', key, 'v');
       for (const line of [
@@ -60,9 +65,15 @@ for (const [row, [title, { edit, commands = [] }]] of Object.entries(states).ent
         await exits(0, 'user revoke ann writer');
         t.deepEqual([await writes('ann', '/app/a'), await writes('app', '/other')], [false, false]);
       }
-      if (edit !== undefined) await exits(0, 'apply --live --yes');
+      if (edit === undefined) {
+        // Only an apply that lists it begins to delete history.
+        for (const line of ['restart --yes', 'cert renew m1 --yes', 'up -d --yes']) await exits(0, line);
+        t.false(compacts());
+        t.regex(await exits(2, 'plan'), /compaction +members delete the history of keys after a day/);
+      } else await exits(0, 'apply --live --yes');
       await exits(0, 'user add bob --role writer');
       t.deepEqual([await writes('app', '/app/a'), await writes('app', '/other')], [true, edit === widened]);
       await exits(0, 'apply --yes');
       await exits(0, 'plan');
+      t.true(compacts());
     });
