@@ -1,9 +1,11 @@
-// Honest results: the store has what the commands have reported, and `user list` and `status` agree with etcdctl.
+// Honest results: the store has what the commands have reported, and `user list`, `status` and `doctor` agree with etcdctl.
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import pRetry from 'p-retry';
 import type { StatusReport } from '../../wizard/operations/health/report.js';
+import { findDoctorErrors } from '../support/final-checks/doctor.js';
 import { etcdctl } from './etcdctl.js';
 import { rolesOf } from './model.js';
 import { allChecks, Violation } from './violation.js';
@@ -96,11 +98,19 @@ async function checkKitStatus({ clients, operator, outage }: World): Promise<voi
   throw new Violation('honesty', `status with the kit of ${kit.user} exits with ${code}: ${stdout}${stderr}`, kit.user);
 }
 
+/** A cluster whose members all run, and whose commands have all succeeded, has no error. */
+async function checkDoctor({ operator, site, outage }: World): Promise<void> {
+  if (outage !== undefined) return;
+  const errors = await findDoctorErrors((args) => site.runCommand(args, operator.dir));
+  if (errors.length > 0) throw new Violation('honesty', errors.join('\n'));
+}
+
 export const checkReports = (world: World): Promise<void> =>
   // A member that was asked during an election responds the next time.
   allChecks([
     checkStore(world),
     checkUserList(world),
+    checkDoctor(world),
     pRetry(() => checkStatus(world), { retries: 2 }),
     pRetry(() => checkKitStatus(world), { retries: 2 }),
   ]);

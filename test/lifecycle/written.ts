@@ -56,6 +56,12 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
         add-member m2; remove-member m1`,
     },
     {
+      // After `finish`, doctor reported two errors for each revoked user.
+      title: 'revocations before and during a rotation leave no error behind',
+      text: `included 1 portal: add-user cy writer; revoke ann unspecified; revoke bob key-compromise; rotate;
+        revoke cy key-compromise; finish; rotate company new-keys; finish`,
+    },
+    {
       title: 'a user whom 0.1.0 pruned does not return with a restore',
       text: 'included 1 released: prune-user ann; upgrade; restore',
     },
