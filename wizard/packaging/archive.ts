@@ -4,6 +4,7 @@ import { version } from '../version.js';
 import type { Platform } from './contents.js';
 import { placeAtInstallPath, releaseFiles, relocatableHeader } from './contents.js';
 import { packCompressedTar, parentFolderEntries } from './tar.js';
+import { requireWorkingRelease } from './trial.js';
 
 /** Where an archive puts a version. Older ones stay beside it. */
 export const releaseInstallPath = (of: string): string => `/opt/quorate/${of}`;
@@ -42,6 +43,7 @@ export async function writeReleaseFile(
   platform: Platform,
   pack = buildReleaseArchive,
 ): Promise<WrittenProgram> {
+  await requireWorkingRelease(platform);
   const content = await pack(platform);
   await replaceFile(path, content, publicMode);
   return {

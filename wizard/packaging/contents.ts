@@ -32,7 +32,7 @@ export const ownCode = (): Code => ({
   codeId: readFileSync(join(packageRoot, codeIdPath), 'utf8').trim(),
 });
 
-const mainPath = 'dist/bundle/main.js';
+export const mainPath = 'dist/bundle/main.js';
 
 /**
  * Files shipped besides the bundle, for the manual's links, and so that an unpacked release can package itself again.

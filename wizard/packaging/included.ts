@@ -36,6 +36,7 @@ import {
   readEntryContent,
   type TarEntry,
 } from './tar.js';
+import { requireWorkingRelease } from './trial.js';
 
 async function buildHash(files: readonly TarEntry[]): Promise<string> {
   const whole = createHash('sha256');
@@ -122,6 +123,7 @@ export async function includedRelease(request: ReleaseRequest): Promise<Release>
   const platform = await (found === undefined ? choosePlatform(request) : platformOfDeployed(found.deployed, request));
   const { architecture, nodeVersion } = platform;
   requireMlDsaSupport(request, nodeVersion);
+  await requireWorkingRelease(platform);
   if (lastBuilt?.platform !== platform || lastBuilt.service !== service) {
     const build = { version: version(), architecture, nodeVersion, files: releaseFiles(platform) };
     lastBuilt = { platform, service, release: toRelease(build, service) };
@@ -183,6 +185,7 @@ export async function includedImage(request: ReleaseRequest): Promise<Release> {
   const platform = await (found === undefined
     ? chooseImagePlatform(request)
     : platformOfDeployedImage(found.deployed, request));
+  await requireWorkingRelease(platform);
   const id = `${name}@${await buildHash([...releaseFiles(platform), ...sharedLibraryEntries(platform)])}`;
   return {
     id,
