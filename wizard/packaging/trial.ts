@@ -15,7 +15,6 @@ import { readEntryContent, type TarEntry } from './tar.js';
 
 const timeoutMs = 60_000;
 const anyPort = 'http://127.0.0.1:0';
-const maxLinesShown = 8;
 
 /** Whether this machine can load the native code of a release, which is for Linux with glibc. */
 function canLoad({ architecture }: Platform): boolean {
@@ -66,9 +65,9 @@ async function runMember(home: string): Promise<string | undefined> {
     for await (const line of createInterface(member.stderr)) {
       const [, endpoint] = /"serving client traffic.*"address":"(.+?)"/.exec(line) ?? [];
       if (endpoint !== undefined) return await useMember(endpoint).then(() => undefined, String);
-      if (line.trim() !== '' && !/^\s+at |^\{"level":"info"/.test(line)) output.push(line.replaceAll(`${home}/`, ''));
+      output.push(line.replaceAll(`${home}/`, ''));
     }
-    return output.slice(0, maxLinesShown).join('\n') || 'it did not start serving';
+    return output.find((line) => /^\w*error\b/i.test(line)) ?? output.at(-1) ?? 'it did not start serving';
   } finally {
     member.kill('SIGKILL');
     await exited;

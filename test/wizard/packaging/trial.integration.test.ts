@@ -18,11 +18,10 @@ for (const lost of [/@node-rs\/crc32-linux/, /@lmdb\//, /bcrypt\/prebuilds/, /no
   test(`a release without ${lost.source} is not written, although NODE_PATH has that package`, async (t) => {
     process.env.NODE_PATH = join(process.cwd(), 'node_modules');
     const path = join(temporaryFolder(t), 'quorate.tar.gz');
-    const error = await t.throwsAsync(writeReleaseFile(path, without(lost)), {
+    await t.throwsAsync(writeReleaseFile(path, without(lost)), {
       code: 'engine-missing',
-      message: /^a member does not run from/,
+      message: /^a member does not run from .*\n\w*error: /i,
     });
-    t.log(error.message);
     t.false(existsSync(path));
   });
 
