@@ -172,7 +172,8 @@ const fileParagraphs = ({ files, byOtherTools, startsWithAuth }: InstallGuide): 
     ? []
     : [
         'From these files alone, etcd starts with auth disabled. Once all members run, `quorate bootstrap --yes --dir ..` on\n' +
-          'this machine enables it, and writes the kits of the users with limited roles.',
+          'this machine enables it, and writes the kits of the users with limited roles. Once installers were written, those kits\n' +
+          'exist, so start a new cluster only with the installers.',
       ]),
 ];
 

@@ -22,7 +22,8 @@ usage: sh install-${member}.sh [OPTION...]
   --dry-run           runs the checks, and prints what would change and whether the member would restart
   --uninstall         removes everything but the data, the backups and the account
   --uninstall --data  removes the data as well
-  --ignore-quorum     restarts the member although the cluster loses its quorum meanwhile
+  --ignore-quorum     restarts the member although the cluster loses its quorum meanwhile, or starts a new
+                      cluster although no other member responds
   --replace-ca        after the cluster's folder was lost: installs although the member trusts another CA
   --recover           after the newest copy of that folder was lost: installs from an older copy
   --help              prints this text

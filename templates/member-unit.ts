@@ -87,6 +87,7 @@ function startLines(unit: MemberUnit): string {
     ...(command[0].includes('/') ? [] : ['# systemd looks for the program in /usr/local/bin and /usr/bin.']),
     `ExecStart=${command.map(quoteExecArgument).join(' ')}`,
     ...(readinessPorts === undefined || notifies ? [] : checks.readinessLines(readinessPorts)),
+    ...(dataLink !== undefined && notifies ? (checks.linkLines?.() ?? []) : []),
     ...(notifiesFromChild === true
       ? [
           '# Matters only if you set Type=notify: a child process then reports that the member is ready.',

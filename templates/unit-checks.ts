@@ -15,6 +15,8 @@ export interface StartChecks {
    * block a script that starts the members one at a time.
    */
   readinessLines(ports: ReadinessPorts): readonly string[];
+  /** Returns the lines that create the link to the data in a unit without `readinessLines`, which otherwise do that. */
+  linkLines?(): readonly string[];
 }
 
 /**
@@ -29,6 +31,7 @@ export function scriptChecks(script: string): StartChecks {
       '# "+" runs the checks as root, because only root can read their folder.',
       `ExecStartPre=+${call('require-data', dataLink)}`,
     ],
+    linkLines: () => [`ExecStartPost=-+${call('link-data')}`],
     readinessLines: ({ client, peer }) => [
       '# Units that are ordered after this one wait until the member listens, for about a minute at most.',
       '# With "-", the member keeps running if it takes longer.',

@@ -40,6 +40,7 @@ judge_peer() {
 #   join URL      that peer's cluster began with other data, so the member has to get its data from there
 #   waiting URL   likewise, but that cluster has never had a quorum, and etcd can't join it before
 #   found         the member starts on the first data
+#   silent        no peer responds, as at the first host of a new cluster, or at a wiped host during an outage
 #   unasked       this host has no program to ask with
 first_start() {
   certificates=$1 cluster_id=$2 member_id=$3 own_url=$4
@@ -48,7 +49,7 @@ first_start() {
   verdicts=$(for url in "$@"; do
     # A peer that is being stopped also closes the connection.
     for _ in 1 2 3; do
-      if response=$(ask_peer "$certificates" "$url"); then verdict=$(echo "$response" | judge_peer); else verdict=found; fi
+      if response=$(ask_peer "$certificates" "$url"); then verdict=$(echo "$response" | judge_peer); else verdict=silent; fi
       [ "$verdict" = rejected ] || break
       sleep 1
     done
@@ -57,7 +58,7 @@ first_start() {
   for verdict in lost rejected join waiting; do
     if echo "$verdicts" | grep -m 1 "^$verdict "; then return; fi
   done
-  echo found
+  if [ $# -eq 0 ] || echo "$verdicts" | grep -q '^found '; then echo found; else echo silent; fi
 }
 
 # Whether a start would found an empty cluster. While the link to lost data dangles, the member does not start at all.

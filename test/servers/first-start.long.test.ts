@@ -66,6 +66,15 @@ onServers.serial('installers from different times give one etcd with auth and ba
   await h3.run('sh late.sh --uninstall --data');
   const before = await stateOf(h3).catch(String);
   await t.throwsAsync(h3.run('sh late.sh'), { message: /m3 has run in this cluster before/ });
+  for (const host of [h1, h2]) await host.run('systemctl stop etcd');
+  await copyInstallers(admin, servers, 'now.sh');
+  await t.throwsAsync(h3.run('sh now.sh'), { message: /no other member responds and the cluster has run before/ });
+  await h3.run(`sed -i '/^written-at /s/[0-9]*$/'$(($(date +%s) - 90000))/ early.sh`);
+  await t.throwsAsync(h3.run('sh early.sh'), {
+    message: /no other member responds and this installer is more than a day/,
+  });
+  t.regex(await h3.run('sh early.sh --ignore-quorum --dry-run'), /would create the first data of m3/);
+  await Promise.all([h1, h2].map((host) => host.run('systemctl start etcd')));
   await hide(h3, 'curl');
   await t.throwsAsync(h3.run('sh late.sh'), { message: /m3 has run in this cluster before/ });
   await hide(h3, 'openssl');

@@ -60,6 +60,8 @@ export const installGuideFile = join(membersFolder, 'README.md');
 export const kitsFolder = 'users';
 export const memberTree = (member: string): string => join(membersFolder, member);
 export const memberFolder = (member: string): string => join(memberTree(member), memberEtc);
+/** In a member's folder, once installers were written. Only hosts that get the plain files have it. */
+export const installerNoticeFile = 'needs-installer';
 export const memberDataFolder = (member: string): string => join(dataFolder, member);
 export const kitFolder = (user: string): string => join(kitsFolder, user);
 

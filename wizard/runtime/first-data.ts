@@ -7,9 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type AccessDeclaration, formatHexId } from '#cluster';
+import { privateMode, replaceFile } from '#pki';
 import { declareAccess } from '../client/declared-access.js';
 import { isRunRecorded } from '../dir/has-run.js';
-import { kitFiles, memberFiles, memberFolder } from '../dir/layout.js';
+import { installerNoticeFile, kitFiles, memberFiles, memberFolder } from '../dir/layout.js';
 import { hashPassword, readPassword } from '../dir/passwords.js';
 import { type Archive, toArchive } from '../packaging/release.js';
 import { privateEntries, streamCompressedTar } from '../packaging/tar.js';
@@ -54,6 +55,20 @@ async function create(plan: Plan, folders: ReadonlyMap<string, string>, access: 
  */
 export async function writeFirstData(site: Site, folders: ReadonlyMap<string, string>): Promise<void> {
   await create(site.plan, folders, await firstAccess(site));
+}
+
+const installerNotice = `Installers were written for this cluster, and client kits with them. From these files alone, etcd would start
+without auth, and give each kit all permissions. So the unit starts no new cluster while this file exists.
+
+Run this host's installer, first with --uninstall and then without. Or, if no client has a kit yet, delete this
+file on the hosts, start the members, and run quorate bootstrap at once.
+`;
+
+/** Keeps the members' plain files from starting a cluster without the first data. templates/host/start-checks.sh reads it. */
+export async function requireInstallers({ plan, dir }: Site): Promise<void> {
+  if (!needsFirstData(plan) || plan.cluster.run !== 'systemd') return;
+  for (const { name } of plan.members)
+    await replaceFile(join(dir, memberFolder(name), installerNoticeFile), installerNotice, privateMode);
 }
 
 /** The first data of a member on a host. */

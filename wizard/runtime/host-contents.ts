@@ -108,7 +108,7 @@ const recordRows = ({ recordFile, dataLink }: HostLayout): InstalledFile[] => [
     'from the installer: records the cluster and member of this host, so that a wrong or outdated installer is refused',
     recordFile,
   ),
-  row('from the installer: a link to the data. The member does not start while the data is missing', dataLink),
+  row('created on the host: a link to the data. The member does not start while the data is missing', dataLink),
 ];
 
 const releaseRow = ({ commandFolder, service }: HostLayout): InstalledFile =>
@@ -139,7 +139,7 @@ function renamingLines({ suffix, crlFolder, hostPath }: HostLayout): readonly st
   ];
 }
 
-/** Explains how to create the link to the data by hand. Installers create it with templates/host/data.sh. */
+/** Explains how to create a pod's link to the data by hand. Installers create it with templates/host/data.sh. */
 function dataLinkLines(plan: Plan, { dataLink, dataFolder }: HostLayout): readonly string[] {
   const [folder = '', ...others] = new Set(plan.members.map(dataFolder));
   const raftLog = `${others.length === 0 ? folder : 'DATA-FOLDER'}/${engineFor(plan).raftLogFolder}`;
@@ -195,7 +195,7 @@ export function systemdSteps(plan: Plan, layout: HostLayout, minSystemdVersion: 
       // The first invitation adds the portal to a host's files, but does not write this README again.
       `If a host's files include ${markdownCode(basename(portalUnit))}, as after the first invitation, enable that too.`,
       ...(customAccount(plan) === undefined ? [] : ["The member's account has to exist: only installers create it."]),
-      ...dataLinkLines(plan, layout),
+      `The unit creates ${markdownCode(layout.dataLink)} at its first start. Delete that link when you replace the member.`,
     ].join('\n'),
   };
 }

@@ -21,7 +21,7 @@ import {
   rollOut,
 } from '../../rollout/rollout.js';
 import { type ChangeScope, changeScopes } from '../../runtime/driver.js';
-import { firstDataPacker, needsFirstData } from '../../runtime/first-data.js';
+import { firstDataPacker, needsFirstData, requireInstallers } from '../../runtime/first-data.js';
 import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
 import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
@@ -216,6 +216,7 @@ export async function writeInstallers(
     workspace.report.warn(`${what}; ${hint}`);
   if (release !== undefined) await remindOfPreparations(workspace, release.version);
   await ensureFolder(folder);
+  await requireInstallers(workspace);
   await recordInstallersWithAuth(plan, dir);
   await writeWithheldKits(workspace);
   const lineage = await advanceLineage(plan, dir);

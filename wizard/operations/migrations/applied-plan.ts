@@ -27,8 +27,9 @@ import { lastDirCopySection } from '../sharing/contents.js';
 import type { AccessState } from '../users/state.js';
 import { readAccessState } from '../users/state.js';
 
-/** A new release may reword comments, and the members' initial list matters only at their first start. */
-const isIncidentalLine = (line: string): boolean => /^[-+]\s*#|INITIAL_CLUSTER|value: .*=https:/.test(line);
+/** A new release may reword comments or add a start check, and the members' initial list matters only at their first start. */
+const isIncidentalLine = (line: string): boolean =>
+  /^[-+]\s*#|\.sh link-data$|INITIAL_CLUSTER|value: .*=https:/.test(line);
 
 /** Whether an edit of the plan may explain a step. Time, a moved DIR and a new release cause the others. */
 function showsEdit({ action, artifact, diff }: ApplyStep): boolean {

@@ -133,6 +133,7 @@ export class HostDriver implements RolloutDriver {
       .filter(({ state }) => !state.isForeign && (!state.isRunning || state.isMoved))
       .map(({ member }) => member.name);
     const verdict = await this.#checkStarts(context);
+    const isFirstDeployment = await this.isNewCluster();
     const [checks, ofNetwork] = await Promise.all([
       mapConcurrent(targets, async ({ host, member, facts, release, toolsRelease: tools, state, hasRestoredData }) => {
         const probe = await probeHost(host);
@@ -149,6 +150,7 @@ export class HostDriver implements RolloutDriver {
           tools,
           restored,
           isAdopted,
+          isFirstDeployment: isFirstDeployment && !isAdopted,
           versions,
           prepared: verdict.change,
         };
@@ -168,7 +170,7 @@ export class HostDriver implements RolloutDriver {
     const keepsData = this.#targets.some(
       ({ state, hasRestoredData }) => state.isForeign || (state.hasData && !hasRestoredData),
     );
-    if (!keepsData && (await this.isNewCluster())) await refuseFlawedEtcdOnHosts(this.#context, targets);
+    if (!keepsData && isFirstDeployment) await refuseFlawedEtcdOnHosts(this.#context, targets);
     for (const warning of new Set(checks.flatMap(hostWarnings))) report.warnOnce(warning);
     const deployed = await deployedMembers(dir);
     // Members that are being taken over are exempt, because their data is still in its old folder.

@@ -1,5 +1,6 @@
 // Prepares the first start of etcd members over SSH. Installers take the same steps in templates/host/installer.sh.
 
+import { isRunRecorded } from '../../dir/has-run.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
 import { peerUrl } from '../../plan/plan.js';
@@ -8,7 +9,7 @@ import { firstDataPacker, needsFirstData } from '../first-data.js';
 import type { HostContext } from './host.js';
 import type { DeployTarget } from './inspection.js';
 
-function refusal(verdict: string, name: string, url: string): WizardError | undefined {
+function refusal(verdict: string, name: string, url: string, hasRun: boolean): WizardError | undefined {
   const unfit = (what: string, hint: string) => new WizardError('host-unfit', `${name}: ${what}`, { hint });
   if (verdict === 'lost')
     return unfit('it has run in this cluster before, but its host lacks its data', command('member replace', name));
@@ -18,6 +19,11 @@ function refusal(verdict: string, name: string, url: string): WizardError | unde
     return unfit(
       `the member at ${url} was installed with other users, and waits for its first start`,
       `remove that member with ${command('deploy NAME --remove --data')}, and deploy again`,
+    );
+  if (verdict === 'silent' && hasRun)
+    return unfit(
+      'no other member responds and the cluster has run before, so it may have lost its data',
+      `start the other members, and deploy again; if they are lost too, run ${command('recover')}`,
     );
   if (verdict === 'unasked')
     return unfit("its host can't ask the other members whether it has run before", 'install openssl or curl there');
@@ -40,9 +46,9 @@ export async function prepareFirstStarts(context: HostContext, starting: readonl
   const prepared = await mapConcurrent(founders, async ({ host, member }) => {
     const { archive, ids } = await pack(member);
     const [verdict = '', url = ''] = (await host.run('first_start', [layout.etc, ...ids, ...peers])).trim().split(' ');
-    const error = refusal(verdict, member.name, url);
+    const error = refusal(verdict, member.name, url, await isRunRecorded(context.dir));
     if (error !== undefined) throw error;
-    return () => (verdict === 'found' ? host.send('use_first_data', archive) : host.run('join_at_first_start'));
+    return () => (verdict === 'join' ? host.run('join_at_first_start') : host.send('use_first_data', archive));
   });
   await mapConcurrent(prepared, async (step) => void (await step()));
 }

@@ -26,6 +26,8 @@ export interface HostCheckInput {
   readonly tools?: Release | undefined;
   /** Whether it is an adopted member that has not been taken over yet. */
   readonly isAdopted: boolean;
+  /** Whether DIR has deployed no member yet. */
+  readonly isFirstDeployment?: boolean;
   /** The versions that the cluster's members report. */
   readonly versions: readonly string[];
   /** The change of version that is prepared before the member restarts. */

@@ -93,7 +93,8 @@ async function renderOwnerRequirements(
 }
 
 /** Renders the `NAME VALUE` lines that `value` in templates/host/installer.sh reads. */
-function valuesText(member: Member, { plan, layout, release, tools, firstData }: InstallerOptions): string {
+function valuesText(member: Member, options: InstallerOptions): string {
+  const { plan, layout, release, tools, firstData } = options;
   const engine = engineFor(plan);
   const listen = listenAddress(member);
   const values = {
@@ -111,6 +112,7 @@ function valuesText(member: Member, { plan, layout, release, tools, firstData }:
     'written-at': Math.floor(Date.now() / 1000),
     'peers-for-restart': peersForRestart(plan.members, member),
     joins: member.joins === true,
+    'has-run': !options.isNewCluster,
     'first-ids': firstData?.ids ?? [],
     'peer-url': plan.members.filter(({ name }) => name !== member.name).map(peerUrl),
     certificates: layout.etc,

@@ -50,7 +50,19 @@ export async function preflightNewCluster(context: HostContext, options: Release
     const release = await releases.forMember({ host, facts });
     const { member } = host;
     const tools = await releases.forPlannedTools({ host, facts });
-    return { plan, layout, host, member, facts, probe, release, tools, isAdopted: false, versions: [] };
+    return {
+      plan,
+      layout,
+      host,
+      member,
+      facts,
+      probe,
+      release,
+      tools,
+      isAdopted: false,
+      isFirstDeployment: true,
+      versions: [],
+    };
   });
   throwFindings([
     ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: label(check.host) }))),

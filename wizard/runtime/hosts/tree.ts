@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { pathExists } from '#pki';
-import { memberTree } from '../../dir/layout.js';
+import { installerNoticeFile, memberTree } from '../../dir/layout.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import type { HostLayout } from '../host-layout.js';
@@ -30,7 +30,7 @@ export async function readMemberTree(dir: string, member: string): Promise<FileC
   if (!(await pathExists(join(tree, 'etc')))) return new Map();
   const found = await readdir(join(tree, 'etc'), { recursive: true, withFileTypes: true });
   const paths = found
-    .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
+    .filter((entry) => entry.isFile() && !entry.name.startsWith('.') && entry.name !== installerNoticeFile)
     .map((entry) => join(entry.parentPath, entry.name));
   return new Map(
     await Promise.all(paths.sort().map(async (path) => [`/${relative(tree, path)}`, await readFile(path)] as const)),

@@ -44,6 +44,7 @@ interface Setup {
   /** How the release for backups differs from the member's. */
   readonly tools?: Partial<Release>;
   readonly isAdopted?: boolean;
+  readonly isFirstDeployment?: boolean;
   readonly restored?: { readonly storageVersion: string };
 }
 
@@ -92,6 +93,7 @@ function judgeHost(lines: string, setup: Setup = {}): Verdict {
     release: keepsRelease ? undefined : release,
     tools: setup.tools && { ...release, id: '/opt/quorate-tools/new', ...setup.tools },
     isAdopted,
+    isFirstDeployment: setup.isFirstDeployment === true,
     versions: running === undefined ? [] : [`${running}.1`],
     restored,
   };
@@ -265,6 +267,13 @@ test(warns, "Debian's package", 'package etcd-server\n', /^purging .* data in \/
 test(warns, "the user of Debian's package", 'package etcd-server\n', /^purging .* user etcd/, {
   ...getsEtcd('3.6.14'),
   member: { dataDir: '/var/lib/etcd2' },
+});
+test("a new cluster gets the folder of Debian's package only if the plan names it", (t) => {
+  const [facts, setup] = ['package etcd-server\n', { ...getsEtcd('3.6.14'), isFirstDeployment: true }];
+  t.regex(check(facts, setup), /^purging .* data in \/var\/lib\/etcd; set cluster.dataDir/);
+  for (const dataDir of ['/var/lib/etcd', '/var/lib/etcd-data'])
+    t.is(check(facts, { ...setup, member: { dataDir } }), '');
+  t.is(check('', setup), '');
 });
 test(warns, "nothing if Debian's package shares nothing with the member", 'package etcd-server\n', /^$/);
 test(warns, 'a slow disk', 'sync 23400\n', /^its disk takes 23\.4 ms/);
