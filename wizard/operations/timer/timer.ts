@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -10,11 +10,9 @@ import { pkiFolder, planFile } from '../../dir/layout.js';
 import { foreignOwner } from '../../dir/ownership.js';
 import { WizardError } from '../../errors/errors.js';
 import { commandOn } from '../../errors/hints.js';
-import { executableLinkPath } from '../../packaging/archive.js';
-import { packageRoot } from '../../packaging/contents.js';
 import { backupSettings, type Plan } from '../../plan/plan.js';
-import { isProtectedFromJobs, stableNodePath } from '../../util/macos.js';
-import { mainScriptPath } from '../../version.js';
+import { isProtectedFromJobs } from '../../util/macos.js';
+import { ownCommand } from './own-command.js';
 
 // The systemd timer that runs `quorate upkeep`: a system unit for root, otherwise a user unit.
 
@@ -48,17 +46,8 @@ function unitPaths(plan: Plan): { readonly service: string; readonly timer: stri
   return { folder, service: at('service'), timer: at('timer') };
 }
 
-/**
- * Returns the command that runs this Quorate. It prefers the installed link, whose path survives upgrades, and
- * otherwise names Node.js and the running script.
- */
-export function ownCommand(): [string, ...string[]] {
-  const isInstalled = existsSync(executableLinkPath) && realpathSync(executableLinkPath).startsWith(`${packageRoot}/`);
-  return isInstalled ? [executableLinkPath] : [stableNodePath(), mainScriptPath];
-}
-
 const commandOf = ({ dir, passphraseFile, identityFile }: TimerOptions): [string, ...string[]] => [
-  ...ownCommand(),
+  ...ownCommand().words,
   'upkeep',
   '--dir',
   dir,
@@ -89,7 +78,7 @@ async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepU
  */
 export function cronLine(options: TimerOptions): string {
   const { dir, passphraseFile, identityFile } = options;
-  const blocked = [dir, passphraseFile, identityFile, ...ownCommand()].find(
+  const blocked = [dir, passphraseFile, identityFile, ...ownCommand().paths].find(
     (path) => path && isProtectedFromJobs(path),
   );
   if (blocked !== undefined)
