@@ -419,7 +419,11 @@ const unitCases: readonly (readonly [title: string, cluster: object, expected: V
   ['OOM protection', service({ OOMScoreAdjust: -999 }), { OOMScoreAdjust: '-999' }],
   ['the log output', service({ SyslogIdentifier: '%p-store' }), { SyslogIdentifier: '%p-store' }],
   ['metrics for other hosts', metrics('http://0.0.0.0:2381'), { ETCD_LISTEN_METRICS_URLS: 'http://0.0.0.0:2381' }],
-  ['readiness by notification', service({ Type: 'notify' }), { Type: 'notify', ExecStartPost: undefined }],
+  [
+    'readiness by notification',
+    service({ Type: 'notify' }),
+    { Type: 'notify', ExecStartPost: '-+sh /etc/quorate/start-checks.sh link-data' },
+  ],
   [
     'the restart policy',
     service({ Restart: 'on-failure', RestartSec: '1min 5s' }),

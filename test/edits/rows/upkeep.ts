@@ -111,7 +111,8 @@ const history: Round = {
     {
       edits: [set('upkeep.keepHistory', true)],
       only: 'local',
-      outcome: 'in effect',
+      outcome: 'after a restart',
+      restarts: 'all',
       keeps: responds('app', { 'get /app/first --rev=2': 'allowed' }),
     },
   ],
@@ -120,7 +121,15 @@ const history: Round = {
 };
 
 const onHosts: Round = {
-  rows: [{ edits: [set('upkeep.onHosts', true)], only: 'servers', outcome: 'in effect', check: timerIs('active') }],
+  rows: [
+    {
+      edits: [set('upkeep.onHosts', true)],
+      only: 'servers',
+      outcome: 'after a restart',
+      restarts: 'all',
+      check: timerIs('active'),
+    },
+  ],
 };
 
 const hostSettings: Round = {
