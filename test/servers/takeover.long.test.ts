@@ -93,6 +93,8 @@ for (const each of takeoverCases)
     );
     t.deepEqual(unexpected, []);
     t.notRegex(stderr, /top-secret/);
+    const hasRetention = variables.some((variable) => variable.startsWith('ETCD_AUTO_COMPACTION'));
+    t.is(stderr.includes('members delete the history'), !hasRetention);
     t.is(await readPlan(), plan);
 
     t.like(await admin.quorate('apply', '--yes'), { code: 2 });

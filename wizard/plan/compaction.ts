@@ -4,6 +4,7 @@ import { effectiveSettings, hasHostUpkeep, isFilesOnly, type Member, type Plan }
 
 export const retentionVariable = 'ETCD_AUTO_COMPACTION_RETENTION';
 export const defaultRetention = '24h';
+export const compactionEffect = 'members delete the history of keys after a day; to keep it, set upkeep.keepHistory';
 
 /** Whether a member gets `defaultRetention`. Only timers that Quorate installs on the hosts are sure to replace that. */
 export function compactsByDefault(plan: Plan, member: Member): boolean {

@@ -9,6 +9,7 @@ import { previewPlanEdit } from '../../dir/plan-draft.js';
 import type { Reporter } from '../../dir/session.js';
 import { anchorOf, listedCas, readMemberTrust } from '../../dir/trusted-cas.js';
 import { beginWork } from '../../errors/work.js';
+import { compactionEffect, compactsByDefault } from '../../plan/compaction.js';
 import { withCipherSuites, withClusterDirectives, withMemberSettings } from '../../plan/edit-text.js';
 import type { Plan } from '../../plan/plan.js';
 import { changeScopes } from '../../runtime/driver.js';
@@ -98,6 +99,7 @@ async function planTakeover(workspace: Workspace, options: DeployOptions) {
   const changed = found.map(({ member, old, version }) => {
     const account = accountForSettings(withSuites, member, old.settings, version);
     reportAccount(report, account);
+    if (compactsByDefault(withSuites, account.member)) report.sayOnce(`after the takeover, ${compactionEffect}`);
     for (const line of describeTrustChanges(plan, member, old, trust)) report.warnOnce(escapeInvisible(line));
     return account.member;
   });
