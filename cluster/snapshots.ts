@@ -16,6 +16,7 @@ export {
   type SnapshotKey,
 } from './maintenance/snapshot-keys.js';
 export { readSnapshotMembers, type SnapshotMember } from './maintenance/snapshot-members.js';
+export { readEtcdClusterVersion } from './member/data/etcd-version.js';
 export {
   type LastEntry,
   readDataDirClusterId,

@@ -54,6 +54,8 @@ export interface MemberStatus {
   readonly errors: readonly string[];
   /** Active alarms of the whole cluster. */
   readonly alarms: readonly RaisedAlarm[];
+  /** The version for which a downgrade is enabled, such as `3.6.0`. etcd reports it since 3.6. */
+  readonly downgradeTarget?: string;
 }
 
 export interface RaisedAlarm {
@@ -214,6 +216,7 @@ export class EtcdClient implements AsyncDisposable {
       learner: response.isLearner,
       errors: response.errors,
       alarms: response.errors.flatMap(alarmIn),
+      ...(response.downgradeInfo?.enabled === true && { downgradeTarget: response.downgradeInfo.targetVersion ?? '' }),
     };
   }
 

@@ -38,9 +38,25 @@ upload_files() {
   install_files "$received"
 }
 
+# Prints a line if etcd's last Raft snapshot has keys, users or roles of the v2 API. The snapshot contains that store as JSON.
+v2_keys() {
+  last=$(find "$data/member/snap" -name '*.snap' 2>/dev/null | sort | tail -n 1)
+  if [ -n "$last" ] && grep -qE '"Path":"/(1|2/[a-z]+)/[^_]' "$last"; then echo "$last"; fi
+}
+
+# The last $1 lines that the member has printed, and those of the file in its setting log-outputs. A panic is never in that file.
+log() {
+  process_log "${1:-10}"
+  output=$(installed_settings | sed -n 's/^ETCD_LOG_OUTPUTS=//p' | tr -d '"' | tr ',' '\n' | grep '^/var/log/' | head -n 1)
+  if [ -f "$output" ] && [ ! -L "$output" ]; then
+    echo "==> $output <=="
+    tail -n "${1:-10}" "$output"
+  fi
+}
+
 run_shared_action() {
   case $action in
-    log | first_start | probe_host | test_release | await_started | await_portal | has_bad_settings) "$action" "$@" ;;
+    log | v2_keys | first_start | probe_host | test_release | await_started | await_portal | has_bad_settings) "$action" "$@" ;;
     # These take the lock once their input is complete.
     record | upload_release | upload_tools | upload_files | use_first_data) "$action" "$@" ;;
     switch_release | roll_back | confirm | archive_data | remove | remove_data) lock; "$action" "$@" ;;

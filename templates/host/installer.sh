@@ -115,7 +115,11 @@ host_report() {
   if $is_dry_run; then host probe_without_writing; else host probe_host; fi
   for use in release tools; do ! keeps "$use" || echo "keeps $use"; done
   echo "behind $(($(value written-at) - $(date +%s)))"
-  ask_member /metrics | sed -n 's/^etcd_cluster_version{cluster_version="\([0-9]*[.][0-9]*\).*} 1$/running \1/p'
+  echo "installer yes"
+  echo "prepared $(value prepared)"
+  [ "$(value checks-v2)" != true ] || host v2_keys | sed 's/^/v2-keys /'
+  ask_member /metrics | sed -n -e 's/^etcd_cluster_version{cluster_version="\([0-9]*[.][0-9]*\).*} 1$/running \1/p' \
+    -e 's/^etcd_server_version{server_version="\([0-9.]*\).*} 1$/process-version \1/p'
 }
 
 # Like deploy --certificates, it lets nothing keep a revocation from a running member that needs no restart.

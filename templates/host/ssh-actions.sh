@@ -7,15 +7,9 @@
 # The folder whose absence keeps the member from starting, if there is one, and the likely cause.
 lost_data() { if [ ! -e "$data_link" ] && readlink "$data_link"; then unmounted_fact; fi; }
 
-# Prints a line if etcd's last Raft snapshot has keys, users or roles of the v2 API. The snapshot contains that store as JSON.
-v2_keys() {
-  last=$(find "$data/member/snap" -name '*.snap' 2>/dev/null | sort | tail -n 1)
-  if [ -n "$last" ] && grep -qE '"Path":"/(1|2/[a-z]+)/[^_]' "$last"; then echo "$last"; fi
-}
-
 run_action() {
   case $action in
-    identify | process | lost_data | v2_keys | package_facts | probe_peers | free_kilobytes) "$action" "$@" ;;
+    identify | process | lost_data | package_facts | installed_etcd | probe_peers | free_kilobytes) "$action" "$@" ;;
     starts_empty) ! would_start_empty || echo yes ;;
     lease | end_lease | copy_header | list_backups | send_backup | send_release) "$action" "$@" ;;
     foreign_process | foreign_unit | foreign_file) "$action" "$@" ;;

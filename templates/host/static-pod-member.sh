@@ -114,7 +114,7 @@ process() {
 # Unlike a unit, a pod has no steps after the start of its process.
 await_started() { :; }
 
-log() { log_file | xargs -r tail -n "${1:-10}"; }
+process_log() { log_file | xargs -r tail -n "$1"; }
 
 is_enabled() { [ -e "$active_manifest" ]; }
 

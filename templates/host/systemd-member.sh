@@ -54,11 +54,12 @@ version_of() { "$1" --version 2>/dev/null | sed -n '1s/^\(etcd Version: \)\{0,1\
 # The binary that a unit runs if the plan names no path.
 linked_program() { if [ -z "$suffix" ]; then command -v "$command" || true; else echo "$bin/$command"; fi; }
 
+unit_program() { case $(unit_value ExecStart) in /*) unit_value ExecStart ;; etcd) linked_program ;; *) return 1 ;; esac }
+
 # Reports the version of the installed unit's binary, if that is not the planned binary $1.
 unit_version_fact() {
-  unit_program=$(unit_value ExecStart)
-  case $unit_program in /*) ;; etcd) unit_program=$(linked_program) ;; *) return 0 ;; esac
-  [ "$unit_program" = "$1" ] || echo "unit-version $(version_of "$unit_program")"
+  started_program=$(unit_program) || return 0
+  [ "$started_program" = "$1" ] || echo "unit-version $(version_of "$started_program")"
 }
 
 runtime_facts() {
@@ -275,4 +276,4 @@ uninstall() {
   rmdir "/opt/$unit/bin" "/opt/$unit" 2>/dev/null || true
 }
 
-log() { journalctl --unit="$unit" --lines="${1:-10}" --no-pager --output=cat || true; }
+process_log() { journalctl --unit="$unit" --lines="$1" --no-pager --output=cat || true; }

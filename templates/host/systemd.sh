@@ -5,6 +5,9 @@
 . ./backups.sh
 . ./take-over.sh
 
+# The version that the member starts with next. Nothing if a drop-in may start another binary.
+installed_etcd() { drop_in_facts "$unit.service" | grep -q '^override ' || version_of "$(unit_program)"; }
+
 # Starts the member as the only one of its cluster. Only this process gets the setting.
 start_alone() {
   forced=/run/systemd/system/$unit.service.d/force-new-cluster.conf

@@ -88,14 +88,12 @@ export function testUpgrades(tools: Requirement, kind: SiteKind): void {
     const cluster = await startWith(t, kind, '3.5', { 'snapshot-count': 5000 });
     const before = await processIds(cluster);
     const skipping = await cluster.quorate(await install(cluster, '3.7'), 1);
-    t.regex(skipping.stderr, /first upgrade all members to 3\.6\.14: /);
+    t.regex(skipping.stderr, /first upgrade all members to 3\.6\.17: /);
     const upgrade = await install(cluster, '3.6');
     if (kind === 'servers') {
       const release = upgrade.slice(0, 3);
       const dryRun = await cluster.attempt(...release, '--dry-run');
       t.regex(dryRun.stderr, /m1, m2, m3: save a snapshot, save a Raft snapshot.*v2 API\n.*switch release/);
-      const installers = await cluster.quorate([...release, '--script', cluster.file('installers'), '--yes']);
-      t.regex(installers.stderr, /before the first member is upgraded to etcd 3\.6, .*snapshot-count: 1/);
     }
     await interrupt(cluster, upgrade, async () => (await countBackups(cluster)) > 0);
     t.deepEqual(await processIds(cluster), before);

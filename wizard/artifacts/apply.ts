@@ -292,7 +292,7 @@ function describeInterruption(pid: number | undefined, left: number, { scope }: 
   const run = pid === undefined ? 'an earlier run' : `an earlier run (process ${pid})`;
   // A command with a scope writes only its own files.
   if (scope !== undefined) return `${run} was interrupted; if that was another command, run it again`;
-  const rest = left === 0 ? 'it had nothing left to do' : `continuing with ${pluralize(left, 'change')}`;
+  const rest = left === 0 ? 'it had written all files' : `continuing with ${pluralize(left, 'change')}`;
   return `${run} was interrupted; ${rest}`;
 }
 

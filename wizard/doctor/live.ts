@@ -65,7 +65,8 @@ export async function examineLive(
       ...failures.map(({ endpoint }) =>
         doctorSkippedFinding(endpoint, 'status, data and metrics', 'the status request failed'),
       ),
-      ...statusFindings(seen),
+      // For the members of a plan, `compareVersions` reports that.
+      ...statusFindings(seen).filter(({ code }) => plan?.cluster.engine !== 'etcd' || code !== 'versions-differ'),
       ...proxyFindings(client),
       ...(plan === undefined ? endpointFindings(seen) : versionFindings(plan, seen)),
     ];

@@ -6,6 +6,7 @@ import satisfies from 'semver/functions/satisfies.js';
 import type { V2Request } from '#cluster/snapshots';
 import type { Finding } from '../errors/finding.js';
 import { command } from '../errors/hints.js';
+import { recommendedRelease } from './etcd-versions.js';
 
 export interface VersionChange {
   readonly from: string;
@@ -20,8 +21,6 @@ export type Preparation = 'save-snapshot' | 'save-raft-snapshot' | 'check-v2-sto
 interface MinorVersion {
   /** The oldest release of the previous minor version that can be upgraded to this one. */
   readonly minimum?: string;
-  /** The release that hints name instead of `minimum`: the first one from there on without a security warning. */
-  readonly via?: string;
   /**
    * Whether it can replay this log entry of the v2 API. A member replays all entries after its last Raft snapshot when
    * it starts, and panics at any other. Absent if it replays all.
@@ -42,7 +41,6 @@ const minorVersions: Readonly<Record<number, MinorVersion>> = {
   },
   6: {
     minimum: '3.5.32',
-    via: '3.5.33',
     // v2ToV3Request in etcdserver/apply_v2.go. 3.4 writes an entry of another kind for every request to /health.
     replays: ({ method, path }) => method === 'PUT' && /^\/0\/(version|members\/\w+\/attributes)$/.test(path),
     dropsV2Store: true,
@@ -50,7 +48,6 @@ const minorVersions: Readonly<Record<number, MinorVersion>> = {
   },
   7: {
     minimum: '3.6.11',
-    via: '3.6.14',
     // 3.5 writes such an entry whenever a member starts.
     replays: () => false,
     canDowngrade: true,
@@ -135,6 +132,10 @@ export function preparationsFor(change: Pick<VersionChange, 'from' | 'to'>): rea
   ];
 }
 
+/** Whether etcd 3.6 refuses to start on keys of the v2 API with these settings. */
+export const checksV2Store = (settings: Readonly<Record<string, unknown>>): boolean =>
+  settings['v2-deprecation'] !== 'write-only-skip-check';
+
 /** The preparations as instructions, for members that Quorate does not control. */
 export function manualPreparations(change: VersionChange): readonly string[] {
   const [from, to] = [`3.${minorOf(change.from)}`, `3.${minorOf(change.to)}`];
@@ -182,7 +183,7 @@ function checkDowngrade(change: VersionChange, from: number, to: number): readon
 
 /** The hint for a release that has to come first. */
 function upgradeFirstTo(minor: number): string {
-  const { via } = traitsOf(minor + 1);
+  const via = recommendedRelease(minor);
   const deploy = command(`deploy --etcd ${via ?? 'VERSION'}`);
   return `first upgrade all members to ${via ?? `3.${minor}`}: ${deploy}, or install that etcd yourself and run ${command('restart')}`;
 }
@@ -205,6 +206,26 @@ export function checkUpgrade(change: VersionChange): readonly Finding[] {
   if (to.minor === from.minor + 1) return [];
   const hint = upgradeFirstTo(from.minor + 1);
   return [{ what: `${refusal}: etcd only reads data from the previous minor version`, hint }];
+}
+
+/** The minor version of a stored cluster version. A new cluster stores 3.0 until it knows its members' versions. */
+export const dataMinorOf = (stored: string | undefined): number | undefined => minorOf(stored ?? '') || undefined;
+
+/**
+ * Why a stopped member can't start with this version.
+ * @param stored - The cluster version in its data, which lacks the patch release.
+ */
+export function checkStoredData(stored: string | undefined, version: string): readonly Finding[] {
+  const [from, to] = [dataMinorOf(stored), minorOf(version)];
+  if (from === undefined || to === undefined || to === from || to === from + 1) return [];
+  const later =
+    to < from ? 'Quorate can downgrade members only while they run' : 'then upgrade one minor version at a time';
+  return [
+    {
+      what: `its data is from etcd 3.${from}, which the installed etcd ${version} can't read`,
+      hint: `install etcd 3.${from} again, and start the members; ${later}`,
+    },
+  ];
 }
 
 /** Finds the settings with which this version exits, although other versions accept them. */

@@ -27,19 +27,23 @@ export const checkVersion = (version: string): readonly Finding[] =>
  */
 const fixedWatchPermissions: Readonly<Record<number, string>> = { 5: '3.5.33', 6: '3.6.14', 7: '3.7.1' };
 
+/** The release of a minor version that every hint names. It has no security warning. */
+export const recommendedRelease = (minor: number): string | undefined =>
+  coerce(defaultEtcdVersion)?.minor === minor ? defaultEtcdVersion : fixedWatchPermissions[minor];
+
 export function versionWarnings(version: string): readonly Finding[] {
   const parsed = coerce(version);
   if (parsed?.major !== 3) return [];
   if (parsed.minor <= 4) {
     const what = `etcd ${version} gets no security fixes, and does not enforce all permissions`;
-    return [{ what, hint: `upgrade to ${fixedWatchPermissions[5]} or later` }];
+    return [{ what, hint: `upgrade to ${recommendedRelease(5)} or later` }];
   }
   const fixed = fixedWatchPermissions[parsed.minor];
   if (fixed === undefined || parsed.compare(fixed) >= 0) return [];
   return [
     {
       what: `etcd ${version} lets a user who may read one key watch all keys after it`,
-      hint: `upgrade to ${fixed} or later`,
+      hint: `upgrade to ${recommendedRelease(parsed.minor)} or later`,
     },
   ];
 }

@@ -11,6 +11,7 @@ export const stepTexts: Readonly<Record<RolloutStep['kind'], readonly [planned: 
   'save-raft-snapshot': ['save a Raft snapshot, by appending empty log entries', 'waiting for Raft snapshots of'],
   'check-v2-store': ['check for keys of the v2 API', 'checking the v2 store of'],
   'enable-downgrade': ["enable etcd's downgrade, which converts the data", 'converting the data of'],
+  'cancel-downgrade': ["cancel etcd's unfinished downgrade", 'cancelling the downgrade of'],
   'switch-release': ['switch to release', 'switching the release of'],
   upload: ['upload', 'uploading files to'],
   'upload-data': ['upload the restored snapshot', 'uploading the restored data to'],

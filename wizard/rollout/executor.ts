@@ -24,7 +24,7 @@ import type { Workspace } from '../workspace.js';
 import { progressText } from './describe.js';
 import type { ObservedState, Rollout } from './model.js';
 import { observeCluster } from './observe.js';
-import { cancelDowngrade, preparations } from './preparation.js';
+import { abandonDowngrade, cancelDowngrade, preparations } from './preparation.js';
 import { canRestart, hasQuorum } from './quorum.js';
 import { rollbackError } from './rollback-error.js';
 
@@ -113,6 +113,8 @@ export class RolloutExecutor {
       case 'check-v2-store':
       case 'enable-downgrade':
         return this.#prepare(phase[0], names);
+      case 'cancel-downgrade':
+        return this.#withClient((client) => abandonDowngrade({ workspace, client, members }));
       case 'update-peer-url':
         await this.#checkQuorum(names);
         return this.#withClient((client) => updatePeerUrls(client, members, waitOptions(workspace)));
@@ -220,14 +222,17 @@ export class RolloutExecutor {
     const { signal } = this.#workspace;
     signal.throwIfAborted();
     if (!(error instanceof WizardError)) throw error;
-    if (this.done.some(({ kind }) => kind === 'enable-downgrade')) await this.#withClient(cancelDowngrade);
+    await this.#cancelOwnDowngrade();
     const observed = await this.#observe();
-    const misconfigured = await this.#withBadSettings(names);
+    const badChanges = await this.#findBadChanges(names);
+    const misconfigured = names.filter((name) => badChanges.get(name) !== undefined);
     const isServing = (name: string): boolean => observed.some((each) => each.name === name && each.isServing);
     const failed = names.filter((name) => misconfigured.includes(name) || !isServing(name));
     const cause = await this.#driver.explain(failed);
-    const upgraded = failed.filter((name) =>
-      this.done.some((step) => step.member === name && step.kind === 'switch-release' && step.canRollBack),
+    const upgraded = failed.filter(
+      (name) =>
+        badChanges.get(name) === 'release' ||
+        this.done.some((step) => step.member === name && step.kind === 'switch-release' && step.canRollBack),
     );
     if (upgraded.length > 0) throw await this.#rollBack(upgraded, 'release', error);
     if (misconfigured.length > 0) throw await this.#rollBack(misconfigured, 'settings', error);
@@ -240,11 +245,16 @@ export class RolloutExecutor {
     throw new WizardError(error.code, error.message, { ...error.details, cause: error, hint });
   }
 
-  async #withBadSettings(names: readonly string[]): Promise<string[]> {
+  async #cancelOwnDowngrade(): Promise<void> {
+    if (this.done.some(({ kind }) => kind === 'enable-downgrade')) await this.#withClient(cancelDowngrade);
+  }
+
+  async #findBadChanges(names: readonly string[]): Promise<ReadonlyMap<string, 'release' | 'settings' | undefined>> {
     // After a recovery or a restore, the earlier settings may not fit the data.
-    if (this.done.some(({ kind }) => ['stop', 'archive-data', 'force-new-cluster'].includes(kind))) return [];
-    const areBad = await mapConcurrent(names, async (name) => this.#driver.hasBadSettings?.(name));
-    return names.filter((_, at) => areBad[at] === true);
+    if (this.done.some(({ kind }) => ['stop', 'archive-data', 'force-new-cluster'].includes(kind))) return new Map();
+    return new Map(
+      await mapConcurrent(names, async (name) => [name, await this.#driver.findBadChange?.(name)] as const),
+    );
   }
 
   async #rollBack(names: readonly string[], change: 'release' | 'settings', cause: WizardError): Promise<WizardError> {
@@ -258,6 +268,8 @@ export class RolloutExecutor {
         () => `rolled back to the previous ${change}; the cluster is healthy`,
         (error: Error) => `the rollback to the previous ${change} failed too: ${error.message}`,
       );
+    // The first attempt fails if the cluster needs these members for its quorum.
+    await this.#cancelOwnDowngrade();
     // Further lines are the member's log, which has been printed already.
     const [reason] = cause.message.split('\n');
     const summary = `${names.join(', ')} failed with the new ${change}: ${reason}\n${outcome}`;

@@ -122,7 +122,7 @@ function planUpdate(
     ...when<ChangeScope>(host.isMoved || (!host.isRunning && implied.length === 0), 'settings'),
     ...scopesOf(host.changes.filter(({ effect }) => host.isRunning && (effect === 'restart' || effect === 'turn'))),
     ...implied,
-    ...when<ChangeScope>(switchTo.length > 0, 'version'),
+    ...when<ChangeScope>(switchTo.length > 0 || member.runsOtherVersion === true, 'version'),
     ...(restart !== undefined && (host.isRunning || startsStopped) ? [restart] : []),
   ];
   const blocker = [...implied, ...when<ChangeScope>(host.isMoved, 'settings')].find((scope) => !allowed.has(scope));

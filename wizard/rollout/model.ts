@@ -7,6 +7,8 @@ export interface DesiredMember {
   readonly name: string;
   /** Undefined if it keeps the release that it has. */
   readonly release: ReleaseName | undefined;
+  /** Whether it needs a restart to run the version of etcd that is installed. */
+  readonly runsOtherVersion?: boolean;
   /** Whether a restored snapshot replaces its data. */
   readonly restoresData: boolean;
   /** Whether its settings say that it joins a cluster. */

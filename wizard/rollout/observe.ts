@@ -3,7 +3,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { MemberInfo } from '#cluster';
 import { hasPeerUrlOf, matchMembers } from '../client/member-match.js';
-import { clusterListOf, type EndpointStatus, isLeader, serves, surveyMembers } from '../client/survey.js';
+import {
+  clusterListOf,
+  type EndpointStatus,
+  isLeader,
+  type RespondingMember,
+  serves,
+  surveyMembers,
+} from '../client/survey.js';
 import { surveyListedMember } from '../client/unplanned-members.js';
 import { type Member, quorumSize } from '../plan/plan.js';
 import type { MemberFacts } from '../runtime/driver.js';
@@ -13,8 +20,7 @@ import type { ObservedMember, ObservedState } from './model.js';
 
 export interface Observation {
   readonly members: ObservedState;
-  /** The versions that the serving members report. */
-  readonly versions: readonly string[];
+  readonly serving: readonly RespondingMember[];
 }
 
 const settleTimeoutMs = 30_000;
@@ -30,7 +36,7 @@ export const offlineObservation = ({ plan }: Workspace, facts: readonly MemberFa
     hasOtherPeerUrl: false,
     host: facts.find(({ member }) => member.name === name)?.host,
   })),
-  versions: [],
+  serving: [],
 });
 
 /**
@@ -76,7 +82,7 @@ export async function observeCluster(
     const response = await surveyListedMember(workspace, entry);
     return { ...describe(`#${entry.id}`, entry, response), hasOtherPeerUrl: false, host: undefined };
   });
-  return { members: [...planned, ...others], versions: serving.map(({ status }) => status.version) };
+  return { members: [...planned, ...others], serving };
 }
 
 /**

@@ -10,7 +10,7 @@ import { type MemberVersions, readRunningVersions } from '../client/etcd-version
 import { responseTimeoutMs } from '../client/health.js';
 import { saveRaftSnapshots } from '../client/raft-snapshots.js';
 import { chooseSnapshotSource, saveSnapshot, snapshotName } from '../client/snapshot-save.js';
-import { minorOf, type Preparation } from '../engine/etcd-upgrades.js';
+import { checksV2Store, minorOf, type Preparation } from '../engine/etcd-upgrades.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
 import { effectiveSettings, type Member } from '../plan/plan.js';
@@ -40,7 +40,7 @@ export function withPreparations({ phases }: Rollout, change: MinorChange): Roll
 
 export interface PreparationSite {
   readonly workspace: Workspace;
-  readonly driver: RolloutDriver;
+  readonly driver: Pick<RolloutDriver, 'hasV2Keys'>;
   /** A client for all members. */
   readonly client: EtcdClient;
   /** The members that run the present version, with the addresses at which they run. */
@@ -63,7 +63,7 @@ async function saveBackup({ workspace, client }: PreparationSite): Promise<void>
 
 /** Waits until every member reports versions that pass the test. */
 async function awaitVersions(
-  { workspace: { dir, signal }, members }: PreparationSite,
+  { workspace: { dir, signal }, members }: Pick<PreparationSite, 'workspace' | 'members'>,
   minor: number,
   isReached: (versions: MemberVersions) => boolean,
 ): Promise<void> {
@@ -96,6 +96,16 @@ export const cancelDowngrade = (client: EtcdClient): Promise<void> =>
     if (!(error instanceof ClusterError)) throw error;
   });
 
+/** Cancels a downgrade, and waits until the data has the members' own version again. */
+export async function abandonDowngrade(site: Pick<PreparationSite, 'workspace' | 'client' | 'members'>): Promise<void> {
+  const { workspace, client, members } = site;
+  await cancelDowngrade(client);
+  const running = await readRunningVersions(members, workspace.dir, workspace.signal);
+  const own = Math.min(...[...running.values()].map(({ etcdserver }) => minorOf(etcdserver) ?? 0));
+  await awaitVersions(site, own, ({ etcdcluster }) => minorOf(etcdcluster) === own);
+  workspace.report.done('cancelled the downgrade of etcd');
+}
+
 /** A member that reports the present cluster version has applied all entries of the version before it. */
 async function saveRaftSnapshotsAfterOldEntries(site: PreparationSite): Promise<void> {
   const { workspace, client, members, version } = site;
@@ -107,7 +117,7 @@ async function saveRaftSnapshotsAfterOldEntries(site: PreparationSite): Promise<
 
 /** Runs after the Raft snapshots, because only those show what the v2 store contains now. */
 async function checkV2Store({ workspace: { plan }, driver, members }: PreparationSite): Promise<void> {
-  const checked = members.filter((each) => effectiveSettings(plan, each)['v2-deprecation'] !== 'write-only-skip-check');
+  const checked = members.filter((each) => checksV2Store(effectiveSettings(plan, each)));
   const found = await mapConcurrent(checked, async ({ name }) => ((await driver.hasV2Keys?.(name)) ? [name] : []));
   if (found.flat().length === 0) return;
   const what = `the data of ${formatNames(found.flat())} has keys of the v2 API, with which etcd 3.6 does not start; no member was stopped`;

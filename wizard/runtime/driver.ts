@@ -31,6 +31,8 @@ export interface RolloutRequest {
   readonly usesPlannedFiles?: boolean;
   /** Whether members may go back to the previous minor version of etcd. The caller has to ask the user. */
   readonly allowsDowngrade?: boolean | undefined;
+  /** Whether members are restarted, or get a peer's etcd, only because an older etcd is installed. */
+  readonly followsOlderEtcd?: boolean | undefined;
   /** Whether to accept hosts that trust a different CA, which is then replaced. */
   readonly replaceCa?: boolean;
   /**
@@ -149,7 +151,7 @@ export type HostAction =
 
 export type RolloutAction =
   | HostAction
-  | { readonly kind: 'update-peer-url' | 'verify' | 'promote' }
+  | { readonly kind: 'update-peer-url' | 'verify' | 'promote' | 'cancel-downgrade' }
   /** `version` is the version of etcd that the member is prepared for. */
   | { readonly kind: Preparation; readonly version: string };
 
@@ -219,8 +221,11 @@ export interface RolloutDriver {
   watchForFailure(member: string, signal: AbortSignal): Promise<never>;
   /** Waits until the service manager also considers a healthy member started, and rejects if it does not. */
   awaitStarted?(member: string): Promise<void>;
-  /** Whether the member fails to start because of changed settings, which `rollBack` can undo. */
-  hasBadSettings?(member: string): Promise<boolean>;
+  /**
+   * Returns the change with which the member fails to start, if `rollBack` can undo it. A release that the rollout has
+   * switched need not be reported.
+   */
+  findBadChange?(member: string): Promise<'release' | 'settings' | undefined>;
   /** Called when the member is healthy. */
   confirm(member: string): Promise<void>;
   /** Restarts the member with its previous release and settings. */

@@ -10,6 +10,8 @@ export interface ExitReason {
   readonly hint?: string;
   /** The error code that the member logged with `errorCodeLine`. etcd and earlier releases log none. */
   readonly code?: string;
+  /** The version of the member's data, if etcd exited because that is newer than its own. */
+  readonly dataVersion?: string;
 }
 
 /** Matches the last line that etcd logs before a fatal exit. A stack trace may follow it. */
@@ -42,6 +44,10 @@ const ambiguousCodes: Readonly<Record<string, RegExp>> = {
 /** Phrases from the hints of earlier releases, which log no error code. */
 const releasedHints = { replace: 'member replace', restart: 'start the member again' };
 
+/** etcd 3.6 and later name the data's storage version, and earlier versions its cluster version. */
+const newerDataPattern =
+  /version \\?"(3\.\d+)\.\d+\\?" is not supported|lower than determined cluster version(?:: |.*"determined-cluster-version":")?(3\.\d+)?/;
+
 /**
  * Failures of the host rather than the data, each with its remedy. The engines report some of them in the same words as
  * damage, such as `cannot open database …`.
@@ -56,7 +62,7 @@ const hostProblems: readonly (readonly [pattern: RegExp, remedy: string])[] = [
   [/address already in use|:\d+ is in use by/i, 'stop the program that uses that port (ss -ltnp shows it)'],
   [/cannot allocate memory|out of memory|ENOMEM/i, 'give the member more memory'],
   [
-    /lower than determined cluster version/,
+    newerDataPattern,
     'install the newer etcd again, and start the members; Quorate can then downgrade them while they run',
   ],
 ];
@@ -128,7 +134,8 @@ function etcdExitReason([fatal = '', ...trace]: readonly string[]): ExitReason {
   const text = fatalText(fatal);
   const frame = trace.find((line) => /^[\w.-]+\/\S+\(.*\)$/.test(line));
   const isDamage = frame?.includes('/bbolt') === true && hostRemedy({ text }) === undefined;
-  return { text: isDamage ? `its database is damaged (${text})` : text };
+  const [, storage, dataVersion = storage] = newerDataPattern.exec(fatal) ?? [];
+  return { text: isDamage ? `its database is damaged (${text})` : text, ...(dataVersion && { dataVersion }) };
 }
 
 /**
@@ -176,6 +183,16 @@ export function lastExitReason(lines: readonly string[]): ExitReason | undefined
   if (at === -1 || lines.slice(at).some((line) => line.includes('ready to serve'))) return undefined;
   if (lines[at]?.startsWith(errorStart) !== true) return etcdExitReason(lines.slice(at));
   return finalError([lines[at] ?? '', ...lines.slice(at + 1, at + 5).filter(isErrorField)]);
+}
+
+/** Precedes the lines of the file in the setting `log-outputs`, which follow what the member has printed. */
+export const logFileHeading = (path: string): string => `==> ${path} <==`;
+
+/** Like `lastExitReason`, for a log that may end with the lines of such a file. Those come first, because they say more. */
+export function lastExitReasonOfLogs(lines: readonly string[]): ExitReason | undefined {
+  const at = lines.findIndex((line) => /^==> \/.* <==$/.test(line));
+  if (at === -1) return lastExitReason(lines);
+  return lastExitReason(lines.slice(at + 1)) ?? lastExitReason(lines.slice(0, at));
 }
 
 /** Converts a JSON log line to text, such as `12:00:01 warn: lost connection to peer name=m3`. */

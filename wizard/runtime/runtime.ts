@@ -7,6 +7,7 @@ import type { Member, Plan } from '../plan/plan.js';
 import type { RolloutDriver, RolloutRequest } from './driver.js';
 import type { HostDisks } from './host-disks.js';
 import type { HostLayout } from './host-layout.js';
+import type { InstalledVersions } from './member-versions.js';
 import type { RuntimeFile } from './runtime-file.js';
 
 /** Why a member is unavailable. */
@@ -210,6 +211,11 @@ export interface MemberDriver {
   findLostData?(session: Session, members: readonly Member[]): Promise<readonly MemberFault[]>;
   /** Finds which of these members have Debian's etcd package on their host. Skips hosts whose login would prompt. */
   findEtcdPackages?(session: Session, members: readonly Member[]): Promise<readonly Member[]>;
+  /**
+   * Reads which etcd these members start with next. Skips hosts whose login would prompt. Absent if Quorate does not
+   * start the members.
+   */
+  readInstalledVersions?(session: Session, members: readonly Member[]): Promise<InstalledVersions>;
   /** The members that are known to have no process, without contacting any member or host. */
   stoppedMembers(dir: string): Promise<readonly string[]>;
   /** The members of the plan that DIR knows to have run. */

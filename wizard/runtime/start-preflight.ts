@@ -4,6 +4,7 @@
 import { type RunningVersions, readRunningVersions, servesV2Api } from '../client/etcd-versions.js';
 import type { Session } from '../dir/session.js';
 import {
+  checkStoredData,
   checkUpgrade,
   findRejectedSettings,
   minorOf,
@@ -24,7 +25,7 @@ export interface Program {
   /** Its path, or a description. */
   readonly name: string;
   readonly runs: boolean;
-  /** Undefined if it is unknown, or if the member gets restored data, which has a check of its own. */
+  /** Undefined if it is unknown. */
   readonly version: string | undefined;
 }
 
@@ -34,6 +35,10 @@ export interface StartFacts {
   readonly program: Program | undefined;
   /** The mount point of its data folder, if that disk is not mounted. */
   readonly unmountedDisk: string | undefined;
+  /** Whether the member gets restored data, whose version has a check of its own. */
+  readonly isRestored?: boolean;
+  /** The cluster version in the data of a stopped member, if it is known. */
+  readonly stored?: string | undefined;
   /** Set if the member is stopped, and its data was not prepared for the program's version. */
   readonly unprepared?: Remedy | undefined;
 }
@@ -59,8 +64,11 @@ export function describeUnmountedDisk(mountPoint: string, start: string): Remedy
 }
 
 /** The change of version that a start makes. A member that does not run is compared with its peers. */
-function versionChangeOf({ member, program }: StartFacts, versions: RunningVersions): VersionChange | undefined {
-  const to = program?.version;
+function versionChangeOf(
+  { member, program, isRestored }: StartFacts,
+  versions: RunningVersions,
+): VersionChange | undefined {
+  const to = isRestored ? undefined : program?.version;
   const all = [...versions.values()];
   const same = all.find(({ etcdserver }) => etcdserver === to);
   const from = (versions.get(member.name) ?? same ?? all[0])?.etcdserver;
@@ -97,7 +105,7 @@ function findProgramObstacles(
   versions: RunningVersions,
   prepared: MinorChange | undefined,
 ): readonly Finding[] {
-  const { program, unprepared } = facts;
+  const { program, unprepared, stored, isRestored } = facts;
   if (program === undefined) return [];
   if (!program.runs)
     return [
@@ -105,7 +113,9 @@ function findProgramObstacles(
     ];
   const change = versionChangeOf(facts, versions);
   const refusals = change && checkUpgrade({ ...change, running: versionsAfter(prepared, change.running) });
-  if (!refusals?.length) return unprepared === undefined ? [] : [unprepared];
+  if (isRestored) return [];
+  if (!refusals?.length)
+    return [...checkStoredData(stored, program.version ?? ''), unprepared ?? []].flat().slice(0, 1);
   return refusals.map(({ what, hint }) => ({
     what: `it would start with ${program.name}, but ${what}`,
     hint: `install etcd ${change?.from} in its place, and run the same command again; or ${hint}`,
@@ -162,7 +172,9 @@ export async function checkStarts(
 ): Promise<StartVerdict> {
   const { plan, dir, signal } = site;
   // Every version of the included store opens the data of the others.
-  const compares = plan.cluster.engine === 'etcd' && starts.some(({ program }) => program?.version !== undefined);
+  const compares =
+    plan.cluster.engine === 'etcd' &&
+    starts.some(({ program, isRestored }) => program?.version !== undefined && !isRestored);
   const verdict = judgeStarts(starts, await readRunningVersions(compares ? running : [], dir, signal), prepares);
   const ofSettings = starts.flatMap(({ member, program }) =>
     findRejectedSettings(effectiveSettings(plan, member), program?.version ?? '').map((each) => about(member, each)),

@@ -113,6 +113,7 @@ export async function deployCommand(session: Context, given: Options<'deploy'>):
     auth: authOptions(context, plan, { yes: given.yes }),
     reviewRevocations: revocationPrompt(context, given),
     allowsDowngrade: true,
+    followsOlderEtcd: given.allowDowngrade === true,
     ...createReviews(context, given, edits, () => outdated),
     onPendingFiles(steps, revoke) {
       outdated = findOutdatedMembers(workspace, members, steps, revoke);

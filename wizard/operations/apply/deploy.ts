@@ -105,6 +105,9 @@ export async function deployPlan(before: Workspace, options: DeployPlanOptions):
       onDeployed(deployment) {
         deployed = deployment.facts.flatMap(({ member, failure }) => (failure === undefined ? member.name : []));
         options.onDeployed(deployment);
+        for (const { where, what, hint, isSolved } of deployment.versions?.problems ?? [])
+          if (!isSolved && options.members.length === before.plan.members.length)
+            before.report.warn(`${where}: ${what}; ${hint}`);
       },
     },
     access: {

@@ -36,7 +36,7 @@ import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js'
 import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
 import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
-import { remindOfPreparations } from './installer-steps.js';
+import { prepareForInstallers } from './installer-upgrade.js';
 
 export interface DeployOptions extends Pick<RolloutOptions, 'dryRun'> {
   /** Called before anything is changed, with the planned rollout and the members that join after it. Throw to abort. */
@@ -49,6 +49,8 @@ export interface DeployOptions extends Pick<RolloutOptions, 'dryRun'> {
   readonly restart?: boolean;
   /** Whether members may go back to the previous minor version of etcd. `review` has to ask the user. */
   readonly allowsDowngrade?: boolean;
+  /** Whether `--allow-downgrade` was given, with which members also change to an older etcd that is installed. */
+  readonly followsOlderEtcd?: boolean;
   /** Whether hosts that trust another CA get the CA of DIR. */
   readonly replaceCa?: boolean;
   /** Uploads certificates and revocation lists, and changes nothing else. */
@@ -87,6 +89,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
     replaceCa,
     restart,
     allowsDowngrade: options.allowsDowngrade,
+    followsOlderEtcd: options.followsOlderEtcd,
     isDeployment: !onlyCertificates,
     usesPlannedFiles: dryRun && !onlyCertificates,
   } as const;
@@ -214,7 +217,7 @@ export async function writeInstallers(
     workspace.report.warn('--arch has no effect: the installers contain no release');
   for (const { what, hint } of release === undefined ? [] : workspace.engine.versionWarnings(release.version))
     workspace.report.warn(`${what}; ${hint}`);
-  if (release !== undefined) await remindOfPreparations(workspace, release.version);
+  const upgrade = await prepareForInstallers(workspace, release?.version ?? plan.cluster.etcdVersion);
   await ensureFolder(folder);
   await recordInstallersWithAuth(plan, dir);
   await writeWithheldKits(workspace);
@@ -232,6 +235,7 @@ export async function writeInstallers(
       tools,
       requested: options,
       lineage,
+      preparedFor: upgrade?.members.includes(member.name) ? upgrade.to : undefined,
       isNewCluster: !(await hasRun(workspace)),
       firstData: needsFirstData(plan) && member.joins !== true ? await packFirstData(member) : undefined,
     });

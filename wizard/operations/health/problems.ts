@@ -22,6 +22,7 @@ import { requestFindings } from './requests.js';
 import { revocationProblems } from './revocations.js';
 import { serviceFindings } from './services.js';
 import { upkeepProblems } from './upkeep.js';
+import { versionProblems } from './versions.js';
 
 /** Returns all findings: errors first, then warnings, then notes. */
 export function findProblems(health: Health, now: Date): readonly DoctorFinding[] {
@@ -30,6 +31,7 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
   const quick = [
     ...unreadableProblems(health),
     ...memberProblems(health),
+    ...versionProblems(health),
     ...pendingEditProblems(health),
     ...editProblems(health),
     ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health))),

@@ -84,7 +84,12 @@ export class MemberSteps {
     await this.#driver.perform(staging);
   }
 
-  updateFiles(names: readonly string[], files: 'all' | 'certificates'): Promise<void> {
+  async updateFiles(names: readonly string[], files: 'all' | 'certificates'): Promise<void> {
+    // These members start with their own data and the program that they have, which `check` has not seen.
+    if (files === 'certificates') {
+      const started = this.#factsOf(names).map(({ member }) => member.name);
+      await this.#driver.preflight({ names: [], started, joining: [], versions: [], prepares: 'none' });
+    }
     return this.#executor.run({ phases: planFileUpdate(this.#factsOf(names), files), deferred: [] });
   }
 

@@ -194,12 +194,14 @@ export class HostDriver implements RolloutDriver {
     return target !== undefined && (await target.host.run('v2_keys')) !== '';
   }
 
-  #checkStarts({ names: changed, started, prepares }: PreflightContext): Promise<StartVerdict> {
+  async #checkStarts({ names: changed, started, prepares }: PreflightContext): Promise<StartVerdict> {
     const { plan, layout } = this.#context;
-    const starts = started.map((name) => {
-      const { member, facts, release, state, hasRestoredData: isRestored } = this.#target(name);
+    const starts = await mapConcurrent(started, async (name) => {
+      const { host, member, facts, release, state, hasRestoredData: isRestored } = this.#target(name);
       const getsPlan = changed.includes(name);
-      return startFactsOf({ plan, layout, member, facts, release, isAdopted: state.isForeign, getsPlan, isRestored });
+      const input = { plan, layout, member, facts, release, isAdopted: state.isForeign, getsPlan, isRestored };
+      const reason = state.hasData ? await readExitReason(host, facts) : undefined;
+      return { ...startFactsOf(input), stored: reason?.dataVersion };
     });
     const running = plan.members.flatMap((member) => {
       const target = this.#targets.find((each) => each.member.name === member.name);
@@ -254,10 +256,10 @@ export class HostDriver implements RolloutDriver {
     if (this.#started.has(name)) await this.#target(name).host.run('await_started');
   }
 
-  async hasBadSettings(name: string): Promise<boolean> {
-    if (!this.#started.has(name)) return false;
+  async findBadChange(name: string): Promise<'settings' | undefined> {
+    if (!this.#started.has(name)) return undefined;
     const result = await this.#target(name).host.run('has_bad_settings').catch(asHostError);
-    return !(result instanceof WizardError);
+    return result instanceof WizardError ? undefined : 'settings';
   }
 
   async confirm(name: string): Promise<void> {

@@ -40,9 +40,7 @@ export interface HostCheckInput {
 function reportOf({ facts, probe, versions, prepared }: HostCheckInput): string {
   const clock = `${probe.aheadMs > 0 ? 'ahead' : 'behind'} ${Math.round(Math.abs(probe.aheadMs) / 1000)}`;
   const running = versionsAfter(prepared, versions).map((version) => `running ${minorVersion(version)}`);
-  return [facts.report, probe.report, clock, ...running, ...(prepared === undefined ? [] : ['prepared yes'])].join(
-    '\n',
-  );
+  return [facts.report, probe.report, clock, ...running].join('\n');
 }
 
 /**
@@ -141,7 +139,8 @@ export function startFactsOf(input: StartInput): StartFacts {
   const program = nextProgram(input);
   return {
     member,
-    program: program && isRestored ? { ...program, version: undefined } : program,
+    program,
+    isRestored,
     unmountedDisk: facts.unmountedDisk,
     unprepared: isRestored ? undefined : describeUnprepared(input, program?.version),
   };

@@ -33,6 +33,7 @@ type ScriptAction =
   | 'lost_data'
   | 'v2_keys'
   | 'package_facts'
+  | 'installed_etcd'
   | 'confirm'
   | 'upload_files'
   | 'upload_tools'

@@ -20,6 +20,7 @@ import { Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
 import { ReleaseResolver } from './releases.js';
 import { type FileContents, hostFiles, plannedHostFiles } from './tree.js';
+import { findUnfinishedRelease } from './unfinished-change.js';
 
 /** A reachable host with its desired state. */
 export interface DeployTarget extends HostWithFacts {
@@ -68,10 +69,11 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
     for (const { host, conflict } of judged) if (conflict !== undefined) failures.set(host, unfitError(host, conflict));
 
   const own = judged.filter(({ conflict }) => conflict === undefined);
+  const unfinished = await findUnfinishedRelease(context, request, own);
   const goal: Goal = {
     context,
     request,
-    releases: new ReleaseResolver(context, request.release ?? {}, own, request.members),
+    releases: new ReleaseResolver(context, request.release ?? {}, own, request.members, unfinished),
     adopted: (await adoptedMembers(dir)) ?? new Set(),
     usesRestored: request.restore === true || (await pathExists(join(dir, replacingDataMarker))),
   };

@@ -7,10 +7,11 @@ import { installerText } from '#templates';
 import { readOwnedAuthorities, revokedSerials } from '../../dir/authority-history.js';
 import { memberFiles } from '../../dir/layout.js';
 import { engineFor } from '../../engine/engines.js';
+import { checksV2Store } from '../../engine/etcd-upgrades.js';
 import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { streamTar } from '../../packaging/tar.js';
 import { isUnspecified } from '../../plan/address.js';
-import { hasHostUpkeep, listenAddress, type Member, metricsPort, peerUrl } from '../../plan/plan.js';
+import { effectiveSettings, hasHostUpkeep, listenAddress, type Member, metricsPort, peerUrl } from '../../plan/plan.js';
 import { formatAccount } from '../../plan/service-account.js';
 import type { PackedFirstData } from '../first-data.js';
 import { type HostLayout, hostCrlPath } from '../host-layout.js';
@@ -24,6 +25,7 @@ import { type OwnerRequirement, ownerRequirements } from './owner-requirements.j
 import { renderHostRecord } from './record.js';
 import { hostRequirements } from './requirements.js';
 import { type DeploymentContext, hostFiles } from './tree.js';
+import { minorVersion } from './version-requirements.js';
 
 interface InstallerOptions extends DeploymentContext {
   readonly folder: string;
@@ -34,6 +36,8 @@ interface InstallerOptions extends DeploymentContext {
   readonly requested: ReleaseOptions;
   readonly lineage: DirLineage;
   readonly isNewCluster: boolean;
+  /** The version of etcd for which the running member has been prepared. */
+  readonly preparedFor?: string | undefined;
   /** For a member that founds an etcd cluster. Its host decides whether it is used. */
   readonly firstData: PackedFirstData | undefined;
 }
@@ -93,7 +97,10 @@ async function renderOwnerRequirements(
 }
 
 /** Renders the `NAME VALUE` lines that `value` in templates/host/installer.sh reads. */
-function valuesText(member: Member, { plan, layout, release, tools, firstData }: InstallerOptions): string {
+function valuesText(
+  member: Member,
+  { plan, layout, release, tools, firstData, preparedFor }: InstallerOptions,
+): string {
   const engine = engineFor(plan);
   const listen = listenAddress(member);
   const values = {
@@ -124,6 +131,8 @@ function valuesText(member: Member, { plan, layout, release, tools, firstData }:
     group: layout.account?.group ?? '',
     commands: layout.commandFolder ?? '',
     release: release?.id ?? '',
+    prepared: preparedFor === undefined ? '' : minorVersion(preparedFor),
+    'checks-v2': engine.name === 'etcd' && checksV2Store(effectiveSettings(plan, member)),
     'start-seconds': layout.startTimeoutMs / 1000,
     started: layout.startedText(member),
   };

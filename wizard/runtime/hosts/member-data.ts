@@ -5,7 +5,8 @@ import { unpackStream } from '../../packaging/tar.js';
 import type { Member } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { type DataFacts, withFreeSpace } from '../data-facts.js';
-import { type ExitReason, lastExitReason, meansLostData } from '../log-patterns.js';
+import { type ExitReason, lastExitReasonOfLogs, meansLostData } from '../log-patterns.js';
+import type { InstalledVersions } from '../member-versions.js';
 import type { MemberFault } from '../runtime.js';
 import { asHostError, connectAllOrThrow } from '../ssh/connect.js';
 import { withSshPool } from '../ssh/ssh-pool.js';
@@ -27,7 +28,7 @@ const exitLines = 5_000;
  */
 export async function readExitReason(host: Host, { crashes, hasFailed }: HostFacts): Promise<ExitReason | undefined> {
   if (crashes === 0 && !hasFailed) return undefined;
-  return lastExitReason((await host.run('log', [String(exitLines)])).split('\n'));
+  return lastExitReasonOfLogs((await host.run('log', [String(exitLines)])).split('\n'));
 }
 
 async function classify({ dir, layout }: HostContext, { host, facts }: HostWithFacts): Promise<DataFacts> {
@@ -73,7 +74,7 @@ export async function inspectHostData(context: HostContext, target: HostWithFact
 async function findReporting(
   context: HostContext,
   members: readonly Member[],
-  action: 'lost_data' | 'package_facts',
+  action: 'lost_data' | 'package_facts' | 'installed_etcd',
 ): Promise<{ readonly member: Member; readonly output: string }[]> {
   const ask = async (member: Member) => {
     const host = new Host(context, member);
@@ -100,6 +101,14 @@ export async function findLostData(context: HostContext, members: readonly Membe
 
 export const findEtcdPackages = async (context: HostContext, members: readonly Member[]): Promise<Member[]> =>
   (await findReporting(context, members, 'package_facts')).map(({ member }) => member);
+
+export async function readInstalledVersions(
+  context: HostContext,
+  members: readonly Member[],
+): Promise<InstalledVersions> {
+  const found = await findReporting(context, members, 'installed_etcd');
+  return new Map(found.map(({ member, output }) => [member.name, { installed: output.trim() }]));
+}
 
 export const downloadData = (host: Host, folder: string): Promise<void> =>
   host.download('send_data', (chunks) => unpackStream(chunks, folder));

@@ -26,19 +26,24 @@ export class ReleaseResolver {
   readonly #options: ReleaseOptions;
   readonly #inspected: readonly HostWithFacts[];
   readonly #asked: readonly Member[];
+  /** The version of etcd that all members are to get without `--etcd`. */
+  readonly #etcdVersion: string | undefined;
   readonly #resolved = new Map<string, Promise<Release | undefined>>();
   #others: Promise<readonly HostWithFacts[]> | undefined;
 
   /**
    * @param inspected - The hosts that have responded.
    * @param asked - The members whose hosts were contacted. The others are inspected if a release has to be copied.
+   * @param unfinished - The version of etcd that only some members have got. It counts if the plan names none.
    */
   constructor(
     context: HostContext,
     options: ReleaseOptions,
     inspected: readonly HostWithFacts[],
     asked: readonly Member[] = context.plan.members,
+    unfinished?: string,
   ) {
+    this.#etcdVersion = plannedEtcdVersion(context.plan) ?? unfinished;
     this.#context = context;
     this.#options = options;
     this.#inspected = inspected;
@@ -50,7 +55,7 @@ export class ReleaseResolver {
     const { plan, dir, layout } = this.#context;
     if (plan.cluster.engine === 'included') return this.#quorate('release', target, layout.release);
     const { architecture, release, foreign, data } = target.facts;
-    const planned = plannedEtcdVersion(plan);
+    const planned = this.#etcdVersion;
     const hasPlannedEtcd = release !== undefined && release.version === planned;
     if (hasPlannedEtcd && this.#options.etcd === undefined && foreign === undefined) return undefined;
     const isEmpty = release === undefined && foreign === undefined && data.length === 0;
@@ -122,7 +127,7 @@ export class ReleaseResolver {
     // The layout rejects options that have no effect.
     if (etcd !== undefined || ((node ?? program) !== undefined && layout.toolsRelease === undefined)) return undefined;
     if (layout.script !== 'systemd' || plannedEtcdPath(plan) !== undefined) return undefined;
-    const planned = plannedEtcdVersion(plan);
+    const planned = this.#etcdVersion;
     const isAdopted = (await adoptedMembers(dir))?.has(target.host.member.name) === true;
     const isNew = !this.#isMember(target) && !isAdopted && target.facts.data.length === 0;
     if (planned === undefined && !isEmpty && !isNew) return undefined;

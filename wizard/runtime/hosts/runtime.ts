@@ -97,6 +97,11 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     if (members.length === 0 || !(await isDeployed(session.dir))) return [];
     return (await import('./member-data.js')).findEtcdPackages({ ...session, plan, layout }, members);
   },
+  async readInstalledVersions(session, members) {
+    // The kubelet restarts a pod whenever its image changes.
+    if (layout.script !== 'systemd' || members.length === 0 || !(await isDeployed(session.dir))) return new Map();
+    return (await import('./member-data.js')).readInstalledVersions({ ...session, plan, layout }, members);
+  },
   stoppedMembers: async () => [],
   async startedMembers(dir) {
     const deployed = await deployedMembers(dir);

@@ -3,7 +3,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { flagToEnvName } from '#cluster/settings';
 import { engineFor } from '../../engine/engines.js';
-import { checkUpgrade, preparationReminders, upgradeCautions } from '../../engine/etcd-upgrades.js';
+import {
+  checkUpgrade,
+  findRejectedSettings,
+  minorOf,
+  preparationsFor,
+  upgradeCautions,
+} from '../../engine/etcd-upgrades.js';
 import { acceptedEtcdVersions, describeFlawedEtcd, fixedEtcdOnHosts } from '../../engine/flawed-etcd.js';
 import type { Finding } from '../../errors/finding.js';
 import type { Release } from '../../packaging/release.js';
@@ -74,7 +80,27 @@ const generalWarning = (what: string): HostRequirement => ({ ...warnIf([], what)
 /** Shortens `3.5.33` to `3.5`. The report's key `running` lists the versions that the cluster runs in this form. */
 export const minorVersion = (version: string): string => version.split('.', 2).join('.');
 
-/** The report has the key `prepared` if a rollout prepares the change. An installer can't. */
+/**
+ * An installer can't prepare an upgrade, so `deploy --script` does, and names the version in the key `prepared`. A member
+ * that runs with `snapshot-count: 1` has been prepared by hand. Rollouts have their own check, in `checkStarts`.
+ */
+function unpreparedUpgradeRules(from: string, to: string): HostRequirement[] {
+  const isUpgrade = (minorOf(to) ?? 0) > (minorOf(from) ?? 0);
+  if (!isUpgrade || checkUpgrade({ from, to, running: [] }).length > 0) return [];
+  const ofV2 = refuseIf(
+    [has('v2-keys')],
+    `its data has keys of the v2 API, with which etcd ${to} does not start`,
+    'migrate and delete them; or, to discard them, upgrade with the setting v2-deprecation: write-only-skip-check',
+  );
+  const unprepared = refuseIf(
+    [not(equals('prepared', minorVersion(to))), not(equals('ETCD_SNAPSHOT_COUNT', 1))],
+    `it was not prepared for the upgrade from etcd ${from} to ${to}`,
+    `while the members run, write the installers again with that version as cluster.etcdVersion or --etcd, which prepares them. If they can't be reached, save a snapshot, and first run this member on ${from} with snapshot-count: 1`,
+  );
+  const checksV2 = preparationsFor({ from, to }).includes('check-v2-store');
+  return onlyIf([has('installer')], [unprepared, ...(checksV2 ? [ofV2] : [])]);
+}
+
 function upgradeRules(from: string, to: string): HostRequirement[] {
   const change = { from, to, running: [] };
   const canUndo = checkUpgrade({ ...change, running: [to] }).length === 0;
@@ -82,7 +108,7 @@ function upgradeRules(from: string, to: string): HostRequirement[] {
   return [
     ...refusals(checkUpgrade(change), ...isFinished),
     ...upgradeCautions(change).map(generalWarning),
-    ...onlyIf([not(has('prepared'))], preparationReminders(change).map(generalWarning)),
+    ...unpreparedUpgradeRules(from, to),
   ];
 }
 
@@ -123,7 +149,10 @@ function keptBinaryRequirements({ plan, data = 'own' }: VersionGoal, rules: Rule
   const engine = engineFor(plan);
   const path = plannedEtcdPath(plan);
   const canChange = engine.name === 'etcd' && plan.cluster.run === 'systemd' && data === 'own';
-  const ofChange = canChange ? onlyIf([has('data')], forAnyBinaryChange('unit-version')) : [];
+  const ofUnit = onlyIf([has('data')], forAnyBinaryChange('unit-version'));
+  // The binary may have been replaced since the member started. Only installers report the version of the process.
+  const ofProcess = onlyIf([not(has('unit-version'))], forAnyBinaryChange('process-version'));
+  const ofChange = canChange ? [...ofUnit, ...ofProcess] : [];
   if (path === undefined) {
     const key = data === 'foreign' ? 'foreign-version' : 'version';
     const isAbsent = [not(has('program')), not(has(key))];
@@ -148,6 +177,10 @@ export function versionRequirements(goal: VersionGoal): HostRequirement[] {
     settings.flatMap((name) => refusals(engine.findIgnoredSettings([name], version), when(flagToEnvName(name))));
   const rules: Rules = (version) => [
     ...refusals(engine.checkVersion(version)),
+    ...refusals(
+      engine.name === 'etcd' ? findRejectedSettings(effectiveSettings(plan, member), version) : [],
+      has('installer'),
+    ),
     // A setting that the host already has with this version must not block a restart or a recovery.
     ...ignoredSettings(version, (variable) => not(has(variable))),
     ...(typeof data === 'object' ? refusals(engine.checkRestoredData(data.storageVersion, version)) : []),

@@ -5,9 +5,10 @@ import { dataFolder } from '../../dir/layout.js';
 import type { Session } from '../../dir/session.js';
 import type { DataState } from '../../engine/data-state.js';
 import { engineFor } from '../../engine/engines.js';
+import { checkStoredData, findRejectedSettings } from '../../engine/etcd-upgrades.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
-import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
+import { effectiveSettings, type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import { upCommandLine } from '../hints.js';
 import { checkPorts, portFault } from '../ports.js';
 import type { MemberFault } from '../runtime.js';
@@ -15,6 +16,7 @@ import { refuseUnmovedData } from './adopted.js';
 import { ignoredSettingWarnings } from './ignored-settings.js';
 import { dataState } from './member-data.js';
 import { dataFault, tooFewMembersError } from './member-faults.js';
+import { readStoredVersion } from './stored-version.js';
 import { findUnpreparedData } from './unprepared-data.js';
 
 export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
@@ -29,6 +31,8 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   readonly newCluster?: boolean;
   /** Whether to apply changes to users and roles. By default, that happens only for a restored cluster. */
   readonly appliesAccess?: boolean;
+  /** For which versions in PATH running members are restarted. By default, for none. */
+  readonly versionChanges?: 'upgrades' | 'all';
 }
 
 export const isSelected = ({ only }: Pick<UpOptions, 'only'>, { name }: Member): boolean =>
@@ -61,11 +65,15 @@ export async function findStartupFaults(options: UpOptions, idle: readonly Membe
 }
 
 async function findDataFaults({ plan, dir }: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
-  const version = idle.length === 0 ? undefined : await engineFor(plan).localVersion();
+  const isEtcd = plan.cluster.engine === 'etcd';
+  const version = (isEtcd && idle.length > 0 && (await engineFor(plan).localVersion())) || '';
   const faultOf = async (member: Member): Promise<MemberFault | undefined> => {
-    const unprepared = await findUnpreparedData(plan, dir, member, version);
-    if (unprepared === undefined) return dataFault(plan, dir, member);
-    return { name: member.name, why: unprepared.what, next: unprepared.hint };
+    const [obstacle = await findUnpreparedData(plan, dir, member, version)] = [
+      ...checkStoredData(await readStoredVersion(plan, dir, member), version),
+      ...findRejectedSettings(effectiveSettings(plan, member), version),
+    ];
+    if (obstacle === undefined) return dataFault(plan, dir, member);
+    return { name: member.name, why: obstacle.what, next: obstacle.hint ?? upCommandLine() };
   };
   return present(idle.map(faultOf));
 }

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import type { LogPatch } from '#cluster/snapshots';
 import { ensureFolder, isFolder, listFolder } from '#pki';
 import { memberDataFolder, restoredFolder, retiredPath, runFolder } from '../../dir/layout.js';
-import { moveToRetired } from '../../dir/set-aside.js';
+import { freeRetiredPath, moveToRetired } from '../../dir/set-aside.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { localDataFolder } from './launch.js';
 
@@ -34,6 +34,26 @@ export class DataFolder {
       dereference: true,
       filter: (path) => path === this.path || isUsedByMember(basename(path)),
     });
+  }
+
+  /**
+   * Copies the member's data to where `archive` would move it. An incomplete copy has the suffix `.partial`.
+   * @returns The path of the copy.
+   */
+  async keepCopy(now: Date): Promise<string> {
+    const copy = this.#isInDir
+      ? join(this.#dir, await freeRetiredPath(this.#dir, memberDataFolder(this.#name), now))
+      : join(this.path, basename(retiredPath('retired', now)));
+    const partial = `${copy}.partial`;
+    await ensureFolder(partial);
+    try {
+      for (const name of (await listFolder(this.path)).filter(isUsedByMember))
+        await cp(join(this.path, name), join(partial, name), { recursive: true, dereference: true });
+      await rename(partial, copy);
+    } finally {
+      await rm(partial, { recursive: true, force: true });
+    }
+    return copy;
   }
 
   /**

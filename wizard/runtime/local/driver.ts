@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Variables } from '#templates';
 import { runFolder } from '../../dir/layout.js';
-import { requireLocalPids, usesOldDirPath } from '../../dir/pid-files.js';
+import { readMemberPid, requireLocalPids, usesOldDirPath } from '../../dir/pid-files.js';
 import type { Session } from '../../dir/session.js';
 import { WizardError } from '../../errors/errors.js';
 import { command } from '../../errors/hints.js';
@@ -26,12 +26,15 @@ import { DataFolder } from './data-folder.js';
 import { prepareFirstStart } from './first-start.js';
 import { refuseIgnoredSettings } from './ignored-settings.js';
 import { knownAddress, rememberMembers } from './known-members.js';
+import { discardKeptProgram } from './last-launch.js';
 import { buildLaunchCommand, localDataFolder, localSettings } from './launch.js';
 import { dataFault, inspectLocalData } from './member-faults.js';
 import { endLog } from './member-log.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
 import { requireLocalStart } from './preflight.js';
+import { type Fallback, prepareFallback } from './rollback.js';
 import { readStartedSettings, unloadedChangeScopes, wasStartedWith } from './start-record.js';
+import { copyDataBeforeUpgrade } from './stored-version.js';
 
 /**
  * The path of a file that names the member being restarted. If the command is killed meanwhile, the next one sees that
@@ -49,6 +52,8 @@ export class LocalDriver implements RolloutDriver {
   readonly #skipsStopped: boolean;
   readonly #startsStopped: boolean;
   readonly #keepsSettings: boolean;
+  /** How to start the members that have been restarted as they ran before, until they are healthy. */
+  readonly #fallbacks = new Map<string, Fallback | undefined>();
   #facts: readonly MemberFacts[] = [];
 
   readonly #session: Session;
@@ -171,6 +176,8 @@ export class LocalDriver implements RolloutDriver {
   async perform(steps: readonly HostStep[]): Promise<void> {
     if (steps.some(({ kind, scope }) => kind === 'start' && scope !== 'membership'))
       await prepareFirstStart(this.#session, this.#plan);
+    const starting = steps.filter(({ kind }) => kind === 'start').map(({ member }) => this.#member(member));
+    await copyDataBeforeUpgrade(this.#session, this.#plan, starting);
     // Wait for all steps even if one fails, so that the caller knows every process that was started.
     for (const outcome of await Promise.allSettled(steps.map((step) => this.#perform(step))))
       if (outcome.status === 'rejected') throw outcome.reason;
@@ -211,6 +218,8 @@ export class LocalDriver implements RolloutDriver {
     const dir = this.#dir;
     const member = this.#member(name);
     const launch = await buildLaunchCommand(this.#plan, member, dir, await this.#keptSettings(name));
+    if (kind === 'restart') this.#fallbacks.set(name, await prepareFallback(this.#plan, member, dir, launch));
+    else await discardKeptProgram(dir, name);
     // A member that an interrupted command has started may still run.
     await stopMember(dir, name);
     // Record a replacement's address now, because the cluster already knows it. An address that was only changed in the
@@ -239,12 +248,23 @@ export class LocalDriver implements RolloutDriver {
     throw await Promise.race([aborted, this.started.get(name)?.ended ?? aborted]);
   }
 
-  confirm(name: string): Promise<void> {
-    return rememberMembers(this.#dir, [this.#find(name).member]);
+  /** A member that runs with new settings keeps them, since it may only be waiting for its peers to get them too. */
+  async findBadChange(name: string): Promise<Fallback['change'] | undefined> {
+    return (await readMemberPid(this.#dir, name)) === undefined ? this.#fallbacks.get(name)?.change : undefined;
   }
 
-  async rollBack(): Promise<void> {
-    assert.fail('members on this machine have no releases');
+  async confirm(name: string): Promise<void> {
+    await rememberMembers(this.#dir, [this.#find(name).member]);
+    if (this.#fallbacks.delete(name)) await discardKeptProgram(this.#dir, name);
+  }
+
+  async rollBack(name: string): Promise<void> {
+    const { command } = this.#fallbacks.get(name) ?? assert.fail(`${name} was not restarted`);
+    // The error of a rollback has only the first line of its cause.
+    const [, ...log] = (await this.started.get(name)?.ended)?.message.split('\n') ?? [];
+    if (log.length > 0) this.#session.report.say(`the log of ${name} ends with:\n${log.join('\n')}`);
+    await stopMember(this.#dir, name);
+    this.started.set(name, await startMember(this.#dir, name, command));
   }
 
   /** Prints nothing, because the members' errors already name their logs. */

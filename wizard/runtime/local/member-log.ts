@@ -2,7 +2,8 @@ import { appendFile, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runFolder } from '../../dir/layout.js';
 import { escapeInvisible } from '../../util/format.js';
-import { type ExitReason, finalError, formatLogLines, plainLine } from '../log-patterns.js';
+import { type ExitReason, finalError, formatLogLines, logFileHeading, plainLine } from '../log-patterns.js';
+import { readLaunch } from './last-launch.js';
 
 // Reads from a member's log why it exited. The log has JSON lines, and at its end the error in plain text.
 
@@ -31,20 +32,33 @@ async function textSince(path: string, from: number, maxBytes: number): Promise<
   }
 }
 
-async function linesSince(dir: string, name: string, from: number, maxBytes = exitBytes): Promise<readonly string[]> {
-  const text = await textSince(logPath(dir, name), from, maxBytes).catch(() => '');
+async function linesOf(path: string, from: number, maxBytes: number): Promise<readonly string[]> {
+  const text = await textSince(path, from, maxBytes).catch(() => '');
   return text
     .trimEnd()
     .split('\n')
     .filter((line) => line !== '');
 }
 
+/**
+ * The lines that a member has printed, and those that its last run has written to the file in its setting `log-outputs`.
+ * The file comes first, because such a member prints little but its last error.
+ */
+async function linesSince(dir: string, name: string, from: number, maxBytes = exitBytes): Promise<readonly string[]> {
+  const { log } = (await readLaunch(dir, name).catch(() => undefined)) ?? {};
+  if (log === undefined) return linesOf(logPath(dir, name), from, maxBytes);
+  const own = await linesOf(logPath(dir, name), Math.max(from, log.printedFrom), maxBytes);
+  return [...(await linesOf(log.path, log.from, maxBytes)), ...own];
+}
+
 /** The bytes to read per requested line, which is enough for the longest lines that members usually write. */
 const lineBytes = 4096;
 
 export async function readLogTail(dir: string, name: string, count: number): Promise<string> {
-  const text = await textSince(logPath(dir, name), 0, count * lineBytes).catch(() => '');
-  return text.trimEnd().split('\n').slice(-count).join('\n');
+  const tailOf = async (path: string) => (await linesOf(path, 0, count * lineBytes)).slice(-count);
+  const { log } = (await readLaunch(dir, name).catch(() => undefined)) ?? {};
+  const ofFile = log === undefined ? [] : [logFileHeading(log.path), ...(await tailOf(log.path))];
+  return [...(await tailOf(logPath(dir, name))), ...ofFile].join('\n');
 }
 
 const maxQuotedLength = 300;

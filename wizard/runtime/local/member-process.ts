@@ -19,6 +19,7 @@ import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.js';
 import type { LaunchCommand } from '../processes.js';
 import { spawnDetached, stopProcess } from '../processes.js';
 import { stopEndDateProcess } from './end-date-process.js';
+import { readLaunch, recordLaunch } from './last-launch.js';
 import { logPath, readExitReason } from './member-log.js';
 import { recordStart } from './start-record.js';
 
@@ -43,6 +44,7 @@ export async function startMember(dir: string, name: string, command: LaunchComm
   });
   try {
     const { size: logFrom } = await log.stat();
+    await recordLaunch(dir, name, command, logFrom);
     // The member runs as the owner of DIR, whose files it reads and writes.
     if (owner !== undefined) await chownTree(owner);
     await recordStarting(dir, name);
@@ -80,7 +82,8 @@ function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: numb
       const how = signal === null ? `ended with code ${code}` : `was killed by ${signal}`;
       const reason = await readExitReason(dir, name, logFrom);
       const { text, hint = remedyFor(reason), code: memberCode, isTail } = reason;
-      const whole = `the whole log is ${logPath(dir, name)}`;
+      const { log } = (await readLaunch(dir, name).catch(() => undefined)) ?? {};
+      const whole = `the whole log is ${log === undefined ? '' : `in ${log.path} and `}${logPath(dir, name)}`;
       resolve(
         new WizardError('member-failed', `member ${name} ${how}: ${text}`, {
           ...details,

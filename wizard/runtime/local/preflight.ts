@@ -14,6 +14,7 @@ import { checkStarts, requireStartable } from '../start-preflight.js';
 import { planWithCurrentAddresses } from './addresses.js';
 import { ignoredSettingWarnings } from './ignored-settings.js';
 import { unmountedDiskOf } from './member-data.js';
+import { readStoredVersion } from './stored-version.js';
 import { findUnpreparedData } from './unprepared-data.js';
 
 /**
@@ -36,12 +37,14 @@ export async function requireLocalStart(
   const staged = join(dir, restoredFolder, first.name);
   const isRestore = await pathExists(staged);
   if (isRestore) await requireReadableData(engine, staged, version);
-  const program = { name: file, runs, version: isRestore ? undefined : version };
+  const program = { name: file, runs, version };
   const isUnprepared = async ({ name }: Member): Promise<boolean> =>
-    !joining.includes(name) && (prepares === 'none' || (await readMemberPid(dir, name)) === undefined);
+    !isRestore && !joining.includes(name) && (prepares === 'none' || (await readMemberPid(dir, name)) === undefined);
   const starts = await mapConcurrent(members, async (member) => ({
     member,
     program,
+    isRestored: isRestore,
+    stored: await readStoredVersion(plan, dir, member),
     unmountedDisk: await unmountedDiskOf(plan, dir, member),
     unprepared: (await isUnprepared(member)) ? await findUnpreparedData(plan, dir, member, program.version) : undefined,
   }));

@@ -117,6 +117,7 @@ function driverOf(plan: Plan): MemberDriver {
     checkNewCluster: (session) => checkNewLocalCluster({ ...session, plan }),
     openRollout: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
     readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),
+    readInstalledVersions: async ({ dir }) => (await import('./stored-version.js')).readLocalVersions(plan, dir),
     stoppedMembers,
     startedMembers,
     async forgetMembers(dir, names) {

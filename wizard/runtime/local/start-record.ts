@@ -19,8 +19,12 @@ const recordPath = (dir: string, name: string): string => join(dir, runFolder, `
 /** Variables that matter only for a single start. */
 const isForOneStart = (name: string): boolean => /^ETCD_(INITIAL_CLUSTER(_STATE)?|FORCE_NEW_CLUSTER)$/.test(name);
 
+/** The ETCD_* variables that apply to every start. */
+export const lastingSettings = (variables: Variables): [string, string][] =>
+  Object.entries(variables).filter(([name]) => name.startsWith('ETCD_') && !isForOneStart(name));
+
 async function digestsOf(variables: Variables): Promise<readonly [settings: string, ca: string]> {
-  const settings = Object.entries(variables).filter(([name]) => name.startsWith('ETCD_') && !isForOneStart(name));
+  const settings = lastingSettings(variables);
   const ca = await readTextIfPresent(variables.ETCD_TRUSTED_CA_FILE ?? '').catch(() => undefined);
   return [hash('sha256', JSON.stringify(settings.sort())), hash('sha256', ca ?? '')];
 }

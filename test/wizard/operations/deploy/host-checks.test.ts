@@ -57,8 +57,8 @@ interface Verdict {
 
 function installerVerdict(goal: HostGoal, report: string): Verdict {
   const requirements = renderRequirements(hostRequirements(goal));
-  const line = '. "$0"; find_violations <(printf %s "$1") <(printf %s "$2")';
-  const output = execFileSync('bash', ['--norc', '-euc', line, script, requirements, report], { encoding: 'utf8' });
+  const line = '. "$0"; find_violations <(cat) <(printf %s "$1")';
+  const output = execFileSync('bash', ['--norc', '-euc', line, script, report], { encoding: 'utf8', input: requirements });
   const rows = output.split('\n').map((row) => row.split('\t').filter(Boolean));
   const textsOf = (severity: string): string[] =>
     rows.filter(([first]) => first === severity).map((row) => row.slice(1).join('; '));
@@ -273,15 +273,29 @@ test(warns, 'a stopped etcd without keys', 'other-store stopped\n', /which has n
 test(warns, 'a new etcd 3.4', '', /^etcd 3\.4\.23 gets no security fixes/, getsEtcd('3.4.23'));
 test(warns, "a host's own etcd 3.5.9", etcdAt('3.5.9'), /^etcd 3\.5\.9 lets a user .* 3\.5\.33 or later$/, keepsEtcd);
 test(warns, "nothing in a host's own etcd 3.5.33", etcdAt('3.5.33'), /^$/, keepsEtcd);
+
+const installer = (lines: string): string => `installer yes\n${lines}`;
+const on35 = installer(etcdAt('3.5.33'));
+const to36 = getsEtcd('3.6.14');
+const unprepared = /^it was not prepared for the upgrade from etcd 3\.5\.33 to 3\.6\.14; /;
+test(refuses, "an installer's unprepared upgrade", on35, unprepared, to36);
+test(refuses, 'an installer that was prepared for another version', `${on35}prepared 3.7\n`, unprepared, to36);
+test(refuses, "an installer's unprepared change of path", installer(changes('3.5.33', '3.6.14')), unprepared, atPath);
 test(
-  warns,
-  'an unprepared upgrade to etcd 3.6',
-  etcdAt('3.5.33'),
-  /snapshot save; then .*snapshot-count: 1.*; then .*check v2store/,
-  getsEtcd('3.6.14'),
+  refuses,
+  "an installer's restart with a replaced etcd",
+  installer(`${etcdAt('3.6.14')}process-version 3.5.33\n`),
+  unprepared,
+  keepsEtcd,
 );
-test(warns, 'an unprepared upgrade to etcd 3.7', etcdAt('3.6.14'), /on 3\.6 with snapshot-count: 1/, getsEtcd('3.7.1'));
-test(warns, 'nothing in a prepared upgrade', `${etcdAt('3.6.14')}prepared yes\n`, /^$/, getsEtcd('3.7.1'));
+test(refuses, "an installer's upgrade of v2 keys", `${on35}prepared 3.6\nv2-keys a.snap\n`, /keys of the v2 API/, to36);
+test(refuses, 'a setting that the etcd of an installer rejects', `${on35}prepared 3.6\n`, /setting v2-deprecation/, {
+  ...to36,
+  member: { settings: { 'v2-deprecation': 'not-yet' } },
+});
+test(passes, "an installer's prepared upgrade", `${on35}prepared 3.6\n`, to36);
+test(passes, 'an upgrade that was prepared by hand', `${on35}setting ETCD_SNAPSHOT_COUNT="1"\n`, to36);
+test(passes, "an installer's patch release", installer(etcdAt('3.6.11')), to36);
 
 const upgrade = test.macro<[string, string, RegExp]>({
   exec(t, present, version, expected) {
@@ -329,7 +343,7 @@ for (const [what, lines, expected] of [
   test(refuses, `to take over ${what}`, lines, expected, takeOver);
 const otherInPath = `${foreign}program /usr/bin/etcd\nversion 3.5.33\n`;
 test(refuses, 'to take over with another etcd', otherInPath, /in PATH is 3\.5\.33/, { ...keepsEtcd, isAdopted: true });
-test(upgrade, '3.6.4', '3.7.1', /needs a later release of 3\.6; first upgrade all members to 3\.6\.14/);
+test(upgrade, '3.6.4', '3.7.1', /needs a later release of 3\.6; first upgrade all members to 3\.6\.17/);
 
 test('versions of etcd that do not enforce all permissions get a warning', (t) => {
   const engine = engineFor({ ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd' } });

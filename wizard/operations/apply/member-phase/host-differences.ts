@@ -20,7 +20,7 @@ interface Difference {
 export interface PlannedRestarts {
   /** In the order of their restarts. */
   readonly members: readonly string[];
-  /** The members that switch to another release, which explains their restart. */
+  /** The members that switch to another release or version, which explains their restart. */
   readonly upgraded: readonly string[];
   /** The members that are down, if the restarts or the upgrade have to wait for them. */
   readonly restartsWaitFor?: readonly string[];

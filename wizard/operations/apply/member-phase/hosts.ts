@@ -21,7 +21,7 @@ import { findWorkByHand, type WorkByHand } from './by-hand.js';
 import { checkHostsFirst, unrenderedFiles } from './check-first.js';
 import { listSettingChanges, listUploads, releaseChange, type Upload } from './host-differences.js';
 import type { ChangeList, ListOptions, MemberPhase } from './phase.js';
-import { changeOfMembers, joinChange, listPreparations, stepsOfMember } from './phase.js';
+import { changeOfMembers, joinChange, listPreparations, listVersionChanges, stepsOfMember } from './phase.js';
 import { compareEtcdVersion } from './running-version.js';
 
 const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): string[] => [
@@ -112,13 +112,14 @@ async function previewRollout(
     release,
     dryRun: true,
     allowsDowngrade: true,
+    followsOlderEtcd: allowsDowngrade === true,
   });
   const steps = [...rollout.phases.flat(), ...rollout.deferred.map(({ step }) => step)];
   const switched = steps.find((step) => step.kind === 'switch-release');
   const byHand = findWorkByHand(rollout.facts, ofDir.outdated);
   const restarts = {
     members: membersWith(steps, 'restart'),
-    upgraded: membersWith(steps, 'switch-release'),
+    upgraded: [...membersWith(steps, 'switch-release'), ...(rollout.versions?.restarts ?? [])],
     restartsWaitFor: awaitedBy(rollout, 'restart'),
     upgradeWaitsFor: awaitedBy(rollout, 'switch-release'),
   };
@@ -133,6 +134,7 @@ async function previewRollout(
     ...listUploads(rollout.facts.flatMap((facts) => uploadsTo(workspace, facts, ofDir, byHand))),
     ...byHand.changes,
     ...staleProcesses(workspace, live, [...membersWith(steps, 'restart'), ...membersWith(steps, 'take-over')]),
+    ...listVersionChanges(rollout.versions, live),
     ...listPreparations(rollout.minorChange),
     ...(switched === undefined ? [] : [releaseChange(switched.to, live, restarts)]),
     ...changeOfMembers(membersWith(steps, 'start'), 'stopped members', (names) => `starts ${names}`),

@@ -8,6 +8,7 @@ import { isValidFor, tlsHandshake } from '../../../client/handshake.js';
 import { listEntryOf } from '../../../client/member-match.js';
 import { memberFiles, memberFolder } from '../../../dir/layout.js';
 import { readAppliedMember } from '../../../dir/plan-store.js';
+import { unfinishedByHand } from '../../../engine/version-comparison.js';
 import { command } from '../../../errors/hints.js';
 import { urlHost } from '../../../plan/address.js';
 import type { Member } from '../../../plan/plan.js';
@@ -23,6 +24,7 @@ import { describeChangedSettings } from '../../member-state/changed-settings.js'
 import { awaitsInstallation } from '../../member-state/has-run.js';
 import { describeImpairment, type LiveMembers } from '../../member-state/live.js';
 import { changesSettings, hasStartedBeforeChange } from '../../member-state/settings-record.js';
+import { compareMemberVersions } from '../../member-state/versions.js';
 import type { MemberObservation, MemberPhase } from './phase.js';
 import { stepsOfMember } from './phase.js';
 import { compareRunningSettings, type RunningSettings } from './running-settings.js';
@@ -182,8 +184,17 @@ export const manualMembers: MemberPhase = {
     }
     const tasks = await mapConcurrent(workspace.plan.members, (member) => findTasks(workspace, member, observed));
     const running = observed.live.serving.map(({ status }) => status.version);
+    const compares = observed.depth === 'full' && workspace.runtime.layout.hasMemberFiles;
+    const { problems = [] } = compares ? await compareMemberVersions(workspace, observed.live.serving) : {};
+    const unfinished = problems
+      .filter(({ kind }) => kind === 'unfinished')
+      .map(({ where, what }) => manualChange('member', `etcd of ${where}`, what, unfinishedByHand));
     return {
-      changes: [...listManualPreparations(workspace.plan, running), ...tasks.flatMap(({ changes }) => changes)],
+      changes: [
+        ...unfinished,
+        ...listManualPreparations(workspace.plan, running),
+        ...tasks.flatMap(({ changes }) => changes),
+      ],
       unknown: [],
       unverified: tasks.flatMap((each) => each.unverified),
     };

@@ -3,6 +3,7 @@
 import type { LiveAccess } from '../../../access/drift.js';
 import type { ApplyStep } from '../../../artifacts/apply.js';
 import { memberTree } from '../../../dir/layout.js';
+import type { VersionComparison } from '../../../engine/version-comparison.js';
 import type { WizardError } from '../../../errors/errors.js';
 import type { ReleaseOptions } from '../../../packaging/release.js';
 import type { Member, Plan } from '../../../plan/plan.js';
@@ -13,7 +14,7 @@ import type { MinorChange } from '../../../runtime/driver.js';
 import type { Workspace } from '../../../workspace.js';
 import type { Deployment, DeployOptions } from '../../deploy/deploy.js';
 import type { Change } from '../../edits/change.js';
-import { automaticChange } from '../../edits/change.js';
+import { automaticChange, manualChange } from '../../edits/change.js';
 import type { LiveMembers } from '../../member-state/live.js';
 
 export interface ListOptions {
@@ -55,7 +56,7 @@ export interface MemberPhase {
   /** Lists the changes that the members need, without making any. */
   list(workspace: Workspace, observed: MemberObservation): Promise<ChangeList>;
   /** Runs the checks that `list` has left out, before any file is written. */
-  check?(workspace: Workspace, release: ReleaseOptions): Promise<void>;
+  check?(workspace: Workspace, release: ReleaseOptions, allowsDowngrade: boolean): Promise<void>;
   /** Returns the plan from which to write the files until the members have moved to their planned addresses. */
   readonly beforeMoves?: (plan: Plan, dir: string) => Promise<Plan>;
   /**
@@ -80,6 +81,30 @@ export const listPreparations = (change: MinorChange | undefined): Change[] =>
   change === undefined
     ? []
     : [automaticChange('member', 'change', `etcd ${change.to}`, `is prepared first: ${describePreparations(change)}`)];
+
+/** Lists the problems of etcd's versions, and the steps that solve them. */
+export function listVersionChanges(versions: VersionComparison | undefined, live: LiveMembers): Change[] {
+  const { problems = [], restarts = [], cancelsDowngrade } = versions ?? {};
+  const subject = (where: string): string => `etcd of ${where}`;
+  const steps = [
+    ...(restarts.length === 0 ? [] : [describeRestarts(live, restarts)]),
+    ...(cancelsDowngrade ? ['cancels the downgrade'] : []),
+  ];
+  const solved = problems.filter(({ isSolved }) => isSolved);
+  return [
+    ...problems
+      .filter(({ kind, isSolved }) => kind !== 'mixed' && !isSolved)
+      .map(({ where, what, hint }) => manualChange('member', subject(where), what, hint)),
+    ...solved.map(({ where, what }, at) =>
+      automaticChange(
+        'member',
+        'change',
+        subject(where),
+        [what, ...(at === solved.length - 1 ? steps : [])].join('; '),
+      ),
+    ),
+  ];
+}
 
 /** Describes the restart of the named members, and what it means for clients. */
 export function describeRestarts({ list }: LiveMembers, names: readonly string[]): string {

@@ -3,13 +3,19 @@
 import coerce from 'semver/functions/coerce.js';
 import type { RespondingMember } from '../../../client/survey.js';
 import { quorateVersions } from '../../../client/versions.js';
-import { checkUpgrade, manualPreparations, minorOf, preparationsFor } from '../../../engine/etcd-upgrades.js';
-import { type Plan, plannedEtcdVersion } from '../../../plan/plan.js';
+import {
+  checkUpgrade,
+  findRejectedSettings,
+  manualPreparations,
+  minorOf,
+  preparationsFor,
+} from '../../../engine/etcd-upgrades.js';
+import { effectiveSettings, type Plan, plannedEtcdVersion } from '../../../plan/plan.js';
 import { imageVersion } from '../../../runtime/host-layout.js';
 import { podImage } from '../../../runtime/planned-release.js';
 import { version } from '../../../version.js';
 import type { Workspace } from '../../../workspace.js';
-import { type Change, manualChange } from '../../edits/change.js';
+import { type Change, manualChange, refusedChange } from '../../edits/change.js';
 
 /**
  * Returns the etcd version that members should run. Undefined if hosts keep whichever etcd they have, or if the image's
@@ -31,6 +37,8 @@ export function compareEtcdVersion(plan: Plan, running: string): string | undefi
 export function listManualPreparations(plan: Plan, running: readonly string[]): Change[] {
   const to = wantedEtcdVersion(plan);
   if (to === undefined) return [];
+  const [rejected] = plan.members.flatMap((member) => findRejectedSettings(effectiveSettings(plan, member), to));
+  if (rejected !== undefined) return [refusedChange('settings', rejected.what, rejected.hint ?? '')];
   const changes = running.map((from) => ({ from, to, running }));
   const subject = `etcd ${to}`;
   const [refusal] = changes.flatMap((each) =>

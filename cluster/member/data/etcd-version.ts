@@ -1,0 +1,18 @@
+import { join } from 'node:path';
+import { SnapshotReader } from '../../maintenance/index.js';
+
+/**
+ * Reads the cluster version of a stopped etcd, such as `3.6.0`. Undefined if the cluster has not decided one, as after a
+ * restore.
+ * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`
+ */
+export function readEtcdClusterVersion(dataDir: string): string | undefined {
+  const database = SnapshotReader.open(join(dataDir, 'member', 'snap', 'db'));
+  try {
+    for (const [key, value] of database.file.rows('cluster'))
+      if (Buffer.from(key).toString() === 'clusterVersion') return Buffer.from(value).toString();
+    return undefined;
+  } finally {
+    database.close();
+  }
+}

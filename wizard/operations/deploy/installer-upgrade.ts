@@ -1,0 +1,42 @@
+// Prepares a running cluster for installers with the next minor version of etcd.
+
+import { withRootClient } from '../../client/client.js';
+import { quorumSize } from '../../plan/plan.js';
+import { stepTexts } from '../../rollout/describe.js';
+import { preparations } from '../../rollout/preparation.js';
+import type { MinorChange } from '../../runtime/driver.js';
+import { checkStarts, requireStartable } from '../../runtime/start-preflight.js';
+import { formatNames } from '../../util/format.js';
+import type { Workspace } from '../../workspace.js';
+import { hasRun } from '../member-state/has-run.js';
+import { observeLiveMembers } from '../member-state/live.js';
+
+/**
+ * Takes the steps of an upgrade that need only the members' client ports. They stay valid while the members keep their
+ * version. The installers check the rest, and refuse to upgrade a member that was not prepared.
+ * @returns The upgrade, with the members that were prepared for it. Undefined if none was.
+ */
+export async function prepareForInstallers(
+  workspace: Workspace,
+  version: string | undefined,
+): Promise<MinorChange | undefined> {
+  const { plan, dir, report } = workspace;
+  if (plan.cluster.engine !== 'etcd' || version === undefined || !(await hasRun(workspace))) return undefined;
+  const serving = (await observeLiveMembers(workspace)).serving.map(({ member }) => member);
+  if (serving.length < quorumSize(plan.members.length)) return undefined;
+  const program = { name: `etcd ${version}`, runs: true, version };
+  const starts = serving.map((member) => ({ member, program, unmountedDisk: undefined }));
+  const verdict = await checkStarts(workspace, starts, serving, 'upgrades');
+  const { change } = verdict;
+  if (change === undefined || change.preparations.includes('enable-downgrade')) return undefined;
+  requireStartable(workspace, verdict);
+  const members = serving.filter(({ name }) => change.members.includes(name));
+  await withRootClient({ ...plan, members: serving }, dir, async (client) => {
+    for (const kind of change.preparations) {
+      report.progress(`${stepTexts[kind][1]} ${formatNames(change.members)}`);
+      await preparations[kind]({ workspace, driver: {}, client, members, version });
+    }
+  });
+  report.done(`prepared ${formatNames(change.members)} for etcd ${version}`);
+  return change;
+}

@@ -1,0 +1,35 @@
+import type { RespondingMember } from '../../client/survey.js';
+import { compareVersions, type VersionComparison } from '../../engine/version-comparison.js';
+import { gatherVersions, type InstalledVersions } from '../../runtime/member-versions.js';
+import { combineSignals } from '../../util/combine-signals.js';
+import type { Workspace } from '../../workspace.js';
+
+/** A report does not wait longer for logins, because a firewall may drop them. */
+const loginTimeoutMs = 5_000;
+
+/** Hosts whose members do not respond are left out, because each may cost a timeout. */
+async function readInstalled(
+  workspace: Workspace,
+  responding: readonly RespondingMember[],
+): Promise<InstalledVersions | undefined> {
+  const { plan, dir, runtime } = workspace;
+  const manager = await runtime.driver.manager(dir);
+  if (plan.cluster.engine !== 'etcd' || (manager !== 'local' && manager !== 'ssh')) return undefined;
+  const late = AbortSignal.timeout(loginTimeoutMs);
+  const session = { ...workspace, signal: combineSignals([workspace.signal, late]) };
+  const members = plan.members.filter(({ name }) => responding.some(({ member }) => member.name === name));
+  return runtime.driver.readInstalledVersions?.(session, members).catch((error: unknown) => {
+    if (!late.aborted) throw error;
+    return undefined;
+  });
+}
+
+/** Compares the members' versions of etcd as they are now. */
+export async function compareMemberVersions(
+  workspace: Workspace,
+  responding: readonly RespondingMember[],
+  allowsDowngrade = false,
+): Promise<VersionComparison> {
+  const installed = await readInstalled(workspace, responding);
+  return compareVersions(await gatherVersions(workspace, responding, installed), allowsDowngrade);
+}
