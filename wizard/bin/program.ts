@@ -11,7 +11,7 @@ export async function runCli(invocation: Invocation): Promise<ExitCode> {
   const [name, ...rest] = args;
   if (name === completionSubcommand) {
     const { renderCompletions } = await import('../cli/completion/complete.js');
-    terminal.bytes(renderCompletions(rest, environment));
+    terminal.bytes(await renderCompletions(rest, environment));
     return exitCodes.done;
   }
   if (name === 'serve') return (await import('../cli/commands/serve.js')).serveCommand(rest);

@@ -7,18 +7,18 @@ import { temporaryFolder } from '../../support/folders.js';
 import { main, quorate } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 
-const names = { users: ['root', 'app'], members: ['m1', 'm2'] };
+const names = { users: ['root', 'app'], members: ['m1', 'm2'], roles: ['shop'] };
 
 /** What is offered after a command line; its last word is being typed. */
-const offered = (line: string): readonly string[] | string => {
-  const completion = completeCommandLine(line.split(' '), (source) => names[source]);
+const offered = async (line: string): Promise<readonly string[] | string> => {
+  const completion = await completeCommandLine(line.split(' '), (source) => names[source]);
   return typeof completion === 'string' ? completion : completion.map(({ value }) => value);
 };
 
 const lines: readonly (readonly [line: string, offered: readonly string[] | string])[] = [
   ['st', ['status']],
   ['cert re', ['revoke', 'renew']],
-  ['--dir demo user r', ['revoke', 'remove', 'renew', 'request', 'reject']],
+  ['--dir demo user r', ['revoke', 'remove', 'reset', 'renew', 'request', 'reject']],
   ['cert list --s', ['--subject', '--state', '--sort']],
   ['user remove ', names.users],
   ['member remove m2', ['m2']],
@@ -31,12 +31,17 @@ const lines: readonly (readonly [line: string, offered: readonly string[] | stri
   ['--dir = ', 'folders'],
   ['init --answers ', 'files'],
   ['completion ', ['bash', 'zsh', 'fish']],
-  ['user remove app ', []],
+  ['user show app ', []],
+  ['role grant ', names.roles],
+  ['role add ', []],
+  ['user grant ', names.users],
+  ['user grant app ', names.roles],
+  ['user add ann --role ', names.roles],
 ];
 
 for (const [line, expected] of lines) {
-  test(`after "quorate ${line}" a shell offers ${[expected].flat().join(', ') || 'nothing'}`, (t) => {
-    t.deepEqual(offered(line), expected);
+  test(`after "quorate ${line}" a shell offers ${[expected].flat().join(', ') || 'nothing'}`, async (t) => {
+    t.deepEqual(await offered(line), expected);
   });
 }
 
@@ -47,6 +52,7 @@ function workplace(t: ExecutionContext): { cwd: string; env: NodeJS.ProcessEnv }
   for (const folder of [bin, join(cwd, 'quorate/users/ann'), join(cwd, 'quorate/members/m1')])
     mkdirSync(folder, { recursive: true });
   writeFileSync(join(bin, 'quorate'), `#!/bin/sh\nexec '${process.execPath}' '${main}' "$@"\n`, { mode: 0o755 });
+  writeFileSync(join(cwd, 'quorate/quorate.yaml'), 'access: { roles: [{ name: shop }, { name: "$(id)" }] }');
   writeFileSync(join(cwd, 'request one.csr'), '');
   const path = [bin, dirname(process.execPath), process.env.PATH].join(':');
   return { cwd, env: { ...process.env, QUORATE_DIR: '', PATH: path } };
@@ -62,6 +68,7 @@ requires('bash').test('bash completes commands, names of DIR, and files whose na
   };
   t.is(press('do'), 'down\ndoctor\n');
   t.is(press('user', 'show', ''), 'ann\n');
+  t.is(press('role', 'grant', ''), 'shop\n');
   t.is(press('user', 'approve', 'req'), 'request one.csr\n');
 });
 

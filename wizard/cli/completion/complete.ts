@@ -14,6 +14,9 @@ export interface CompletionCandidate {
 
 export type Completion = readonly CompletionCandidate[] | 'files' | 'folders';
 
+type NameSource = 'users' | 'members' | 'roles';
+type NameLister = (source: NameSource) => readonly string[] | Promise<readonly string[]>;
+
 /** The position of the next word in a command line. */
 interface Cursor {
   /** The command words so far, such as `cert` or `cert list`. Empty before the first word. */
@@ -33,7 +36,7 @@ function after(cursor: Cursor, word: string): Cursor {
   const { path, option, operands } = cursor;
   if (word.startsWith('-')) {
     const named = Object.keys(optionsAt(cursor)).find((flags) => flags.split(/[ ,]+/).includes(word));
-    return { ...cursor, option: named?.includes('<') ? named : undefined };
+    return { ...cursor, option: /[<[]/.test(named ?? '') ? named : undefined };
   }
   if (option !== undefined) return { ...cursor, option: option.includes('...') ? option : undefined };
   const longer = path === '' ? word : `${path} ${word}`;
@@ -45,12 +48,9 @@ function after(cursor: Cursor, word: string): Cursor {
 /**
  * Returns the completions for the last word.
  * @param words - The words after the program's name; the last one may be empty.
- * @param namesOf - Lists the names of the cluster's users or members.
+ * @param namesOf - Lists the names of the cluster's users, members or roles.
  */
-export function completeCommandLine(
-  words: readonly string[],
-  namesOf: (source: 'users' | 'members') => readonly string[],
-): Completion {
+export async function completeCommandLine(words: readonly string[], namesOf: NameLister): Promise<Completion> {
   const typed = words.at(-1) ?? '';
   // bash splits `--dir=x` into three words, so drop the `=`.
   const cursor = words
@@ -64,7 +64,7 @@ export function completeCommandLine(
   const source = option === undefined ? sourceOfArgument(command, operands) : sourceOfOption(option);
   if (option === undefined && command === undefined) return matching(nextWords(cursor));
   if (source === 'files' || source === 'folders') return source;
-  return matching(valuesOf(source, namesOf).map((value) => ({ value, description: '' })));
+  return matching((await valuesOf(source, namesOf)).map((value) => ({ value, description: '' })));
 }
 
 const candidateOf = ([flags, description]: readonly [string, string]): CompletionCandidate => ({
@@ -72,13 +72,10 @@ const candidateOf = ([flags, description]: readonly [string, string]): Completio
   description,
 });
 
-function valuesOf(
-  source: CompletionSource,
-  namesOf: (source: 'users' | 'members') => readonly string[],
-): readonly string[] {
+async function valuesOf(source: CompletionSource, namesOf: NameLister): Promise<readonly string[]> {
   if (typeof source !== 'string') return source;
-  if (source === 'bearers') return [...namesOf('members'), ...namesOf('users')];
-  return source === 'users' || source === 'members' ? namesOf(source) : [];
+  if (source === 'bearers') return [...(await namesOf('members')), ...(await namesOf('users'))];
+  return source === 'files' || source === 'folders' ? [] : namesOf(source);
 }
 
 /** Lists the command words that can follow: all commands and groups at the start, or a group's subcommands. */
@@ -98,7 +95,7 @@ function nextWords({ path }: Cursor): readonly CompletionCandidate[] {
  * What to complete a value with: paths, names from the cluster, or a fixed list. `bearers` means both users and
  * members, since both hold certificates.
  */
-export type CompletionSource = 'files' | 'folders' | 'users' | 'members' | 'bearers' | readonly string[];
+export type CompletionSource = 'files' | 'folders' | NameSource | 'bearers' | readonly string[];
 
 const nothing: CompletionSource = [];
 
@@ -112,6 +109,7 @@ const byPlaceholder: Readonly<Record<string, CompletionSource>> = {
   members: 'members',
   folder: 'folders',
   dir: 'folders',
+  roles: 'roles',
   user: 'users',
   who: 'users',
   shell: shells,
@@ -132,10 +130,15 @@ const byCommand: Readonly<Record<string, CompletionSource>> = {
   'cert show': 'bearers',
   'member remove': 'members',
   'member replace': 'members',
+  'role grant': 'roles',
+  'role remove': 'roles',
+  'role revoke': 'roles',
   'user export': 'users',
+  'user grant': 'users',
   'user remove': 'users',
   'user renew': 'users',
   'user reset': 'users',
+  'user revoke': 'users',
   'user show': 'users',
 };
 
@@ -153,6 +156,7 @@ function sourceOfArgument(command: ParsedCommand | undefined, index: number): Co
   const last = known.at(-1);
   const argument = known[index] ?? (last?.includes('...') ? last : undefined);
   if (command === undefined || argument === undefined) return nothing;
+  if (placeholderIn(argument) === 'roles') return 'roles';
   return byCommand[command.name] ?? byPlaceholder[placeholderIn(argument)] ?? nothing;
 }
 
@@ -167,14 +171,16 @@ function namesIn(dir: string, source: 'users' | 'members'): readonly string[] {
 }
 
 /** The response to a shell's completion request. The last word is the one being completed. */
-export function renderCompletions(
+export async function renderCompletions(
   words: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
-): string {
+): Promise<string> {
   const at = words.indexOf('--dir');
   const given = at === -1 ? undefined : words.slice(at + 1, -1).find((word) => word !== '=');
   const dir = given || environment.QUORATE_DIR || defaultDir;
-  const completion = completeCommandLine(words, (source) => namesIn(dir, source));
+  const completion = await completeCommandLine(words, async (source) =>
+    source === 'roles' ? (await import('./roles.js')).rolesIn(dir) : namesIn(dir, source),
+  );
   if (typeof completion === 'string') return `\t${completion}\n`;
   return completion.map(({ value, description }) => `${value}\t${description}\n`).join('');
 }
