@@ -50,12 +50,12 @@ export const expiryRule: ValidationRule<string> = (value) =>
     ? { what: `${quoteValue(value)} is not a date`, hint: expiryHint(value) }
     : undefined;
 
-const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: dayMs };
+const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: dayMs, w: 7 * dayMs };
 
-/** Converts a duration such as `30m`, `8h` or `7d` to milliseconds. Returns NaN for any other text. */
+/** Converts a duration such as `30m`, `8h`, `7d` or `2 weeks` to milliseconds. Returns NaN for any other text. */
 export function parseDuration(text: string): number {
-  const [, count, unit = ''] = /^(\d{1,5})([smhd])$/.exec(text.trim()) ?? [];
-  return Number(count) * (units[unit] ?? Number.NaN);
+  const [, count, unit = ''] = /^(\d{1,5})([smhd]| ?(?:second|minute|hour|day|week)s?)$/.exec(text.trim()) ?? [];
+  return Number(count) * (units[unit.trim().charAt(0)] ?? Number.NaN);
 }
 
 const maxLikelyMonths = 24;

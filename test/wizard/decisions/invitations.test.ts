@@ -80,6 +80,8 @@ const endCases = [
   [{ until: '2030-01-01' }, '2030-01-01'],
   [{ until: '2030-06-30T18:00+02:00' }, '2030-06-30T18:00+02:00'],
   [{ until: '8h' }, '2030-01-01T20:00:00Z'],
+  [{ until: '1 day' }, '2030-01-02T12:00:00Z'],
+  [{ until: '2 weeks' }, '2030-01-15T12:00:00Z'],
 ] as const;
 
 /** The options, and the user's resulting entry in the plan or the error. */

@@ -1,6 +1,7 @@
 import { approvedUsers } from '../../access/history/log.js';
 import { readPortalUsers } from '../../access/records/synchronize.js';
 import { invitedUsersOf, type Plan } from '../../plan/plan.js';
+import { formatNames } from '../../util/format.js';
 
 // What users have to do when their client kits have changed.
 
@@ -8,7 +9,7 @@ export const namesOf = (items: readonly { readonly name: string }[]): string[] =
 
 /** A label followed by names; nothing if there are no names. */
 export const labelledNamesLine = (text: string, names: readonly string[]): string[] =>
-  names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
+  names.length === 0 ? [] : [`${text}: ${formatNames(names)}`];
 
 export const sendKitsHint = (users: readonly { readonly name: string }[]): string[] =>
   labelledNamesLine('send the new client kits in users/ to', namesOf(users));

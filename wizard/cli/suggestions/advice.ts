@@ -148,6 +148,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
 
   // etcdctl does these differently.
   ['auth enable', run("to enable auth with the plan's users and roles", 'bootstrap')],
+  ['auth status', run('to check the cluster, with an error if auth is disabled', 'doctor')],
   ['auth disable', run('Quorate keeps auth enabled; for why a request is denied', 'access explain USER KEY')],
   [
     'role grant-permission, role grant --prefix, role grant …',

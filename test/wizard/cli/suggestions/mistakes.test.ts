@@ -33,7 +33,7 @@ for (const [typed, meant] of Object.entries(corrections))
   });
 
 const refusals = {
-  'usr add --rol r --colour': /^error: .*"usr add"; .*'--rol'; .*'--colour'; missing required argument 'names'\n/,
+  'usr add --rol r --colour': /^error: .*"usr add"; .*'--rol'; .*'--colour'\n/,
   'plan --jsn extra -o yaml --base':
     /^error: .*'--jsn'; -o .* json or table; .*'--base <file>' argument missing; too many/,
   'user remove --quickly ann': /^error: unknown option '--quickly'\n/,

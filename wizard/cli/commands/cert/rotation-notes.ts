@@ -74,10 +74,7 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
     ...(newKeys ? newKeyLines(plan, held) : await kitRenewalHints(plan, dir, 'the new CA')),
     ...(await keyTypeLines(plan, dir, oldKeys)),
     ...(await kubernetesSteps(plan, dir)),
-    ...labelledNamesLine(
-      'any client that still uses one of these adopted certificates needs a kit',
-      [...adopted].map(quoteIfNeeded),
-    ),
+    ...labelledNamesLine('any client that still uses one of these adopted certificates needs a kit', [...adopted]),
     ...(others.length === 0 ? [] : [`${reissue}: ${abridged(others)}`]),
   ];
 }
