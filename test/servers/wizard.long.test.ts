@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
 import { etcdPath } from '../support/required-tools.js';
-import { choose, chooseToChange } from '../support/tmux.js';
+import { choose, chooseToChange, reply } from '../support/tmux.js';
 import { bootServers, onServersWith } from './servers.js';
 import { assertNoProblems } from './site.js';
 import { acceptHost, typePassphrase, wizardJourney } from './wizard-journey.js';
@@ -52,9 +52,10 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
   // After the suggested step, the menu schedules renewal.
   await shell.run(`echo secret | sudo -S sed -i 's/) ALL/) NOPASSWD: ALL/' /etc/sudoers.d/admin`);
   await shell.start('quorate');
-  await choose(shell, 'What do you want', 'schedule upkeep');
+  await choose(shell, 'What do you want', 'schedule backups');
+  await shell.reply(/Run it\? \(Y\/n\)/, '');
   await shell.shows(/renewal is automatic/, slowMs);
-  await choose(shell, 'What do you want', 'quit', slowMs);
+  await reply(shell, 'Return to the menu', 'n', slowMs);
   await shell.ends();
   t.regex(await shell.run('quorate cert renew --all --yes'), /uploaded certificates to m1/);
   assertNoProblems(t, await shell.run('quorate doctor'));
@@ -131,6 +132,7 @@ atTerminal.test('a server behind NAT gets its private address, and is managed th
   t.regex(await choose(shell, 'What do you want', 'install the cluster'), /not installed yet/);
   await typePassphrase(shell);
   await shell.reply(/as root\? \(Y\/n\)/, '');
+  await reply(shell, 'Return to the menu', 'y', slowMs);
   t.regex(
     await choose(shell, 'What do you want', 'quit', slowMs),
     /quorate kv put.*can't reach the endpoints.*demo is healthy/s,

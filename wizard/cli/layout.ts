@@ -19,13 +19,6 @@ export interface NextStep {
 /** A label with its lines. */
 export type Fact = readonly [label: string, ...lines: string[]];
 
-export interface Table {
-  readonly headings: readonly string[];
-  readonly rows: readonly (readonly string[])[];
-  /** The index of the column whose text is wrapped if the table is too wide. */
-  readonly wrapped: number;
-}
-
 /** What a command prints when it has done its work. */
 export interface Outcome {
   readonly headline: string;
@@ -34,8 +27,6 @@ export interface Outcome {
   readonly facts?: readonly Fact[];
   /** What else the user needs to know. Notes that are warnings, errors or hints are printed last. */
   readonly notes?: readonly string[];
-  /** Follows the notes. */
-  readonly table?: Table;
 }
 
 /** The page width for a pipe or a file, where lines are never wrapped. */
@@ -98,26 +89,6 @@ export function layOutFacts(facts: readonly Fact[], { columns, paint }: Page): s
     .join('\n');
 }
 
-const minWrappedWidth = 24;
-
-/** Lays out an indented table, after an empty line. */
-export function layOutTable({ headings, rows, wrapped }: Table, { columns, paint }: Page): string {
-  const widths = headings.map((heading, at) => Math.max(heading.length, ...rows.map((row) => row[at]?.length ?? 0)));
-  const excess = widths.reduce((sum, width) => sum + indent.length + width, 0) - columns;
-  const natural = widths[wrapped] ?? 0;
-  const width = Math.min(natural, Math.max(minWrappedWidth, natural - excess));
-  const layOutLine = (cells: readonly string[]): string =>
-    cells
-      .map((cell, at) => indent + cell.padEnd(at === wrapped ? width : (widths[at] ?? 0)))
-      .join('')
-      .trimEnd();
-  const layOutRow = (row: readonly string[]): readonly string[] =>
-    wrapText(row[wrapped] ?? '', width)
-      .split('\n')
-      .map((part, line) => layOutLine((line === 0 ? row : row.map(() => '')).with(wrapped, part)));
-  return ['', paint('bold', layOutLine(headings)), ...rows.flatMap(layOutRow)].join('\n');
-}
-
 const isWarning = (text: string): boolean => /^(warning|error|hint):/.test(stripVTControlCharacters(text));
 
 /** Joins each indented message to the message before it, which it continues. */
@@ -128,8 +99,8 @@ function joinContinuations(messages: readonly string[]): readonly string[] {
   return joined;
 }
 
-/** The headline, then the facts, notes and table below it, then the warnings. */
-export function layOutOutcome({ headline, facts = [], notes = [], table }: Outcome, page: Page): string {
+/** The headline, then the facts and notes below it, then the warnings. */
+export function layOutOutcome({ headline, facts = [], notes = [] }: Outcome, page: Page): string {
   const messages = joinContinuations(notes);
   const narrower = { ...page, columns: page.columns - indent.length };
   const layOutNote = (text: string): string => layOutMessage(text, narrower).replace(/^/gm, indent);
@@ -137,7 +108,6 @@ export function layOutOutcome({ headline, facts = [], notes = [], table }: Outco
     layOutMessage(headline, page),
     ...(facts.length === 0 ? [] : [layOutFacts(facts, page)]),
     ...messages.filter((text) => !isWarning(text)).map(layOutNote),
-    ...(table === undefined ? [] : [layOutTable(table, page)]),
     ...messages.filter(isWarning).map((text) => layOutMessage(text, page)),
   ].join('\n');
 }

@@ -11,13 +11,11 @@ import {
   layOutNextSteps,
   layOutOutcome,
   layOutSnippet,
-  layOutTable,
   type NextStep,
   type Outcome,
   type Page,
   type Style,
   shortenTimes,
-  type Table,
   unlimitedColumns,
 } from './layout.js';
 import { eraseLiveLines } from './live-lines.js';
@@ -239,11 +237,6 @@ export class Terminal {
 
   facts(facts: readonly Fact[]): void {
     this.#write(`\n${layOutFacts(facts, this.#page)}\n`);
-  }
-
-  /** Prints a table to stderr, as part of a command's messages. */
-  sayTable(table: Table): void {
-    this.#write(layOutTable(table, this.#page));
   }
 
   heading(title: string): void {

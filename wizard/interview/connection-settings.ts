@@ -71,7 +71,7 @@ export async function printConnectionSettings(context: Context, plan: Plan, firs
     suggestCompleteKit(context, plan);
   }
   if (runsLocally(plan)) return;
-  if (application === undefined) terminal.facts([['Endpoints', ...plan.members.map(clientUrl)]]);
+  if (application === undefined) terminal.facts([['Endpoints', plan.members.map(clientUrl).join(', ')]]);
   const certificate = await readCertificate(join(dir, kitFiles(user).certificate)).catch(() => undefined);
   if (certificate !== undefined) {
     const kit = terminal.path(join(dir, kitFolder(user)));

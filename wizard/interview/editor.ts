@@ -8,6 +8,7 @@ import { hasAnswer } from './questions/answer-edits.js';
 import type { Change, Interview, InterviewState } from './questions/interview.js';
 import {
   deletedAnswer,
+  exampleUser,
   groupIds,
   isAddedNamesId,
   namesId,
@@ -19,23 +20,56 @@ export interface Editing {
   readonly prompter: Prompter;
   readonly interview: Pick<Interview, 'change'>;
   readonly state: InterviewState;
+  /** Whether an option has asked for the example user, so that added users don't replace it. */
+  readonly keepsExample?: boolean;
 }
 
 /** Returns `backAnswer` if the user abandons the change. */
 const change = async ({ interview }: Editing, what: Change): Promise<unknown> =>
   (await interview.change(what)) || backAnswer;
 
-/** Asks for groups of users until the user names no more. */
-export function addUsers(editing: Editing): Promise<unknown> {
+/** Whether the only user is the example, which the user has neither asked for nor changed. */
+function hasOnlyExample({ state: { answered, answers }, keepsExample = false }: Editing): boolean {
+  if (keepsExample || hasAnswer(answers, 'accessFields')) return false;
+  const [first, ...others] = userGroups(answers);
+  const ofExample = answered.filter(({ id }) => new RegExp(`^${exampleUser}[A-Z]`).test(id));
+  return (
+    first?.id === exampleUser &&
+    others.length === 0 &&
+    ofExample.every(({ id, default: usual }) => answers[id] === usual)
+  );
+}
+
+const restoreExample: Change = { answers: { [namesId(exampleUser)]: exampleUser } };
+
+function askForMore(question: Question): Question {
+  if (question.kind !== 'text') return question;
+  const { explanation, ...others } = question;
+  return {
+    ...others,
+    message: 'Names of more users (Enter when you are done)',
+    check: async (value) =>
+      /^(y|yes|n|no)$/i.test(value)
+        ? { what: 'type their names, or only press Enter', hint: `for a user named ${value}, type "${value}"` }
+        : question.check(value),
+  };
+}
+
+/** Asks for groups of users until the user names no more. The first users replace the example. */
+export async function addUsers(editing: Editing): Promise<unknown> {
   const { answers } = editing.state;
   const first = namesId(groupIds(answers).at(-1) ?? '');
-  const askForMore = ({ explanation, ...question }: Question): Question => ({
-    ...question,
-    message: 'More users? (Enter when you are done)',
-  });
+  const replaces = hasOnlyExample(editing);
+  function adapt(question: Question): Question {
+    if (question.id !== first) return isAddedNamesId(question.id) ? askForMore(question) : question;
+    if (!replaces) return question;
+    const explanation = `${question.explanation}\nThey replace the example user ${exampleUser}.`;
+    return requiringNames({ ...question, explanation }, `or go back, to keep ${exampleUser}`);
+  }
   return change(editing, {
+    ...(replaces && { answers: { [namesId(exampleUser)]: deletedAnswer } }),
     reopens: (id) => isAddedNamesId(id) && !answers[id],
-    adapt: (question) => (isAddedNamesId(question.id) && question.id !== first ? askForMore(question) : question),
+    adapt,
   });
 }
 
@@ -55,12 +89,11 @@ function describeGroupAccess({ application, heldRole, permissions }: UserGroup):
 }
 
 /** An empty list of names would end the groups, and so delete the later ones too. */
-const requiringNames = (question: Question): Question =>
+const requiringNames = (question: Question, hint = 'or go back, and choose Delete'): Question =>
   question.kind === 'text' && question.id.endsWith('Names')
     ? {
         ...question,
-        check: async (value) =>
-          value === '' ? { what: 'type at least one', hint: 'or go back, and choose Delete' } : question.check(value),
+        check: async (value) => (value === '' ? { what: 'type at least one', hint } : question.check(value)),
       }
     : question;
 
@@ -111,7 +144,16 @@ function userEntries(editing: Editing): readonly Entry[] {
       run: () => runPagedEntry(editing.prompter, { id: 'change group', message: 'What about them?', entries }),
     };
   });
-  return [...groups, { label: 'Add users and roles', description: '', run: () => addUsers(editing) }];
+  const example: Entry = {
+    label: `Add the example user ${exampleUser}`,
+    description: '',
+    run: () => change(editing, restoreExample),
+  };
+  return [
+    ...groups,
+    { label: 'Add users and roles', description: '', run: () => addUsers(editing) },
+    ...(editing.state.answers[namesId(exampleUser)] === deletedAnswer ? [example] : []),
+  ];
 }
 
 /** The rows, each with the ids of its questions. The first row has all other questions. */

@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { authorityFiles, readCertificates } from '#pki';
-import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.js';
 import type { Answers } from '../cli/prompts/question.js';
@@ -13,7 +12,7 @@ import { isFilesOnly, type Plan } from '../plan/plan.js';
 import { parseServerList } from '../plan/server-list.js';
 import { isOwnHost } from '../runtime/ssh/this-machine.js';
 import { planDiffers } from './create.js';
-import { answersFromOptions, applyEditOptions } from './given-answers.js';
+import { answersFromOptions, applyEditOptions, type InitOptions } from './given-answers.js';
 
 function matchesAnswers(plan: Plan, answers: Answers): boolean {
   const [first] = plan.members;
@@ -43,7 +42,7 @@ function matchesServers({ cluster, members }: Plan, { servers, run = 'local' }: 
   );
 }
 
-async function matchesCa(context: Context, { caCert, caKey }: Options<'init'>): Promise<boolean> {
+async function matchesCa(context: Context, { caCert, caKey }: InitOptions): Promise<boolean> {
   if (caCert === undefined) return true;
   const { certificates } = await readSuppliedCa(context, caCert, { key: caKey });
   const [present] = await readCertificates(join(context.dir, pkiFolder, authorityFiles.certificate)).catch(() => []);
@@ -51,7 +50,7 @@ async function matchesCa(context: Context, { caCert, caKey }: Options<'init'>): 
 }
 
 /** Fails if the arguments differ from the existing plan, because `init` never changes a plan. */
-export async function requireSamePlan(context: Context, given: Options<'init'>, plan: Plan): Promise<void> {
+export async function requireSamePlan(context: Context, given: InitOptions, plan: Plan): Promise<void> {
   const answers = answersFromOptions(given);
   const isSame =
     matchesAnswers(plan, answers) &&

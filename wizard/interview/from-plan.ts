@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { decodeText, maxTextSize, type PkiError, readText } from '#pki';
 import { computePendingSteps, stepSummary } from '../artifacts/apply.js';
 import { fitPlanToCa } from '../certificates/ca.js';
-import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { exampleCommandLines } from '../cli/commands/next-lines.js';
 import { confirm } from '../cli/prompts/ask.js';
@@ -30,7 +29,7 @@ import {
   refuseUnusableInputs,
   writeFolder,
 } from './create.js';
-import { applyEditOptions, hasEditOptions } from './given-answers.js';
+import { applyEditOptions, hasEditOptions, type InitOptions } from './given-answers.js';
 import { installOnServers, startOnThisMachine } from './install.js';
 import { summarizePlan } from './questions/summary.js';
 import { concludeWrittenFiles, prepareInstallers } from './written-files.js';
@@ -55,11 +54,7 @@ async function readAnswersFile(file: string, dir: string): Promise<ParsedPlan> {
  * Selects the plan from `--answers`, the existing plan, or the default plan, in that order. Only the default plan is
  * moved to free ports, because an existing cluster's ports may be in use by its own members.
  */
-async function choosePlan(
-  { terminal, dir }: Context,
-  given: Options<'init'>,
-  existing: Plan | undefined,
-): Promise<Plan> {
+async function choosePlan({ terminal, dir }: Context, given: InitOptions, existing: Plan | undefined): Promise<Plan> {
   const file = given.answers;
   if (file === undefined) {
     if (existing !== undefined) terminal.say(`using the existing plan ${join(dir, planFile)}`);
@@ -93,7 +88,7 @@ async function printExampleCommands(context: Context, plan: Plan): Promise<void>
 
 export async function initFromPlan(
   context: Context,
-  given: Options<'init'>,
+  given: InitOptions,
   existing: Plan | undefined,
   asks: boolean,
 ): Promise<ExitCode> {

@@ -17,22 +17,28 @@ import { describeReplacedEdits, firstMistake } from '../plan/typed-edits.js';
 import { runModes } from '../plan/values.js';
 import { applyAnswerEdits } from './questions/answer-edits.js';
 
-type Given = Options<'init'>;
+export type InitOptions = Omit<Options<'init'>, 'etcd'> & { readonly etcd?: string | undefined };
+
+/** Replaces `--etcd` without a value by `--engine etcd`. */
+export function readInitOptions({ etcd, ...others }: Options<'init'>): InitOptions {
+  if (etcd !== undefined && others.engine === 'included') throw usageError('--etcd needs --engine etcd');
+  return etcd === true ? { engine: 'etcd', ...others } : { ...others, etcd };
+}
 
 const definedAnswers = (answers: Readonly<Record<string, unknown>>): Answers =>
   Object.fromEntries(
     Object.entries(answers).flatMap(([id, answer]) => (answer === undefined ? [] : [[id, String(answer)]])),
   );
 
-const assignmentsOf = ({ set = [] }: Given): readonly string[] => set.flatMap(splitAssignments);
+const assignmentsOf = ({ set = [] }: InitOptions): readonly string[] => set.flatMap(splitAssignments);
 
-export const describeReplacedAssignments = (given: Given): readonly string[] =>
+export const describeReplacedAssignments = (given: InitOptions): readonly string[] =>
   describeReplacedEdits(assignmentsOf(given).map(parseAssignment));
 
 /**
  * Returns the value that `--set` assigns to a field of `cluster`. Some of these fields decide which questions follow.
  */
-const clusterField = (given: Given, ...path: readonly string[]): unknown =>
+const clusterField = (given: InitOptions, ...path: readonly string[]): unknown =>
   editedValue(assignmentsOf(given).map(parseAssignment), 'cluster', ...path);
 
 /**
@@ -41,7 +47,7 @@ const clusterField = (given: Given, ...path: readonly string[]): unknown =>
 const needsRoles = ([section, field]: readonly unknown[]): boolean =>
   section === 'access' || (section === 'portal' && (field === 'requests' || field === 'signIn'));
 
-function editAnswers(given: Given): Answers {
+function editAnswers(given: InitOptions): Answers {
   const { san, dataDir, keyType } = given;
   const all = assignmentsOf(given);
   const ofAccess = all.filter((text) => needsRoles(parseAssignment(text).path));
@@ -59,13 +65,13 @@ function editAnswers(given: Given): Answers {
 const sshFlags = { user: '-l', port: '-p', key: '-i', jump: '-J', config: '-F' };
 
 /** Converts `--set cluster.ssh.*` to ssh options, because the first login happens before there is a plan. */
-const sshWords = (given: Given): readonly string[] =>
+const sshWords = (given: InitOptions): readonly string[] =>
   Object.entries(sshFlags).flatMap(([field, flag]) => {
     const value = clusterField(given, 'ssh', field);
     return value === undefined ? [] : [flag, `"${value}"`];
   });
 
-function placementAnswers(given: Given): Answers {
+function placementAnswers(given: InitOptions): Answers {
   const { hosts = [], filesOnly = clusterField(given, 'filesOnly') === true, staticPods } = given;
   const run = staticPods ? 'static-pod' : clusterField(given, 'run');
   if (run === 'external')
@@ -83,14 +89,14 @@ function placementAnswers(given: Given): Answers {
 }
 
 /** Returns the answers for `--listen` and `--port`. The port may also be given as `--listen ADDRESS:PORT`. */
-function addressAnswers({ listen, port }: Given): Answers {
+function addressAnswers({ listen, port }: InitOptions): Answers {
   const { address, port: ownPort } = splitListenOption(listen ?? '');
   if (port !== undefined && ownPort !== undefined && port !== ownPort)
     throw usageError('--listen and --port name different ports', 'omit one of them');
   return definedAnswers({ listen: listen && address, port: port ?? ownPort });
 }
 
-function etcdAnswers(given: Given): Answers {
+function etcdAnswers(given: InitOptions): Answers {
   const { etcd } = given;
   const etcdPath = clusterField(given, 'etcdPath');
   if (etcd === undefined && etcdPath !== undefined) return definedAnswers({ etcdSource: 'installed', etcdPath });
@@ -100,7 +106,7 @@ function etcdAnswers(given: Given): Answers {
 }
 
 /** Returns the answers for the options that select the Node.js and the processor of installers. */
-function installerAnswers({ installers, node, program, arch }: Given): Answers {
+function installerAnswers({ installers, node, program, arch }: InitOptions): Answers {
   if (installers !== true) return {};
   const ofNode =
     node === undefined ? {} : isVersion(node) ? { nodeSource: 'download' } : { nodeSource: 'file', nodeFile: node };
@@ -108,7 +114,7 @@ function installerAnswers({ installers, node, program, arch }: Given): Answers {
   return { installers, ...definedAnswers({ ...ofRelease, arch: arch && parseArchitecture(arch) }) };
 }
 
-export function answersFromOptions(given: Given): Answers {
+export function answersFromOptions(given: InitOptions): Answers {
   const { name, engine, for: purpose, members: count, node, caCert, caKey = '' } = given;
   const ofEtcd = etcdAnswers(given);
   const namesEtcd = ofEtcd.etcdSource !== undefined;
@@ -128,10 +134,10 @@ export function answersFromOptions(given: Given): Answers {
   return { ...answers, ...ofEtcd, ...installerAnswers(given) };
 }
 
-export const hasEditOptions = (given: Given): boolean => Object.keys(editAnswers(given)).length > 0;
+export const hasEditOptions = (given: InitOptions): boolean => Object.keys(editAnswers(given)).length > 0;
 
 /** Applies `--set` and its shorthand options, such as `--san`, to a complete plan, and validates the result. */
-export function applyEditOptions(plan: Plan, given: Given): ParsedPlan {
+export function applyEditOptions(plan: Plan, given: InitOptions): ParsedPlan {
   const edited = applyAnswerEdits(plan, { ...editAnswers(given), run: plan.cluster.run });
   try {
     return parsePlan(edited, 'the options');
@@ -143,7 +149,7 @@ export function applyEditOptions(plan: Plan, given: Given): ParsedPlan {
 }
 
 /** Refuses options that would otherwise be ignored. */
-function refuseIneffective(given: Given): void {
+function refuseIneffective(given: InitOptions): void {
   const { set, san, dataDir, keyType, ...others } = given;
   const { listen, port, caCert, caKey } = given;
   // An unset variable in a script must not select the default.
@@ -171,7 +177,7 @@ function refuseIneffective(given: Given): void {
 }
 
 /** Rejects `--installers` without written files, and the options of installers without `--installers`. */
-function refuseInstallerMixtures(given: Given): void {
+function refuseInstallerMixtures(given: InitOptions): void {
   const { installers, filesOnly, staticPods, etcd, node, program, arch } = given;
   const hasEtcdFile = etcd !== undefined && !isVersion(etcd);
   if (installers !== true) {
@@ -193,10 +199,9 @@ function refuseInstallerMixtures(given: Given): void {
  * Rejects options of `init` that contradict each other, are incomplete, or would have no effect.
  * @param asks - Whether the wizard can prompt for missing values.
  */
-export function refuseMixtures(given: Options<'init'>, asks: boolean): void {
+export function refuseMixtures(given: InitOptions, asks: boolean): void {
   refuseIneffective(given);
-  const { hosts = [], filesOnly, staticPods, members, engine, etcd } = given;
-  if (etcd !== undefined && engine === 'included') throw usageError('--etcd needs --engine etcd');
+  const { hosts = [], filesOnly, staticPods, members, etcd } = given;
   if (etcd !== undefined && clusterField(given, 'etcdPath') !== undefined)
     throw usageError('--etcd installs an etcd, and cluster.etcdPath names one that the hosts have', 'omit one of them');
   refuseInstallerMixtures(given);

@@ -6,7 +6,7 @@ import { command } from '../errors/hints.js';
 import { usageError } from '../errors/usage.js';
 import { warnOfOrphans } from '../operations/apply/up.js';
 import type { Plan } from '../plan/plan.js';
-import { answersFromOptions, describeReplacedAssignments, refuseMixtures } from './given-answers.js';
+import { answersFromOptions, describeReplacedAssignments, readInitOptions, refuseMixtures } from './given-answers.js';
 
 /** Creates the error for a run without a terminal or `--yes`, so that a cron job can't create a cluster by accident. */
 function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: boolean): WizardError {
@@ -19,7 +19,8 @@ function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: bo
 }
 
 /** Runs `quorate init`, which is also what `quorate` does without a command. */
-export async function initCommand(context: Context, given: Options<'init'>): Promise<ExitCode> {
+export async function initCommand(context: Context, options: Options<'init'>): Promise<ExitCode> {
+  const given = readInitOptions(options);
   const { interactive } = context.terminal;
   const { answers: file, yes = false, dryRun = false } = given;
   const hasAnswers = file === undefined && Object.keys(answersFromOptions(given)).length > 0;

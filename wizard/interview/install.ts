@@ -20,8 +20,8 @@ import { isLongLived } from '../plan/validity.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { openWorkspace } from '../workspace.js';
 import { printConnectionSettings } from './connection-settings.js';
+import { kitFacts } from './kit-facts.js';
 import { attempt } from './run-task.js';
-import { userTable } from './user-table.js';
 
 async function suggestNextUser({ terminal, dir }: Context): Promise<void> {
   if (await allowsPortal(dir)) terminal.next('invite a colleague', command('invite NAME'));
@@ -46,7 +46,7 @@ export async function startOnThisMachine(
   const workspace = openWorkspace(context, plan);
   const { started, summary, isHealthy } = await startLocalCluster(workspace);
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
-  printSummary(context.terminal, { headline: summary, isDone: isHealthy, table: await userTable(context, plan) });
+  printSummary(context.terminal, { headline: summary, isDone: isHealthy, facts: await kitFacts(context, plan) });
   await printConnection(context, plan, firstAdded);
   await suggestNextUser(context);
   await suggestUpkeep(context, plan, started);
@@ -87,10 +87,12 @@ export async function concludeInstallation(context: Context, plan: Plan, firstAd
   const as = runtimeFor(plan).layout.hostLayout().script === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
   // Auth may be disabled, because adopting a cluster does not enable it.
   const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal: context.signal }));
-  terminal.say(`  ${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
+  printSummary(terminal, {
+    headline: `${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`,
+    facts: await kitFacts(context, plan),
+  });
   if (!isLongLived(plan)) await setUpRenewal(context, plan);
   else if (!hasHostUpkeep(plan)) terminal.next('for daily backups', command('upkeep --install'));
-  terminal.sayTable(await userTable(context, plan));
   await printConnectionSettings(context, plan, firstAdded);
   if (plan.admins === undefined) {
     const [archive, parent, folder] = [`${cluster.name}-folder.tar.gz`, dirname(dir), basename(dir)].map(

@@ -2,10 +2,12 @@
 
 import type { Context } from '../cli/command.js';
 import { readPlan } from '../cli/commands/plan-file.js';
+import { ignoreTypeAhead } from '../cli/prompts/ask.js';
 import { askForCommands, type Words } from '../cli/prompts/dialogue.js';
 import { type Entry, runEntry } from '../cli/prompts/entries.js';
 import { type Form, withForm } from '../cli/prompts/form.js';
 import { backAnswer } from '../cli/prompts/question.js';
+import type { Terminal } from '../cli/terminal.js';
 import type { RotationStage } from '../dir/rotation-stage.js';
 import type { DoctorFinding } from '../doctor/finding.js';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
@@ -92,6 +94,18 @@ function menuEntries(context: Context, form: Form, { plan, stage, problems }: Ov
   ];
 }
 
+/** Waits for the user, because the menu would push a task's result off a small screen. */
+const returnsToMenu = (terminal: Terminal): Promise<boolean> =>
+  withForm(terminal, async (form) => {
+    ignoreTypeAhead();
+    const answer = await form.ask(
+      { kind: 'yes-no', id: 'return', message: 'Return to the menu?', default: true },
+      true,
+    );
+    form.clear();
+    return answer !== false;
+  });
+
 /** Shows the cluster's state and the menu, and runs the selected task. Repeats until the user quits. */
 export async function runMenu(context: Context): Promise<ExitCode> {
   const { terminal } = context;
@@ -103,5 +117,6 @@ export async function runMenu(context: Context): Promise<ExitCode> {
     });
     if (result === quit) return exitCodes.done;
     terminal.showNextSteps();
+    if (!(await returnsToMenu(terminal))) return exitCodes.done;
   }
 }

@@ -1,6 +1,6 @@
 // `quorate init` with the wizard's questions, or with answers from the command line.
 
-import { type Options, parseReleaseOptions } from '../cli/catalogue/options.js';
+import { parseReleaseOptions } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { runsLocally } from '../cli/prompts/offers.js';
 import { waitOptions } from '../dir/session.js';
@@ -13,6 +13,7 @@ import { missingLocalEtcd } from './checks.js';
 import { interviewForSetup } from './conversation.js';
 import { announceFolder, nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
 import { requireSamePlan } from './existing-plan.js';
+import type { InitOptions } from './given-answers.js';
 import { installOnServers, startOnThisMachine } from './install.js';
 import { checkPortalPort } from './local-checks.js';
 import { importChosenCa } from './own-ca.js';
@@ -20,7 +21,7 @@ import type { Setup } from './setup.js';
 import { concludeWrittenFiles, prepareInstallers } from './written-files.js';
 
 /** Asks for everything, including the passphrase of the CA key, before anything is written. */
-async function decide(context: Context, given: Options<'init'>, asks: boolean): Promise<Setup | ExitCode> {
+async function decide(context: Context, given: InitOptions, asks: boolean): Promise<Setup | ExitCode> {
   const { passphrases, signal } = context;
   try {
     const setup = await interviewForSetup(context, given, asks);
@@ -44,7 +45,7 @@ async function settlePorts({ terminal }: Context, { plan, hasChosenPorts }: Setu
   return plan;
 }
 
-export async function setUpNewCluster(context: Context, given: Options<'init'>, asks: boolean): Promise<ExitCode> {
+export async function setUpNewCluster(context: Context, given: InitOptions, asks: boolean): Promise<ExitCode> {
   const setup = await decide(context, given, asks);
   if (typeof setup === 'number') return setup;
   const { passwords, release, installers, starts } = setup;
@@ -68,12 +69,7 @@ export async function setUpNewCluster(context: Context, given: Options<'init'>, 
 }
 
 /** Continues an interrupted setup when `init` is run again with the same arguments. */
-export async function resumeSetup(
-  context: Context,
-  given: Options<'init'>,
-  plan: Plan,
-  asks: boolean,
-): Promise<ExitCode> {
+export async function resumeSetup(context: Context, given: InitOptions, plan: Plan, asks: boolean): Promise<ExitCode> {
   await requireSamePlan(context, given, plan);
   if (given.dryRun === true) return previewFolder(context, plan);
   context.passphrases.stopAskingForNew();

@@ -5,7 +5,7 @@ import { type Certificate, dayMs, readCertificates } from '#pki';
 import type { Context } from '../cli/command.js';
 import type { Fact } from '../cli/layout.js';
 import { runsLocally } from '../cli/prompts/offers.js';
-import { createChoiceQuestion, type Question } from '../cli/prompts/question.js';
+import { type ChoiceRow, createChoiceQuestion, type Question } from '../cli/prompts/question.js';
 import { pkiFolder } from '../dir/layout.js';
 import { type FieldEdit, formatFieldEdit } from '../plan/field-edits.js';
 import { type Plan, plannedEtcdPath, portalUrl } from '../plan/plan.js';
@@ -13,6 +13,12 @@ import { defaultPki } from '../plan/values.js';
 import { escapeInvisible, pluralize } from '../util/format.js';
 import { summarizePlan } from './questions/summary.js';
 import type { Setup } from './setup.js';
+
+/** The choice that switches to the other engine, whose name is its value. */
+const otherEngineChoice = ({ cluster }: Plan): ChoiceRow =>
+  cluster.engine === 'included'
+    ? ['etcd', 'Use etcd', "instead of the included store, which is Quorate's own etcd-compatible server"]
+    : ['included', 'Use the included store', "Quorate's own etcd-compatible server; nothing else to install"];
 
 export function reviewQuestion({ plan, starts, installers }: Setup): Question {
   const [verb, how] = runsLocally(plan) ? ['Start', 'starts the members'] : ['Install', 'installs the members as root'];
@@ -25,6 +31,8 @@ export function reviewQuestion({ plan, starts, installers }: Setup): Question {
   return createChoiceQuestion('review', starts ? `${verb} it now?` : 'Write it now?', [
     starts ? ['start', verb, `writes the files, and ${how}`] : files,
     ['users', 'Add users and roles', 'each user gets a client kit; you can also add or invite users later'],
+    // Other setups have asked for the engine.
+    ...(runsLocally(plan) ? [otherEngineChoice(plan)] : []),
     ['change', 'Change something', 'such as the name, engine, addresses, settings or CA; or delete a user'],
     ...(starts ? [files] : []),
     ['quit', 'Quit', 'nothing is written'],

@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
 import { withoutWithheldKits } from '../artifacts/withheld-kits.js';
-import type { Options } from '../cli/catalogue/options.js';
 import type { Context } from '../cli/command.js';
 import { suggestInstallation, warnOfOutdatedInstallers } from '../cli/commands/installation-steps.js';
 import { parseInstallerOptions } from '../cli/installer-options.js';
@@ -20,7 +19,9 @@ import { openWorkspace } from '../workspace.js';
 import { fetchInstallerRelease, withoutPlannedEtcd } from './checks.js';
 import { pointToApplicationKits } from './connection-settings.js';
 import { describeFolder } from './create.js';
-import { userTable } from './user-table.js';
+import type { InitOptions } from './given-answers.js';
+import { suggestCopyingInstallers } from './installer-lines.js';
+import { kitFacts } from './kit-facts.js';
 
 const labelsByExtension: Readonly<Record<string, string>> = {
   '.service': 'Unit',
@@ -43,7 +44,7 @@ function mainFilesOf({ terminal, dir }: Context, plan: Plan): readonly Fact[] {
  */
 export async function prepareInstallers(
   context: Context,
-  given: Options<'init'>,
+  given: InitOptions,
   plan: Plan,
 ): Promise<InstallerRelease | undefined> {
   if (given.installers !== true) return undefined;
@@ -93,7 +94,8 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
   }
   pointToApplicationKits(context, await withoutWithheldKits(plan, dir));
   await warnOfOutdatedInstallers(terminal, dir);
-  await suggestInstallation(terminal, workspace);
+  if (installers !== undefined && written.isNew) suggestCopyingInstallers(context, plan, folder);
+  else await suggestInstallation(terminal, workspace);
   const notes = [...describeHostEtcd(plan, installers)];
   if (hasHostUpkeep(plan)) notes.push("each host saves backups, and holds a key of the store's root user for that");
   else terminal.next('schedule backups', command('upkeep --install'));
@@ -104,9 +106,9 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
       ...mainFilesOf(context, plan),
       ...(installers === undefined ? [] : [['Installers', terminal.path(join(folder, 'install-NAME.sh'))] as const]),
       ['Guide', terminal.path(guide)],
+      ...(await kitFacts(context, plan)),
     ],
     notes,
-    table: await userTable(context, plan),
   });
   terminal.resultForScripts(`cat ${quoteShellIfNeeded(guide)}`);
 }
@@ -119,8 +121,7 @@ export async function concludeWrittenFiles(context: Context, plan: Plan, written
   pointToApplicationKits(context, await withoutWithheldKits(plan, dir));
   printSummary(terminal, {
     headline: headlineOf(context, plan, written),
-    facts: mainFilesOf(context, plan),
-    table: await userTable(context, plan),
+    facts: [...mainFilesOf(context, plan), ...(await kitFacts(context, plan))],
   });
   const options = releaseWords(written.release ?? {});
   const { intro, lines } = runtimeFor(plan).texts.firstStart(terminal.resultPath(dir), options);

@@ -1,6 +1,6 @@
 // Parses servers as people type them after `ssh`.
 
-import { isIPv6 } from 'node:net';
+import { isIP, isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
 import { WizardError } from '../errors/errors.js';
 import { quoteValue } from '../util/format.js';
@@ -69,17 +69,31 @@ function parseNamedServer(word: string): TypedServer {
 }
 
 /**
+ * Reads the lines of a hosts file, `ADDRESS NAME`, as one server each. Their line breaks are lost by now, so they are
+ * recognized as several addresses that are each followed by the same number of names.
+ */
+function joinHostsLines(words: readonly string[]): readonly string[] {
+  const width = words.findIndex((word, at) => at > 0 && isIP(word) !== 0);
+  const fits = (word: string, at: number): boolean =>
+    at % width === 0 ? isIP(word) !== 0 : isIP(word) === 0 && memberNameRule(word) === undefined;
+  if (width < 2 || words.length % width !== 0 || !words.every(fits)) return words;
+  const servers = words.flatMap((word, at) => (at % width === 0 ? `${words[at + 1]}=${word}` : []));
+  if (width > 2) refuse('these look like lines of a hosts file', `give each server one name: ${servers.join(' ')}`);
+  return servers;
+}
+
+/**
  * Parses servers, separated by spaces or commas, and the ssh options among them.
  * @throws {@link WizardError} `answer-refused`
  */
 export function parseServerList(text: string): ServerList {
   const words = (text.match(/"[^"]*"|'[^']*'|[^\s,;]+/g) ?? []).map((word) => word.replace(/^(["'])(.*)\1$/, '$2'));
-  const servers: TypedServer[] = [];
+  const serverWords: string[] = [];
   const values = new Map<string, string>();
   const ssh = {};
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     if (!word.startsWith('-')) {
-      if (word !== 'ssh') servers.push(parseNamedServer(word));
+      if (word !== 'ssh') serverWords.push(word);
       continue;
     }
     const hint = `${[...sshOptions.keys()].join(', ')} apply to all servers; put anything else in ~/.ssh/config`;
@@ -90,6 +104,7 @@ export function parseServerList(text: string): ServerList {
     values.set(word, value);
     Object.assign(ssh, read(value));
   }
+  const servers = joinHostsLines(serverWords).map(parseNamedServer);
   if (servers.length === 0) refuse('name at least one server');
   if (servers.length > maxServers) refuse(`${servers.length} servers are too many`, `use 1, 3, 5 or ${maxServers}`);
   const twice = servers.find(

@@ -53,7 +53,7 @@ export const formatTimestamp = (time: string): string => time.slice(0, 16).repla
 
 const maxNamesShown = 20;
 
-export function formatNames(names: readonly string[]): string {
-  const more = names.length > maxNamesShown ? ` and ${names.length - maxNamesShown} more` : '';
-  return names.slice(0, maxNamesShown).map(quoteIfNeeded).join(', ') + more;
+export function formatNames(names: readonly string[], limit = maxNamesShown): string {
+  const more = names.length > limit ? ` and ${names.length - limit} more` : '';
+  return names.slice(0, limit).map(quoteIfNeeded).join(', ') + more;
 }

@@ -6,10 +6,9 @@ import { join, resolve } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { createAuthority, dayMs } from '#pki';
 import { setupCommands } from '../../../wizard/cli/catalogue/init.js';
-import type { Options } from '../../../wizard/cli/catalogue/options.js';
 import { globalOptions } from '../../../wizard/cli/command.js';
 import { interviewForSetup } from '../../../wizard/interview/conversation.js';
-import { answersFromOptions } from '../../../wizard/interview/given-answers.js';
+import { answersFromOptions, type InitOptions } from '../../../wizard/interview/given-answers.js';
 import { planFromAnswers, releaseFromAnswers } from '../../../wizard/interview/questions/answers.js';
 import { Interview } from '../../../wizard/interview/questions/interview.js';
 import { summarizePlan } from '../../../wizard/interview/questions/summary.js';
@@ -60,7 +59,7 @@ const rejects = (line: string, message: RegExp, exitCode = 2): Row => [
 ];
 
 /** The plan and release for an installation over SSH, on servers that pass every check. */
-const installs = (given: Options<'init'>, fields: object, release: object = {}): Row => [
+const installs = (given: InitOptions, fields: object, release: object = {}): Row => [
   `installs ${JSON.stringify(given)}`,
   async (t) => {
     const interview = new Interview(
@@ -307,7 +306,10 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     writes(
       `${filesOnly} --installers --static-pods --etcd 3.6.1`,
       ['members/install-m1.sh'],
-      [/created the folder \S+\nwrote the files and installers of m1\n/, /Next\n.*copy each.*\n.*backups.*\n$/],
+      [
+        /created the folder \S+\nwrote the files and installers of m1\n/,
+        /Next\n.*run each installer.*\n +scp \S+install-m1\.sh \S+:\n +ssh -t .*\n.*backups.*\n$/,
+      ],
     ),
     writes(
       `${filesOnly} --installers --set etcdPath=/opt/etcd/bin/etcd upkeep.onHosts=false`,

@@ -32,22 +32,44 @@ const deleteApp: Visit = ['change', 'Users', 'app', 'Delete'];
 const onServers = { run: 'systemd', servers: 'db1' };
 
 const cases: Record<string, readonly [visits: readonly Visit[], expected: readonly string[], given?: Answers]> = {
-  'a team shares a role with several permissions': [[addTeam], [appRole, shop, app, 'ann: shop', 'bob: shop']],
+  'the example user can be deleted': [[deleteApp], []],
+  'a team shares a role with several permissions': [[addTeam], [shop, 'ann: shop', 'bob: shop']],
+  'the example user can be restored, and then stays': [
+    [addTeam, ['change', 'Users', 'Add the example'], ['add', 'ops', 'everything', '', '']],
+    [appRole, shop, app, 'ann: shop', 'bob: shop', 'ops: root'],
+  ],
+  'a changed example user stays': [
+    [['change', 'Users', 'app', 'Permissions', '', '/api/', ''], addTeam],
+    ['role app-writer: readwrite /api/', shop, app, 'ann: shop', 'bob: shop'],
+  ],
+  'an example user that --set refers to stays': [
+    [addTeam],
+    [appRole, shop, 'app: app-writer; keyType "rsa-2048"', 'ann: shop', 'bob: shop'],
+    { accessFields: 'access.users.app.keyType=rsa-2048' },
+  ],
+  "another application's user stays": [
+    [addTeam],
+    ['role coredns: read /skydns/', shop, 'coredns: coredns; application "coredns"', 'ann: shop', 'bob: shop'],
+    { purpose: 'coredns' },
+  ],
+  'an added user may have the name of the example': [
+    [['add', 'app', 'read a prefix', '', '', '', '']],
+    ['role app-reader of app: read /app/', 'app: app-reader'],
+  ],
   'one user gets a role of their own, without the question for its name': [
-    [deleteApp, ['add', 'eve', 'read everything', '', '2099-01-31', '']],
+    [['add', 'eve', 'read everything', '', '2099-01-31', '']],
     ['role eve-reader of eve: read ""', 'eve: eve-reader; until {"eve-reader":"2099-01-31"}'],
   ],
   'a user gets the role of an earlier group, or root': [
-    [deleteApp, ['add', ...team, 'cy', 'what an existing', 'shop', '', 'ops', 'everything', '', '']],
+    [['add', ...team, 'cy', 'what an existing', 'shop', '', 'ops', 'everything', '', '']],
     [shop, 'ann: shop', 'bob: shop', 'cy: shop', 'ops: root'],
   ],
   'reading and writing one prefix are merged, and a quoted prefix may have a space': [
-    [deleteApp, ['add', 'eve', 'read a prefix', '/a/ "b c"', 'write', '/a/', '', '', '']],
+    [['add', 'eve', 'read a prefix', '/a/ "b c"', 'write', '/a/', '', '', '']],
     ['role eve-writer of eve: readwrite /a/, read b c', 'eve: eve-writer'],
   ],
   'applications get their usual access, and an HTTP client the permissions that are named': [
     [
-      deleteApp,
       ['add', 'pg1', 'what an app', 'Patroni', '', 'pg2', 'what an app', 'Patroni', '', ''],
       ['add', 'api', 'what an app', 'Kubernetes', '', 'web', 'what an app', 'an HTTP', 'read a prefix', '', '', '', ''],
     ],
@@ -61,7 +83,7 @@ const cases: Record<string, readonly [visits: readonly Visit[], expected: readon
     ],
   ],
   "an application does not get a team's role that has its name": [
-    [deleteApp, ['add', 'a b', 'write', '/x/', '', 'coredns', '', 'dns', 'what an app', 'CoreDNS', '', '']],
+    [['add', 'a b', 'write', '/x/', '', 'coredns', '', 'dns', 'what an app', 'CoreDNS', '', '']],
     [
       'role coredns: write /x/',
       'role dns-reader of dns: read /skydns/',
@@ -71,20 +93,16 @@ const cases: Record<string, readonly [visits: readonly Visit[], expected: readon
     ],
   ],
   'going back replaces an answer': [
-    [
-      deleteApp,
-      ['add', 'ann bob', 'read a prefix', '/x/', 'write', '<', '<', '<', 'write', '/y/', 'no', 'y', '', '<', '', ''],
-    ],
+    [['add', 'ann bob', 'read a prefix', '/x/', 'write', '<', '<', '<', 'write', '/y/', 'no', 'y', '', '<', '', '']],
     ['role y: write /y/', 'ann: y', 'bob: y'],
   ],
   'going back from the first question adds no user': [[['add', 'ann', '<', '<']], [appRole, app]],
   'an abandoned change keeps the earlier answers': [
     [addTeam, ['change', 'Users', 'ann', 'Permissions', 'write', '/x/', '<', '<', '<', '<', '<', '<']],
-    [appRole, shop, app, 'ann: shop', 'bob: shop'],
+    [shop, 'ann: shop', 'bob: shop'],
   ],
   'names, role, end date and permissions are corrected one by one': [
     [
-      deleteApp,
       addTeam,
       ['change', 'Users', 'ann', 'Names', 'bob cy'],
       ['change', 'Users', 'bob', 'Name of the role', 'sales'],
@@ -98,17 +116,23 @@ const cases: Record<string, readonly [visits: readonly Visit[], expected: readon
     ],
   ],
   'a single user who gets a colleague is asked for the name of their role': [
-    [deleteApp, ['add', 'ann', '', '', '', '', ''], ['change', 'Users', 'ann', 'Names', 'ann bob', 'team']],
+    [
+      ['add', 'ann', '', '', '', '', ''],
+      ['change', 'Users', 'ann', 'Names', 'ann bob', 'team'],
+    ],
     ['role team: readwrite /ann/', 'ann: team', 'bob: team'],
   ],
   'deleting a group keeps the later ones': [
-    [['add', ...team, 'ops', 'everything', '', ''], deleteApp, ['change', 'Users', 'ann', 'Delete']],
+    [
+      ['add', ...team, 'ops', 'everything', '', ''],
+      ['change', 'Users', 'ann', 'Delete'],
+    ],
     ['ops: root'],
   ],
   'a user whose role is deleted is asked for other access': [
     [
-      ['add', 'cy', 'what an existing', '', '', ''],
-      [...deleteApp, 'read everything', ''],
+      ['add', ...team, 'cy', 'what an existing', '', '', ''],
+      ['change', 'Users', 'ann', 'Delete', 'read everything', ''],
     ],
     ['role cy-reader of cy: read ""', 'cy: cy-reader'],
   ],
@@ -124,7 +148,7 @@ const cases: Record<string, readonly [visits: readonly Visit[], expected: readon
     ['role coredns: read /skydns/', 'coredns: coredns; application "coredns"'],
   ],
   'on servers, a person gets no long-lived certificate, even as the first user': [
-    [deleteApp, ['add', 'ops', 'everything', '', 'dns', 'what an app', 'CoreDNS', '', '']],
+    [['add', 'ops', 'everything', '', 'dns', 'what an app', 'CoreDNS', '', '']],
     ['role coredns: read /skydns/', 'ops: root', 'dns: coredns; application "coredns"; longLived true'],
     onServers,
   ],
@@ -138,14 +162,19 @@ for (const [title, [visits, expected, given]] of Object.entries(cases))
 
 test('a password is typed for one user, and generated for several', async (t) => {
   const { answers } = await afterVisits([
-    addTeam,
     ['change', 'Users', 'app', 'Password', 'y', 'correct horse'],
+    addTeam,
     ['change', 'Users', 'ann', 'Password', 'y'],
   ]);
   t.true(planFromAnswers(answers).plan.access.users.every(({ password }) => password));
   t.deepEqual([...chosenPasswords(answers)], [['app', 'correct horse']]);
   t.is(firstAddedUser(answers), 'ann');
 });
+
+for (const word of ['y', 'Yes', 'n', 'no'])
+  test(`${word} is not read as the name of a further user`, async (t) => {
+    await t.throwsAsync(afterVisits([['add', ...team, word]]), { message: /type their names/ });
+  });
 
 const sevenServers = 'a b c d e f g';
 const setups: readonly Answers[] = [
@@ -181,7 +210,9 @@ for (const given of setups)
       },
     };
     await changeSomething({ prompter, interview, state }, []);
-    const unreachable = state.answered.filter(({ id }) => !changes.some(({ reopens }) => reopens?.(id)));
+    const unreachable = state.answered.filter(
+      ({ id }) => !changes.some(({ reopens, answers = {} }) => reopens?.(id) || id in answers),
+    );
     // These two hold options of init, and are listed only if the option was given.
     t.deepEqual(
       unreachable.map(({ id }) => id),

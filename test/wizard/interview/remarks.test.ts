@@ -15,6 +15,7 @@ const rows: readonly (readonly [question: Question | undefined, typed: string, r
   [prefixes, '/shop/ /cart/', /^$/],
   [prefixes, '/shop /cart/', /^accepted: "\/shop" has no trailing slash, so it also covers "\/shop2\/"$/],
   [prefixes, 'shop cart/', /^accepted: "shop" has no leading slash.*; "cart\/" has no leading slash/],
+  [endDate, 'soon', /^rejected: .*, 30d, never$/],
   [endDate, '30', /^rejected: 30 has no unit; for days, type 30d$/],
   [endDate, '2099-02-30', /^rejected: .*the calendar has no such day/],
   [endDate, '03.02.2099', /^rejected: .* is not a date; examples/],

@@ -58,7 +58,7 @@ for (const [columns, rows] of [
           await goBack(question, questions[at + 1] ?? 'Names of the users');
       }
       await reply('End date', '');
-      await reply('More users', '');
+      await reply('Names of more users', '');
       await chooseToChange(pane, 'Users', 'person1', 'Permissions');
       await choose(pane, 'What may they do', 'read everything');
       await choose(pane, 'Another permission', 'no');

@@ -1,4 +1,4 @@
-import { cpSync, readdirSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../../wizard/plan/plan.js';
@@ -23,15 +23,11 @@ const teamSteps: readonly Step[] = [
   ['Another permission', { label: 'no' }],
   ['Name of their role', 'shop'],
   ['End date', ''],
-  ['More users', 'auditor'],
+  ['Names of more users', 'auditor'],
   ['What may auditor do', { label: 'read everything' }],
   ['Another permission', { label: 'no' }],
-  ['End date', '30d'],
-  ['More users', ''],
-  ['Start it now', { label: 'Change something' }],
-  ['What do you want to change', { label: 'Users' }],
-  ['Which of these', { label: 'app' }],
-  ['What about them', { label: 'Delete' }],
+  ['End date', '30 days'],
+  ['Names of more users', ''],
   ['Start it now', { label: 'Start' }],
 ];
 
@@ -62,29 +58,38 @@ async function accessOf(t: ExecutionContext, dir: string, name: string): Promise
   return allowed;
 }
 
-const runs: readonly (readonly [engine: EngineName, isPlain: boolean])[] = [
-  ['included', false],
-  ['etcd', true],
+const runs: readonly (readonly [engine: EngineName, isPlain: boolean, maxAnswers: number])[] = [
+  ['included', false, 17],
+  ['etcd', true, 19],
 ];
 
-for (const [engine, isPlain] of runs)
+for (const [engine, isPlain, maxAnswers] of runs)
   requires('tmux', 'etcd', 'etcdctl').test(
     `a team and an auditor get their access from the wizard alone: ${engine}${isPlain ? ', with --plain' : ''}`,
     async (t) => {
       const folder = temporaryFolder(t);
       const dir = join(folder, 'quorate');
       checkAndStopAtEnd(t, dir);
-      const options = `--engine ${engine} --members 1 --port ${await freePort()}${isPlain ? ' --plain' : ''}`;
+      const options = `--port ${await freePort()}${isPlain ? ' --plain' : ''}`;
       const size = isPlain ? { columns: 200, rows: 200 } : { columns: 80, rows: 24 };
       const pane = openPane(t, `cd '${folder}'; '${process.execPath}' '${main}' init ${options}`, size);
-      const first: Step = ['Where will', { label: 'on this machine' }];
-      for (const step of [first, ...teamSteps]) await (isPlain ? replyPlainly : replyOnScreen)(pane, step);
-      await pane.shows(/ended with 0/, 60_000);
+      const steps: readonly Step[] = [
+        ['Where will', { label: 'on this machine' }],
+        ['How many members', '1'],
+        ...(engine === 'etcd' ? [['Start it now', { label: 'Use etcd' }] as const] : []),
+        ...teamSteps,
+      ];
+      t.true(steps.length <= maxAnswers);
+      for (const step of steps) await (isPlain ? replyPlainly : replyOnScreen)(pane, step);
+      const lastScreen = await pane.shows(/ended with 0/, 60_000);
 
       const printed = pane.history();
-      for (const name of ['ann', 'bob', 'carol', 'auditor', 'root'])
-        t.regex(printed, new RegExp(`^  ${name} .* quorate/users/${name}$`, 'm'));
-      t.regex(printed, /Connect as ann\n +\. quorate\/users\/ann\/ann\.env\n +etcdctl put \/shop\/hello world/);
+      const [result = ''] = /^(✔ )?demo is healthy.*/ms.exec(lastScreen.trimEnd()) ?? [];
+      t.true(result.split('\n').flatMap((line) => line.match(/.{1,80}/g) ?? '').length < 24, lastScreen);
+      t.regex(result, /Kits +quorate\/users\/NAME, for ann, bob, carol, auditor, root\n/);
+      t.regex(result, /Connect as ann\n +\. quorate\/users\/ann\/ann\.env\n +etcdctl put \/shop\/hello world/);
+      t.regex(result, /Next\n.*quorate invite NAME/s);
+      t.is(/engine: etcd/.test(readFileSync(join(dir, 'quorate.yaml'), 'utf8')), engine === 'etcd');
       // In plain mode, nothing is erased.
       t.is(printed.includes('Key prefixes'), isPlain);
       t.deepEqual(readdirSync(join(dir, 'users')).sort(), ['ann', 'auditor', 'bob', 'carol', 'root']);

@@ -10,8 +10,8 @@ import { answer, choose, openPane, type Pane, reply, select } from '../../suppor
 const terminal = requires('tmux');
 
 const menu = /^\? What do you want to do\?[\s\S]*⏎ select\s*$/m;
-/** The menu below a task's result. */
-const ended = /^✔ What do you want to do\?[\s\S]*^ {2}quorate [\s\S]*^\? What do you want to do\?[\s\S]*⏎ select\s*$/m;
+/** The question below a task's result. */
+const ended = /^\? Return to the menu\? \(Y\/n\)\s*$/m;
 
 /**
  * Opens a task, and sees its first question or its end.
@@ -38,7 +38,7 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   );
   const { take, end } = film(t, pane, 'day-two-live', dir, withoutChances);
   const again = async (): Promise<void> => {
-    await choose(pane, 'What do you want', 'quit');
+    await reply(pane, 'Return to the menu', 'n');
     await pane.shows(/ended with 0/);
     pane.press('Enter');
     await pane.shows(menu);

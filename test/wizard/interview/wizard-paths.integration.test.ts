@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../support/folders.js';
 import { main, quorate, runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { film } from '../../support/screens.js';
-import { answer, choose, chooseToChange, openPane, select } from '../../support/tmux.js';
+import { answer, choose, chooseToChange, openPane, reply, select } from '../../support/tmux.js';
 
 const terminal = requires('tmux');
 
@@ -82,21 +82,21 @@ requires('tmux', 'openssl').test("the wizard writes only files, under the compan
   for (const name of ['acme', 'other'])
     openssl(`${request} -subj /CN=${name} -addext keyUsage=keyCertSign,cRLSign -keyout ${name}.key -out ${name}.crt`);
   const pane = openPane(t, `cd '${folder}'; ${command(dir)}`);
-  const reply = async (question: string, text: string): Promise<void> => {
+  const type = async (question: string, text: string): Promise<void> => {
     await pane.shows(new RegExp(`^\\? ${question}`, 'm'));
     answer(pane, text);
   };
   const nameFiles = async (key: string): Promise<void> => {
-    await reply('CA certificate', 'acme.crt');
-    await reply('CA key', key);
-    await reply('Root certificate', '');
+    await type('CA certificate', 'acme.crt');
+    await type('CA key', key);
+    await type('Root certificate', '');
   };
   await choose(pane, 'Where will', 'on servers, from files');
   await choose(pane, 'Which files', 'static pod');
   await choose(pane, 'Engine', 'etcd');
-  await reply('Addresses', '127.0.0.9');
+  await type('Addresses', '127.0.0.9');
   await choose(pane, 'What will use it', 'Kubernetes');
-  await reply('Cluster name', '');
+  await type('Cluster name', '');
   await chooseToChange(pane, 'Certificates', 'Certificate authority');
   await choose(pane, 'Certificate authority', 'your company');
   await nameFiles('other.key');
@@ -121,7 +121,8 @@ requires('ssh', 'etcd').test('init with bad hosts or answers writes nothing', as
     ['init 127.0.0.1:2379 --files-only', 2, /without ports/],
     ['init 127.0.0.1 --files-only --etcd ./etcd', 2, /installs no programs/],
     ['init 127.0.0.1 --files-only --members 3', 2, /differs from the number of hosts/],
-    ['init --etcd 3.6.0 --yes', 2, /use the etcd that it has\nhint: omit --etcd/],
+    ['init --etcd 3.6.0 --yes', 2, /use the etcd that it has\nhint: write --engine etcd/],
+    ['init --etcd --engine included --yes', 2, /--etcd needs --engine etcd/],
     ['init --node 24.0.0 --yes', 2, /use the node that it has/],
     ['init --members 2 --yes', 2, /not 1, 3, 5 or 7/],
     ['--yes statsu', 2, /there is no command "statsu"/],
@@ -311,10 +312,33 @@ terminal.test('on an existing cluster each task leads to a command, and back', a
   await take('review', /\? Run it\? \(Y\/n\)\s*$/);
   t.false(existsSync(join(dir, 'users/bob')));
   pane.press('Enter');
-  await choose(pane, 'What do you want', 'quit');
-  await take('the command', /ended with 0/);
+  await take('the command', /\? Return to the menu\? \(Y\/n\)\s*$/);
+  pane.press('Enter');
+  await open('users', 'change an end date');
+  await choose(pane, 'User and role', 'ann: w');
+  await pane.shows(/\? End date/);
+  answer(pane, '2099-01-31');
+  await pane.shows(/quorate user grant ann w --until=2099-01-31 .*\n\? Run it/);
+  pane.press('Escape');
+  await pane.shows(/\? End date/);
+  pane.press('Escape');
+  await pane.shows(/\? User and role[\s\S]*⏎ select\s*$/);
+  await leave();
+  await open('backup', 'schedule backups');
+  await pane.shows(/quorate upkeep --install .*\n\? Run it/);
+  await leave();
+  await open('roles', 'list the roles');
+  await reply(pane, 'Return to the menu', 'n');
+  await pane.shows(/ended with 0/);
   end();
   t.true(existsSync(join(dir, 'users/eve/eve.crt')));
+});
+
+requires('etcd').test('--etcd without a value selects that engine', async (t) => {
+  for (const line of ['--etcd --members 1', '10.0.0.1 --files-only --etcd']) {
+    const { stdout } = await runHere(['init', ...line.split(' '), '--dry-run', '--dir', temporaryFolder(t)]);
+    t.regex(stdout, /engine: etcd/, line);
+  }
 });
 
 test('an option that takes one value warns if it is given several', async (t) => {

@@ -33,7 +33,7 @@ export const setupCommands = {
       '--memory-max <size>': 'MemoryMax of the systemd units',
       '--cpu-quota <percent>': 'CPUQuota of the systemd units',
       '--limit-nofile <n>': 'LimitNOFILE of the systemd units',
-      '--etcd <file>': 'the etcd to install: a version, archive or binary',
+      '--etcd [file]': 'use etcd; a version, archive or binary selects the one to install',
       '--node <file>': 'the Node.js for the servers: a version or archive',
       '--program <file>': 'with --installers: a release from quorate program',
       '--arch <cpu>': "with --installers: the hosts' processor, x64 or arm64",

@@ -49,7 +49,9 @@ const accessKinds = { role: 'role', application: 'application' } as const;
 function endDateFinding(until: string): Finding | undefined {
   if (until === noEndDate || parseDuration(until) > 0) return undefined;
   if (/^\d{1,5}$/.test(until)) return { what: `${until} has no unit`, hint: `for days, type ${until}d` };
-  return expiryRule(until) ?? (parseExpiry(until) > Date.now() ? undefined : { what: `${until} is in the past` });
+  const finding = expiryRule(until);
+  if (finding !== undefined) return { ...finding, hint: `${finding.hint}, 30d, ${noEndDate}` };
+  return parseExpiry(until) > Date.now() ? undefined : { what: `${until} is in the past` };
 }
 
 export const endDateQuestion = (id: string, subject = 'their access'): Question => ({

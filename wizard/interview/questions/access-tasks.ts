@@ -7,16 +7,19 @@ import {
 } from '../../cli/prompts/permission-questions.js';
 import {
   type Answers,
+  type ChoiceRow,
   createChoiceQuestion,
   createTextQuestion,
   type Question,
   textAnswer,
+  withDefaultAnswer,
 } from '../../cli/prompts/question.js';
 import { grantsOf, roleQuestion } from '../../cli/prompts/role-questions.js';
 import { additionDialogue, invitationDialogue } from '../../cli/prompts/user-dialogues.js';
 import { type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
 import { userNameRule } from '../../plan/rules.js';
+import { formatEndDate, grantExpiry } from '../../plan/until.js';
 import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer } from './task.js';
 
 // The wizard's tasks for users and roles.
@@ -106,6 +109,36 @@ function copyingTasks(users: readonly User[]): readonly MenuTask[] {
   return withKits.length === 0 ? [colleague] : [colleague, exporting];
 }
 
+/** Splits the answer "USER ROLE" at the first space, since a user name has none. */
+const grantWords = (answers: Answers): readonly string[] => textAnswer(answers, 'grant').split(/ (.*)/s, 2);
+
+function endDateTasks(users: readonly User[]): readonly MenuTask[] {
+  const endDates = new Map<string, string | undefined>(
+    users.flatMap((user) => user.roles.map((role) => [`${user.name} ${role}`, grantExpiry(user, role)] as const)),
+  );
+  const choices = [...endDates].map(
+    ([grant, until]): ChoiceRow => [
+      grant,
+      grant.replace(' ', ': '),
+      until === undefined ? 'no end date' : `until ${formatEndDate(until)}`,
+    ],
+  );
+  const changing: MenuTask = {
+    id: 'change-end-date',
+    label: 'change an end date',
+    description: "extends or shortens a user's role, or makes it permanent",
+    questions: [createChoiceQuestion('grant', 'User and role', choices)],
+    followUps(answers) {
+      const grant = textAnswer(answers, 'grant');
+      // Enter must neither make a role permanent, nor give it the date that was typed for another.
+      return [withDefaultAnswer(endDateQuestion(`until ${grant}`, 'this role'), endDates.get(grant))];
+    },
+    confirmation: 'here',
+    command: (answers) => ['user', 'grant', ...grantWords(answers), `--until=${answers[`until ${answers.grant}`]}`],
+  };
+  return choices.length === 0 ? [] : [changing];
+}
+
 export function userTasks(plan: Plan): readonly MenuTask[] {
   const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
   const adding = additionTask(plan);
@@ -150,7 +183,15 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
   };
   const forAnyCluster = [adding, invitation, approval, listing];
   if (users.length === 0) return [...forAnyCluster, fromFile];
-  return [...forAnyCluster, showing, ...prefixTasks(users), removal, fromFile, ...copyingTasks(users)];
+  return [
+    ...forAnyCluster,
+    showing,
+    ...prefixTasks(users),
+    ...endDateTasks(users),
+    removal,
+    fromFile,
+    ...copyingTasks(users),
+  ];
 }
 
 /** The tasks that replace or revoke a user's credentials. */
@@ -192,8 +233,7 @@ function grantTasks(plan: Plan): readonly MenuTask[] {
     description: 'the user keeps their certificates and other roles',
     questions: [createChoiceQuestion('grant', 'User and role', grants)],
     confirmation: 'here',
-    // The answer is "USER ROLE". Split it at the first space, since a user name has none.
-    command: (answers) => ['user', 'revoke', ...textAnswer(answers, 'grant').split(/ (.*)/s, 2)],
+    command: (answers) => ['user', 'revoke', ...grantWords(answers)],
   };
   return [...(users.length === 0 ? [] : [granting]), ...(grants.length === 0 ? [] : [revoking])];
 }

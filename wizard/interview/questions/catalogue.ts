@@ -48,7 +48,7 @@ async function engineQuestion(answers: Answers, { checks, isUnattended }: Interv
   const obstacle = await imageObstacle(answers, checks);
   const needs = obstacle === undefined ? 'nothing else to install' : 'needs an image from another machine';
   const question = createChoiceQuestion('engine', 'Engine', [
-    ['included', engineLabels.included, `${needs}; it is new, and a member uses about one core`],
+    ['included', engineLabels.included, `Quorate's own server: ${needs}; it is new, and a member uses about one core`],
     ['etcd', engineLabels.etcd, 'for heavy load, or if you need software that is proven in production'],
   ]);
   if (obstacle === undefined || isUnattended) return question;

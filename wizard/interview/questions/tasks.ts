@@ -173,11 +173,13 @@ export const startTask = commandTask('start the members', 'with the settings in 
   '--detach',
 ]);
 
-export const scheduleTask = commandTask(
-  'schedule upkeep',
-  'backups and renewal: installs a timer here, or says what is missing',
-  ['upkeep', '--install'],
-);
+export const scheduleTask: MenuTask = {
+  ...commandTask('schedule backups and renewal', 'installs a daily timer on this machine, or says what is missing', [
+    'upkeep',
+    '--install',
+  ]),
+  confirmation: 'here',
+};
 
 export const applyTask = commandTask('apply the plan', 'shows what differs from quorate.yaml, then asks', [
   'apply',

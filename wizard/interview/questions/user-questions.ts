@@ -5,19 +5,17 @@ import { type Answers, assumed, createChoiceQuestion, type Question } from '../.
 import { validatePassword } from '../../dir/passwords.js';
 import { applicationNames, applications } from '../../plan/applications.js';
 import { planFromAnswers } from './answers.js';
-import { accessOf, deletedAnswer, groupIds, namesId } from './user-groups.js';
-
-const ownApplications = 'app';
+import { accessOf, deletedAnswer, exampleUser, groupIds, namesId } from './user-groups.js';
 
 const purposeQuestion = createChoiceQuestion('purpose', 'What will use it?', [
-  [ownApplications, 'my own applications', 'a user app, who reads and writes the keys below /app/'],
+  [exampleUser, 'my own applications', 'the example user app reads and writes /app/, unless you add your own users'],
   ...applicationChoices,
 ]);
 
 /** The default answers for the application's user, by the end of their ids. */
 function usualAnswers(purpose: string): Answers {
   const application = applicationNames.find((name) => name === purpose);
-  if (application === undefined) return { Names: ownApplications };
+  if (application === undefined) return { Names: exampleUser };
   const common = { Names: applications[application].user, Access: 'application', Application: application };
   return application === 'http' ? { ...common, Prefixes1: '/app/', OwnRole: application } : common;
 }

@@ -75,7 +75,7 @@ terminal.test(
     await choose(pane, 'Which role', 'ada-writer');
     await pane.shows(/\? End date/);
     answer(pane, '2099-01-31');
-    await pane.shows(/\? More users/);
+    await pane.shows(/\? Names of more users/);
     pane.press('Enter');
 
     const screen = await pane.shows(

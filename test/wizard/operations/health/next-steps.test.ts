@@ -66,7 +66,7 @@ const states: Record<string, readonly [state: Partial<Health>, codes: string[], 
   'a failed member and unscheduled renewal': [
     { cluster: down, services: { renewal: { scheduled: false } } },
     ['unreachable', 'renewal-unscheduled'],
-    ['repair the cluster', 'schedule upkeep'],
+    ['repair the cluster', 'schedule backups and renewal'],
   ],
   'stopped local members and an end date': [
     {
