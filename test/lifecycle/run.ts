@@ -64,7 +64,8 @@ async function runStep(world: World, step: Step, before: Footprint | undefined, 
   await checkState(world);
   await connections.check();
   const after = await footprintOf(world);
-  checkFootprint(before ?? after, after, operation.scope ?? [], world.repaired);
+  const ofUpgrade = world.neededUpgrade ? (['version', 'settings'] as const) : [];
+  checkFootprint(before ?? after, after, [...(operation.scope ?? []), ...ofUpgrade], world.repaired);
   return after;
 }
 

@@ -43,6 +43,8 @@ export class World {
   #mayWaitForRepair = false;
   /** The outages that the present step has repaired, which may change more than the step itself. */
   repaired: Outage[] = [];
+  /** Whether the present step was refused until `apply` had upgraded the previous release's DIR, and its members with it. */
+  neededUpgrade = false;
   /** Whether the present step has to leave the store with the data of the snapshot. */
   isRestoring = false;
   /** The keys whose writes were acknowledged. */
@@ -124,6 +126,7 @@ export class World {
     this.target = target;
     this.#mayWaitForRepair = mayWaitForRepair;
     this.repaired = [];
+    this.neededUpgrade = false;
     this.isRestoring = false;
   }
 
@@ -176,6 +179,7 @@ export class World {
     if (this.model.version !== 'released') await this.checkAfterFailure();
     if (code === null) return 'failed';
     const hint = hintOf(stderr);
+    this.neededUpgrade ||= this.model.version === 'installed' && /^error: .*applied plan, is missing/m.test(stderr);
     if (hint.text.includes('set portal.member')) await this.portal.move();
     else if (hint.text.includes('To free a host')) await this.#freeNewHost(stderr);
     // After an upgrade, DIR's files have to be written again.

@@ -133,7 +133,7 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
         lose-majority m3`,
     },
     {
-      title: 'certificates and the CA change while members run different releases',
+      title: 'certificates change while members run different releases, and a rotation waits for the upgrade',
       text: 'included 3 released: install; replace-member m2 here; renew all; rotate; finish; upgrade',
     },
   ],
