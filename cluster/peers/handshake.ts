@@ -60,12 +60,13 @@ export function authenticatePeer(
       'compare --initial-cluster and --initial-cluster-token of both members, or remove the data directory of an older cluster';
     refuseCluster(`this is cluster ${formatHexId(clusterId)}, not ${cluster}`, { cluster }, hint);
   }
+  const id = idOf(headers['quorate-from']);
+  // A recovery gives this member a new ID, of which the members that it has removed know nothing.
+  if (isRemoved(id)) throw removed(id);
   if (to !== formatHexId(self.id)) {
     const hint = 'the peer URL in --initial-cluster belongs to another member';
     refuseCluster(`this is member ${formatHexId(self.id)} (${self.name}), not ${to}`, { to }, hint);
   }
-  const id = idOf(headers['quorate-from']);
-  if (isRemoved(id)) throw removed(id);
   const peer = peers.get(id);
   if (peer === undefined) {
     const from = headers['quorate-from'];

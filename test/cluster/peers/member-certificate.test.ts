@@ -78,7 +78,7 @@ test("a member that has no name yet can use any certificate for its host that is
 });
 
 test('a removed member is told so before all other checks', (t) => {
-  const headers = { ...hello, 'quorate-from': '63' };
+  const headers = { ...hello, 'quorate-from': '63', 'quorate-to': '9' };
   t.throws(() => authenticatePeer(headers, here, peers, undefined, (id) => id === memberId(0x63n)), {
     code: 'member-removed',
   });

@@ -72,6 +72,7 @@ export const steps: readonly Step[] = [
   { line: 'doctor --fix', code: 2 },
   { line: 'snapshot restore OUT/saved.db', takes: identity },
   { line: 'cert renew ann m1 --new-key', takes: keyTypes },
+  { line: 'user reset hal', takes: keyTypes },
   { line: 'cert rotate-ca', code: 2, takes: authority },
   { line: 'cert rotate-ca --finish' },
 ];

@@ -12,7 +12,7 @@ const commandsWithoutDir = ['serve', 'join', 'program', 'completion', 'version',
 const filesWithoutDir = [
   /\/cli\/(catalogue\/\w+|command|help)\.ts$/,
   /\/portal\/(server|client|enrolment)\/|\/portal\/files\.ts$/,
-  /\/(try-kit|kit-archive|kit-folder|user\/kit)\.ts$/,
+  /\/(try-kit|kit-archive|kit-folder|user\/(kit|export))\.ts$/,
   /\/on-host[/.]/,
   /\/doctor\/settings\//,
 ];
@@ -29,7 +29,7 @@ const textsWithoutDir = [
   /quorate upkeep(:| has )|quorate deploy (installs them later|does not manage)|members; quorate init/,
   /recovers a cluster that has lost/,
   // Stored in files.
-  /replaces this CA and every key/,
+  /replaces this CA and every key|^Installers were written/,
 ];
 
 /** Names in certificates and in the ledger. */
