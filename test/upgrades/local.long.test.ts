@@ -59,4 +59,5 @@ withAllVersions(requires('etcdctl', 'curl', 'tmux')).serial('Enter declines a do
   pane.press('Enter');
   t.regex(await pane.shows(/ended with/), /no member was restarted/);
   await expectVersion(cluster, '3.6');
+  await install(cluster, '3.6');
 });

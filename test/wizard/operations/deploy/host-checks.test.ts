@@ -58,7 +58,10 @@ interface Verdict {
 function installerVerdict(goal: HostGoal, report: string): Verdict {
   const requirements = renderRequirements(hostRequirements(goal));
   const line = '. "$0"; find_violations <(cat) <(printf %s "$1")';
-  const output = execFileSync('bash', ['--norc', '-euc', line, script, report], { encoding: 'utf8', input: requirements });
+  const output = execFileSync('bash', ['--norc', '-euc', line, script, report], {
+    encoding: 'utf8',
+    input: requirements,
+  });
   const rows = output.split('\n').map((row) => row.split('\t').filter(Boolean));
   const textsOf = (severity: string): string[] =>
     rows.filter(([first]) => first === severity).map((row) => row.slice(1).join('; '));

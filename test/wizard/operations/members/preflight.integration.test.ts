@@ -1,6 +1,6 @@
 // Every command that stops, replaces or adds a local member first checks the etcd that it would start.
 
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { Cluster } from '../../../edits/cluster.js';
 import { checkOneCluster, processIds } from '../../../edits/observe.js';
@@ -42,5 +42,6 @@ test('no member is stopped or added while the etcd in PATH could not run it', as
     'apply --live --set snapshot-count=40000',
   ]);
   t.notRegex(await readFile(join(cluster.dir, 'quorate.yaml'), 'utf8'), /snapshot-count/);
+  await rm(cluster.file('bin/etcd'));
   await checkOneCluster(cluster);
 });

@@ -50,10 +50,12 @@ requires('etcd').test(
 );
 
 // The database of etcd 3.5.16 keeps a promoted member as a learner.
-requires('etcd-3.5').test('members that joined in one recovery count as voters in the next', async (t) => {
-  const [cluster, bin] = [await appliedCluster(t, { engine: 'etcd', count: 2 }), temporaryFolder(t)];
+requires('etcd-3.5').serial('members that joined in one recovery count as voters in the next', async (t) => {
+  const [bin, cluster] = [temporaryFolder(t), await appliedCluster(t, { engine: 'etcd', count: 2 })];
   symlinkSync(await which('etcd-3.5'), join(bin, 'etcd'));
-  const run = (...args: string[]) => cluster.run(args, { PATH: `${bin}:${process.env.PATH}` });
+  // The final checks have to find this etcd too.
+  process.env.PATH = `${bin}:${process.env.PATH}`;
+  const run = (...args: string[]) => cluster.run(args);
   await run('up', '-d');
   for (const [lost, survivor] of [
     ['m2', 'm1'],
