@@ -10,7 +10,12 @@ import { reconcileUsersAndReport } from '../../../operations/credentials/reconci
 import { printPendingHostChanges, uploadCertificates } from '../../../operations/deliver-certificates.js';
 import { resumePortal } from '../../../operations/portal/start.js';
 import { chooseBackup, removeBackupCopies } from '../../../operations/recovery/backup.js';
-import { type PlannedRecovery, type RecoveryRequest, recoverCluster } from '../../../operations/recovery/recover.js';
+import {
+  type PlannedRecovery,
+  type RecoveryRequest,
+  recoverCluster,
+  replacesData,
+} from '../../../operations/recovery/recover.js';
 import { findOrigin } from '../../../operations/recovery/snapshot-origin.js';
 import { restoreByHandSteps } from '../../../operations/recovery/unmanaged.js';
 import type { RestoreResult } from '../../../operations/restore/restore.js';
@@ -70,6 +75,9 @@ export async function recoverCommand(session: Context, given: Options<'recover'>
     },
     describe: (state) => ({ headline: state }),
   }).finally(() => removeBackupCopies(dir));
+  const { skipHashCheck, keepsUsers, bump } = parseRestoreChoices(given);
+  if ((skipHashCheck || keepsUsers || bump !== undefined) && !repairs.some(replacesData))
+    terminal.warn('the options for a restore have no effect, because no data is restored');
   return {
     json: () => ({ problems: [...new Set(repairs.map(({ problem }) => problem))], isRepaired: given.dryRun !== true }),
     exitCode: given.dryRun === true && repairs.length > 0 ? exitCodes.pending : exitCodes.done,
