@@ -1,5 +1,6 @@
 // Parses and checks a member's address from the command line.
 
+import { isIP } from 'node:net';
 import { WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -50,6 +51,8 @@ export function parseMemberArguments(given: NamedAddress): NamedAddress {
   return { name, address };
 }
 
+const isAddress = (word: string): boolean => isIP(word) !== 0 || /[:@]/.test(word);
+
 /**
  * Reads the arguments of `member add`. Two plain words are a name and its address, unless the members use loopback and
  * the second word can only be a name.
@@ -60,6 +63,9 @@ export function parseMemberList({ members }: Plan, words: readonly string[]): re
     members.every(({ host }) => isLoopback(host)) && /^[a-z][a-z\d-]*$/i.test(second) && !isLoopback(second);
   if (words.length === 2 && !second.includes('=') && !isName) return [parseMemberArguments({ name, address: second })];
   const listed = words.map((word) => parseMemberArguments({ name: word }));
+  const address = listed.find((each) => each.address === undefined && isAddress(each.name));
+  if (address !== undefined)
+    throw usageError(`${address.name} is an address without a name`, 'write each of several members as NAME=ADDRESS');
   const twice = listed.find((each, at) => listed.findIndex((other) => other.name === each.name) < at);
   if (twice !== undefined) throw usageError(`${twice.name} is listed twice`);
   return listed;

@@ -63,6 +63,7 @@ async function readNewMembers(
 ): Promise<readonly Member[]> {
   const added: Member[] = [];
   await checkEach(listed, async ({ name, address }) => {
+    checkName(name);
     const grown = { ...plan, members: [...plan.members, ...added] };
     const wanted =
       address === undefined ? await chooseAddress(grown, name) : await readNewMember(context, grown, name, address);
