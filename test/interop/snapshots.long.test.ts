@@ -101,10 +101,7 @@ etcd.serial(
     const { clusterId } = await ours.as('root', async (client) => (await client.range(everything)).header);
     const refused = await ours.quorate('snapshot', 'restore', file('ours.db'));
     t.is(refused.code, 1);
-    t.regex(
-      refused.stderr,
-      /cannot restore into .*m1: it is not empty\nhint: add --yes to replace the data; or stop the members and move their data away: quorate down --dir .*; mv /,
-    );
+    t.regex(refused.stderr, /cannot restore into .*m1: it is not empty\nhint: add --yes to replace the data\n/);
     await fill(ours, 'later, and not in the snapshot');
     await replaceBy(t, ours, file('ours.db'));
     t.deepEqual(await kept(ours), before);

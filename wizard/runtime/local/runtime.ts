@@ -1,7 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { listFolder } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
 import { isAdopted } from '../../dir/adoption.js';
 import { crlFileName, dataFolder, memberDataFolder, memberFolder } from '../../dir/layout.js';
 import { readMemberPid, requireLocalPid } from '../../dir/pid-files.js';
@@ -72,8 +71,6 @@ function layoutOf(plan: Plan): MemberLayout {
 }
 
 function driverOf(plan: Plan): MemberDriver {
-  const inDir = membersInDir(plan);
-
   async function stoppedMembers(dir: string): Promise<readonly string[]> {
     const pids = await Promise.all(plan.members.map(({ name }) => readMemberPid(dir, name)));
     return plan.members.filter((_, at) => pids[at] === undefined).map(({ name }) => name);
@@ -155,7 +152,7 @@ function driverOf(plan: Plan): MemberDriver {
       },
       memberHasData: async (member, dir) => (await dataState(plan, dir, member)) === 'there',
       async requireEmpty(dir) {
-        for (const member of plan.members) await refuseData(localDataFolder(plan, member, dir), inDir.includes(member));
+        for (const member of plan.members) await refuseData(localDataFolder(plan, member, dir));
       },
       async recordAddresses(dir) {
         for (const member of plan.members)
@@ -177,15 +174,11 @@ export const localRuntime = (plan: Plan): Runtime => ({
   texts: localTexts(plan),
 });
 
-/**
- * Refuses to restore into a folder that has data.
- * @param isInDir - Whether the folder is in DIR/data, in which case the hint moves all of DIR/data.
- */
-async function refuseData(folder: string, isInDir: boolean): Promise<void> {
+/** Refuses to restore into a folder that has data. */
+async function refuseData(folder: string): Promise<void> {
   if ((await listFolder(folder)).length === 0) return;
   // A mount point can't be moved, so this hint would not apply. A later step reports it with its own hint.
   if ((await stat(folder)).dev !== (await stat(dirname(folder))).dev) return;
-  const moved = isInDir ? dirname(folder) : folder;
-  const hint = `add --yes to replace the data; or stop the members and move their data away: ${command('down')}; mv ${quoteShellIfNeeded(moved)} ${quoteShellIfNeeded(`${moved}.before`)}`;
+  const hint = 'add --yes to replace the data';
   throw new WizardError('files-refused', `cannot restore into ${folder}: it is not empty`, { folder, hint });
 }
