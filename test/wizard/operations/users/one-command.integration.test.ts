@@ -25,7 +25,8 @@ for (const engine of bothEngines) {
     writeFileSync(list, 'name,role,until\nann,writer,\nbo,typo,\ncy,audit,yesterday\n');
     t.regex((await run(`user add --from ${list}`)).stderr, /line 3: .*\n.*line 4: /);
     writeFileSync(list, 'name,role,until\nann,writer,\nbo,audit,2098-01-31\n');
-    await runOk(`user add --from ${list}`);
+    await runOk('user add ann --role writer');
+    t.regex(await runOk(`user add --from ${list}`), /added bo$/m);
     await runOk('user passwd bo --no-restart');
     await runOk('user add cy --like bo');
     t.deepEqual(
@@ -45,7 +46,7 @@ for (const engine of bothEngines) {
     t.true(await canWrite(cluster, kit));
     await runOk('user remove ann cy --yes');
     t.false(await canWrite(cluster, kit));
-    t.regex(await runOk(`user add --from ${list}`), /not added: ann was removed/);
+    t.regex(await runOk(`user add --from ${list}`), /skipped: ann was removed/);
     t.is(await root('user', 'list'), 'app\nbo\ndee\nroot\n');
   });
 

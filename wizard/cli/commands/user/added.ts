@@ -49,7 +49,8 @@ function headlineOf(result: AddedUsers): Pick<Summary, 'headline' | 'isDone'> {
         ? `added ${names} to the plan`
         : `created the client kit of ${names}`,
     };
-  if (added.some(({ user }) => !before.facts.store.users.has(user.name))) return { headline: `added ${names}` };
+  const created = added.map(({ user }) => user.name).filter((name) => !before.facts.store.users.has(name));
+  if (created.length > 0) return { headline: `added ${formatNames(created)}` };
   if (hasChanged(result) || !isDeepStrictEqual(before.plan.access, workspace.plan.access))
     return { headline: `updated ${names}` };
   return { headline: `${names} ${added.length === 1 ? 'has' : 'have'} this access already`, isDone: false };
