@@ -129,7 +129,7 @@ async function serveSnapshot(t: ExecutionContext, snapshot: string): Promise<str
     `--initial-cluster=alone=${peerUrl}`,
     `--initial-advertise-peer-urls=${peerUrl}`,
   ];
-  const restored = await runHere(['snapshot', 'restore', snapshot, ...member]);
+  const restored = await runHere(['snapshot', 'restore', snapshot, '--keep-users', ...member]);
   t.is(restored.code, 0, restored.stderr);
   const urls = [`--listen-peer-urls=${peerUrl}`, `--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
   const serving = start(['serve', ...member, ...urls]);

@@ -18,13 +18,16 @@ const nameOn = (number: number): string => snapshotName('demo', day(number));
 
 requires('etcd').test('recover chooses a backup by its contents, and says which ones it passed over', async (t) => {
   const [folder, unstamped] = [temporaryFolder(t), temporaryFolder(t)];
+  const [old, restored] = [await prepared(t, { engine: 'etcd' }), await prepared(t, {})];
+  // Both stand for one cluster, before and after a restore onto new hosts.
+  const authority = authorityKeyId(readFileSync(restored.cluster.at('pki/ca.crt')));
   const backUp = async (cluster: TestCluster, number: number): Promise<void> => {
     const client = rootClient(t, cluster);
     const backups = { folder, createsFolder: false, keep: 14, everyHours: 24, recipients: [] };
     const site = {
       dir: temporaryFolder(t),
       cluster: 'demo',
-      authority: authorityKeyId(readFileSync(cluster.at('pki/ca.crt'))),
+      authority,
       backups,
       signal: AbortSignal.timeout(60_000),
       now: () => day(number),
@@ -32,7 +35,6 @@ requires('etcd').test('recover chooses a backup by its contents, and says which 
     };
     await backUpOnHost(site, client, await client.status(String(client.endpoints[0])), 0);
   };
-  const [old, restored] = [await prepared(t, { engine: 'etcd' }), await prepared(t, {})];
   await old.runOk('up -d');
   await old.runOk(`snapshot save ${join(unstamped, nameOn(3))}`);
   await old.runOk('kv put /app/a first');
