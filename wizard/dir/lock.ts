@@ -12,6 +12,8 @@ import { chownTree, foreignOwner, rethrowWithOwnerHint, withDirOwnership } from 
 import { mayBeAlive, type ProcessIdentity, processIdentity } from './process-identity.js';
 
 const waitMs = 10_000;
+/** The limit for the whole wait, if the lock keeps going to other processes. */
+const maxQueueMs = 600_000;
 const pollMs = 100;
 const shape = z.object({
   pid: z.int(),
@@ -35,7 +37,7 @@ interface LockOptions {
   /** The holder's command, such as `user add`. Other commands show it while they wait. */
   readonly command?: string;
   readonly signal?: AbortSignal;
-  /** How long to wait for other processes; by default 10 s. */
+  /** How long to wait for each process that holds the lock; by default 10 s. */
   readonly timeoutMs?: number;
   /** Called with a description of each process that is waited for. */
   readonly onWait?: (holder: string) => void;
@@ -122,7 +124,7 @@ async function lockFile(dir: string, name: string, options: LockOptions): Promis
   const content = `${JSON.stringify({ ...processIdentity(process.pid), ...(command === undefined ? {} : { command }) })}\n`;
   const owner = await foreignOwner(dir);
   await ensureFolder(folder);
-  const deadline = performance.now() + timeoutMs;
+  const lastDeadline = performance.now() + Math.max(timeoutMs, maxQueueMs);
   let interrupted: ProcessIdentity | undefined;
   while (!(await taken(path, content).catch((error) => rethrowWithOwnerHint(dir, error)))) {
     const found = await readTextIfPresent(path);
@@ -131,7 +133,7 @@ async function lockFile(dir: string, name: string, options: LockOptions): Promis
     // An unreadable lock counts as held: locks are written atomically, so another version wrote it.
     if (holder === undefined || mayBeAlive(holder)) {
       onWait?.(busy(dir, path, holder).message);
-      await untilReleased(dir, path, found, deadline, signal);
+      await untilReleased(dir, path, found, Math.min(performance.now() + timeoutMs, lastDeadline), signal);
     } else {
       interrupted = holder;
       await clear(path, found);

@@ -43,6 +43,19 @@ test('an operation that finds DIR in use waits for it, and the parts of one do n
   t.deepEqual(order, ['one begins', 'one ends', 'one begins', 'one ends']);
 });
 
+test('the time limit begins again whenever the lock changes hands', async (t) => {
+  const dir = temporaryFolder(t);
+  const path = join(dir, 'run/apply.lock');
+  const first = await takeLock(dir);
+  const waiting = takeLock(dir, { timeoutMs: 2_000 });
+  for (let turn = 0; turn < 6; turn += 1) {
+    writeFileSync(path, JSON.stringify({ ...processIdentity(process.pid), command: `command ${turn}` }));
+    await delay(500);
+  }
+  await first.release();
+  await t.notThrowsAsync(waiting);
+});
+
 test("a command that times out on DIR's lock names the process and command that hold it", async (t) => {
   const cluster = await appliedCluster(t);
   const holder = { ...processIdentity(process.pid), command: 'member add' };
