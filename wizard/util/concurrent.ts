@@ -1,3 +1,24 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+
+const maxBlockingMs = 50;
+
+/**
+ * Returns a function that lets the event loop run if it has been blocked for long. Files are read and checked
+ * synchronously, so thousands of them would otherwise use up the time limits of requests that have been answered.
+ */
+function createPause(): () => Promise<void> | undefined {
+  let since = performance.now();
+  let pause: Promise<void> | undefined;
+  return () => {
+    if (performance.now() - since > maxBlockingMs)
+      pause ??= nextTurn().then(() => {
+        since = performance.now();
+        pause = undefined;
+      });
+    return pause;
+  };
+}
+
 /**
  * Like Promise.all, with a limited number of items in progress. After a failure it starts no more, and waits for those
  * in progress.
@@ -10,11 +31,13 @@ export async function mapConcurrent<Item, Result>(
 ): Promise<Result[]> {
   const results: Result[] = [];
   const left = items.entries();
+  const pauseIfDue = createPause();
   let failed = false;
   const worker = async (): Promise<void> => {
     for (const [at, item] of left) {
       if (failed) return;
       results[at] = await work(item, at);
+      await pauseIfDue();
     }
   };
   const workers = Array.from({ length: Math.min(maxAtOnce, items.length) }, () =>

@@ -25,3 +25,15 @@ test('mapConcurrent limits concurrency, keeps the order of results, and propagat
     { message: 'seven' },
   );
 });
+
+test('mapConcurrent lets the event loop run between items that block it', async (t) => {
+  let hasRun = false;
+  setImmediate(() => {
+    hasRun = true;
+  });
+  const block = async (): Promise<boolean> => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    return hasRun;
+  };
+  t.true((await mapConcurrent(Array.from({ length: 10 }), block, 2)).at(-1));
+});
