@@ -21,6 +21,7 @@ import {
   rootOf,
 } from '#pki';
 import { desiredArtifacts } from '../artifacts/desired.js';
+import { kitCredentials } from '../artifacts/kit.js';
 import { implicitAltNames } from '../artifacts/members.js';
 import { tlsHandshake } from '../client/handshake.js';
 import { isAdopted } from '../dir/adoption.js';
@@ -30,7 +31,7 @@ import { pkiFolder } from '../dir/layout.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors/errors.js';
 import { command } from '../errors/hints.js';
-import { invitedUsersOf, type Plan } from '../plan/plan.js';
+import { invitedUsersOf, kitUsersOf, type Plan } from '../plan/plan.js';
 import { defaultPki } from '../plan/values.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
@@ -46,8 +47,11 @@ export function withNeededPeerDomain(plan: Plan, chain: AuthorityChain): Plan {
 
 /** Everything in the plan that the CA can't issue. Pure. */
 export function findPlanConflicts(plan: Plan, dir: string, chain: AuthorityChain): readonly string[] {
+  const ofUsers = kitUsersOf(plan).flatMap((user) => kitCredentials(plan, user));
   const requests = [
-    ...desiredArtifacts(plan, dir).flatMap((artifact) => ('request' in artifact ? [artifact.request] : [])),
+    ...[...ofUsers, ...desiredArtifacts(plan, dir, new Set())].flatMap((artifact) =>
+      'request' in artifact ? [artifact.request] : [],
+    ),
     ...invitedUsersOf(plan).map(({ name }) => ({ commonName: name, names: [] })),
   ];
   const findings = requests.flatMap((request) => constraintFindings(fitToConstraints(request, chain), chain));
