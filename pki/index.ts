@@ -135,6 +135,7 @@ export {
 export { type IgnoredFile, Inventory, type InventoryFile } from './verify/inventory.js';
 export { crlNumberOf, isNewerCrl } from './verify/newer-list.js';
 export {
+  acceptRecordedSignature,
   inspectCrl,
   type LedgerLookup,
   type ParsedCrl,

@@ -26,6 +26,7 @@ import {
   writableFindings,
 } from './key-file.js';
 import {
+  acceptRecordedSignature,
   type LedgerLookup,
   ledgerFindings,
   type ParsedCrl,
@@ -53,6 +54,7 @@ export async function inspectCertificate(options: InspectCertificateOptions): Pr
   const { findings, served, trusted } = await readChainAndCa(certificate, ca);
   const leaf = served === undefined ? undefined : leafOf(served);
   if (served !== undefined && leaf !== undefined) {
+    acceptRecordedSignature(leaf, options.register);
     findings.push(...servedChainFindings({ served, path: certificate, trusted, caPath: ca ?? '', now }, options));
     findings.push(...(await writableFindings(certificate)));
   }

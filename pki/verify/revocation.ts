@@ -4,7 +4,13 @@ import { command } from '../commands.js';
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
 import type { LedgerEntry, RevocationEntry } from '../ledger/entry.js';
-import { type Certificate, haveSameKey, isSignedBy, toX509Certificate } from '../x509/certificate.js';
+import {
+  type Certificate,
+  haveSameKey,
+  isSignedBy,
+  rememberSignature,
+  toX509Certificate,
+} from '../x509/certificate.js';
 import { DerError, derTags, readChildren, readValue, tryParseDer } from '../x509/der.js';
 import { findExtension } from '../x509/extensions.js';
 import { type RevocationListFields, readRevocationListFields } from '../x509/fields.js';
@@ -190,6 +196,18 @@ export interface LedgerLookup {
   /** The ledger's CA certificates. Certificates of other CAs are not checked. */
   readonly authorities: readonly Certificate[];
   find(serial: string): Pick<LedgerEntry, 'fingerprint' | 'revocation'> | undefined;
+}
+
+/**
+ * Spares later checks the verification of a leaf's signature, if the ledger has exactly this certificate. A ledger has
+ * only leaves of its own CA and of the portal's, which has another name. It is the CA's ledger if it has that CA too.
+ */
+export function acceptRecordedSignature(leaf: Certificate, register: LedgerLookup | undefined): void {
+  const ca = register?.authorities[0];
+  if (ca === undefined || leaf.isAuthority || leaf.issuer !== ca.commonName) return;
+  const isRecorded = ({ serial, fingerprint }: Certificate): boolean =>
+    register?.find(serial)?.fingerprint === fingerprint;
+  if (isRecorded(leaf) && isRecorded(ca)) rememberSignature(leaf, ca);
 }
 
 export function ledgerFindings(leaf: Certificate, path: string, register: LedgerLookup | undefined): Finding[] {

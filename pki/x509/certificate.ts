@@ -172,6 +172,11 @@ export function isSignedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate,
   return signatures.getOrCompute(digestOf(leaf) + digestOf(ca), () => verifySignature(leaf, ca));
 }
 
+/** Makes `isSignedBy` true without a verification. The caller must have other proof. */
+export function rememberSignature(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): void {
+  signatures.getOrCompute(digestOf(leaf) + digestOf(ca), () => true);
+}
+
 function verifySignature(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): boolean {
   const issuer = toX509Certificate(ca.pem, 'the authority');
   const subject = toX509Certificate(leaf.pem, 'the certificate');

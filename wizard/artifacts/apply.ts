@@ -1,8 +1,8 @@
 import { dirname, join } from 'node:path';
-import { isFolder, removeStaleTempFiles } from '#pki';
+import { isFolder, type LedgerLookup, removeStaleTempFiles } from '#pki';
 import { recordAdoptedMembers, recordIfNotAdopted } from '../dir/adoption.js';
 import { expectsAuth, recordAuth } from '../dir/auth-state.js';
-import { withDirLedgers } from '../dir/authority.js';
+import { withDirLedgers, withOptionalLedger } from '../dir/authority.js';
 import { requireRevocationRecords } from '../dir/compromised-keys.js';
 import { gitExposureWarning, protectFromGit } from '../dir/gitignore.js';
 import { takeLock } from '../dir/lock.js';
@@ -120,6 +120,9 @@ async function findMissingFolders(artifacts: readonly Artifact[], dir: string): 
   return missing;
 }
 
+/** For fewer files, opening the ledger takes longer than verifying the certificates' signatures. */
+const minArtifactsForLedger = 250;
+
 /**
  * Compares the artifacts with what exists in DIR.
  * @throws {@link PkiError} `authority-broken`, or a file system error
@@ -129,14 +132,15 @@ async function stepsFor(artifacts: readonly Artifact[], dir: string, now: Date):
   const reference = await readPkiState(dir, now);
   // Saves checking each file of a new user.
   const missing = await findMissingFolders(artifacts, dir);
-  const observed = await mapConcurrent(artifacts, async (artifact) => ({
-    artifact,
-    compare: missing.has(dirname(artifact.path)) ? () => createChange : await handlerOf(artifact).observe(dir),
-  }));
-  const steps = observed.flatMap(({ artifact, compare }): ApplyStep[] => {
-    const change = compare(reference);
-    return change === undefined ? [] : [{ ...change, artifact }];
-  });
+  const compareAll = (register?: LedgerLookup): Promise<ApplyStep[][]> =>
+    mapConcurrent(artifacts, async (artifact) => {
+      const change = missing.has(dirname(artifact.path))
+        ? createChange
+        : (await handlerOf(artifact).observe(dir))({ ...reference, register });
+      return change === undefined ? [] : [{ ...change, artifact }];
+    });
+  const usesLedger = artifacts.length >= minArtifactsForLedger && reference.authority.state === 'whole';
+  const steps = (await (usesLedger ? withOptionalLedger(dir, () => {}, compareAll) : compareAll())).flat();
   if (steps.every(({ expiredSerial }) => expiredSerial === undefined)) return steps;
   return withDirLedgers({ dir }, (ledgers) =>
     steps.filter(

@@ -4,6 +4,7 @@ import {
   type AuthorityChain,
   type AuthorityState,
   authorityState,
+  type LedgerLookup,
   modeOf,
   PkiError,
   readBytes,
@@ -42,6 +43,8 @@ export interface PkiState {
   readonly crl: Readonly<Record<EngineName, string | undefined>>;
   /** Serial numbers on the revocation lists. */
   readonly revokedSerials: ReadonlySet<string>;
+  /** The ledger of `authority`, if it is open. It only saves time. */
+  readonly register?: LedgerLookup | undefined;
 }
 
 /**

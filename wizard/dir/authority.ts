@@ -1,5 +1,16 @@
 import { join } from 'node:path';
-import { type Authority, type Ledger, openAuthority, openLedger, pathExists } from '#pki';
+import {
+  type Authority,
+  authorityFiles,
+  type Ledger,
+  type LedgerLookup,
+  openAuthority,
+  openLedger,
+  PkiError,
+  pathExists,
+  readCertificates,
+} from '#pki';
+import type { SkippedCheck } from '../errors/skipped.js';
 import { requireRevocationRecords } from './compromised-keys.js';
 import { pkiFolder } from './layout.js';
 import { listCaFolders } from './rotation-stage.js';
@@ -102,4 +113,27 @@ export async function withDirLedgers<Result>(
       for (const ledger of others) await ledger.close();
     }
   });
+}
+
+/** Opens the ledger of the CA in DIR for `work`. If there is none, the certificates are verified without it. */
+export async function withOptionalLedger<Result>(
+  dir: string,
+  skip: (check: SkippedCheck) => void,
+  work: (register: LedgerLookup | undefined) => Promise<Result>,
+): Promise<Result> {
+  let ledger: Ledger;
+  try {
+    ledger = await openLedger(join(dir, pkiFolder));
+  } catch (error) {
+    if (!(error instanceof PkiError)) throw error;
+    if (error.code !== 'authority-absent')
+      skip({ where: dir, check: 'comparison with the ledger', why: error.message });
+    return work(undefined);
+  }
+  try {
+    const authorities = await readCertificates(join(dir, pkiFolder, authorityFiles.certificate));
+    return await work({ authorities, find: (serial) => ledger.find(serial) });
+  } finally {
+    await ledger.close();
+  }
 }

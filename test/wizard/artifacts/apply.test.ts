@@ -1,4 +1,14 @@
-import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import {
+  chmodSync,
+  copyFileSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { compare } from 'bcrypt';
@@ -55,6 +65,28 @@ test('a second run has nothing to do, whatever the engine and the way to run', a
     );
     t.deepEqual(said, []);
   }
+});
+
+test('among many kits, the ledger vouches only for certificates that its own CA has signed', async (t) => {
+  const users = Array.from({ length: 50 }, (_, at) => ({ name: `u${at}`, roles: ['app-writer'], password: false }));
+  const large = { ...plan, access: { ...plan.access, users } };
+  const [own, other] = [session(t), session(t)];
+  await own.run(large);
+  await other.run({ ...plan, access: { ...plan.access, users: users.slice(0, 2) } });
+  const takeFromOther = (path: string): void => copyFileSync(join(other.dir, path), join(own.dir, path));
+  ['users/u0/u0.crt', 'users/u0/u0.key', 'users/u1/u1.key'].forEach(takeFromOther);
+  const forged = join(own.dir, 'users/u2/u2.crt');
+  const { raw } = new X509Certificate(readFileSync(forged));
+  raw.writeUInt8(raw.readUInt8(raw.length - 1) ^ 1, raw.length - 1);
+  writeFileSync(forged, new X509Certificate(raw).toString());
+  const expected = [
+    'replace users/u0/u0.crt: not signed by demo CA',
+    'replace users/u1/u1.crt: the key is not the one of the certificate',
+    'replace users/u2/u2.crt: not signed by demo CA',
+  ];
+  t.deepEqual(await own.outstanding(large), expected);
+  takeFromOther('pki/ledger.mdb');
+  t.deepEqual(await own.outstanding(large), expected);
 });
 
 test('planning writes nothing', async (t) => {

@@ -1,9 +1,6 @@
 // Verifies all certificates in DIR.
 
-import { join } from 'node:path';
-import { type Ledger, type LedgerLookup, openLedger, PkiError, readCertificates } from '#pki';
-import { pkiFolder } from '../../dir/layout.js';
-import type { SkippedCheck } from '../../errors/skipped.js';
+import type { LedgerLookup } from '#pki';
 import type { Plan } from '../../plan/plan.js';
 import { authorityPaths, issuedVerifyTargets, plannedVerifyTargets, unreadableIssuedFolders } from './subject.js';
 import {
@@ -15,29 +12,6 @@ import {
   verifyDirAuthority,
   verifyTrustBundles,
 } from './verify.js';
-
-/** Opens the ledger of the CA in DIR for `work`. If there is none, the certificates are verified without it. */
-export async function withOptionalLedger<Result>(
-  dir: string,
-  skip: (check: SkippedCheck) => void,
-  work: (register: LedgerLookup | undefined) => Promise<Result>,
-): Promise<Result> {
-  let ledger: Ledger;
-  try {
-    ledger = await openLedger(join(dir, pkiFolder));
-  } catch (error) {
-    if (!(error instanceof PkiError)) throw error;
-    if (error.code !== 'authority-absent')
-      skip({ where: dir, check: 'comparison with the ledger', why: error.message });
-    return work(undefined);
-  }
-  try {
-    const authorities = await readCertificates(authorityPaths(dir).certificate);
-    return await work({ authorities, find: (serial) => ledger.find(serial) });
-  } finally {
-    await ledger.close();
-  }
-}
 
 /** Verifies everything in DIR. */
 export async function verifyDir(

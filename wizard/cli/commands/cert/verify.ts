@@ -1,6 +1,6 @@
 import { resolve, sep } from 'node:path';
 import { findingImpacts, type LedgerLookup, readText } from '#pki';
-import { verifyDir, withOptionalLedger } from '../../../certificates/verify/dir.js';
+import { verifyDir } from '../../../certificates/verify/dir.js';
 import {
   memberTlsEndpoints,
   parseEndpoints,
@@ -22,6 +22,7 @@ import {
   verifyCertificates,
   verifyCrls,
 } from '../../../certificates/verify/verify.js';
+import { withOptionalLedger } from '../../../dir/authority.js';
 import { type DoctorFinding, explainFinding, findingJson, severityLabels } from '../../../doctor/finding.js';
 import { caFileKeyTypeFindings } from '../../../doctor/key-type.js';
 import { WizardError } from '../../../errors/errors.js';
