@@ -30,6 +30,8 @@ export async function readEntryContent({ content, source }: TarEntry): Promise<U
   return typeof content === 'string' ? Buffer.from(content) : content;
 }
 
+const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
 async function addEntry(archive: Pack, { path, mode, content, source, target }: TarEntry): Promise<void> {
   const header = { name: path, mode, mtime, uname: 'root', gname: 'root' };
   if (source !== undefined) {
@@ -38,7 +40,7 @@ async function addEntry(archive: Pack, { path, mode, content, source, target }: 
   }
   return new Promise((resolve, reject) => {
     const done = (error?: Error | null): void => (error ? reject(error) : resolve());
-    if (content !== undefined) archive.entry(header, Buffer.from(content), done);
+    if (content !== undefined) archive.entry(header, typeof content === 'string' ? content : asBuffer(content), done);
     else if (target !== undefined) archive.entry({ ...header, type: 'symlink', linkname: target }, done);
     else archive.entry({ ...header, type: 'directory', name: `${path}/` }, done);
   });
@@ -68,7 +70,7 @@ export const gzipFast = (content: string | Uint8Array): Promise<Buffer> => promi
 
 /** A .tar.gz */
 export const packCompressedTar = async (entries: Iterable<TarEntry>): Promise<Buffer> =>
-  gzipFast(await buffer(streamTar(entries)));
+  Buffer.concat(await Readable.from(streamCompressedTar(entries)).toArray());
 
 /** The folders above these paths, each once. */
 export function parentFolderEntries(paths: readonly string[]): TarEntry[] {

@@ -1,7 +1,7 @@
 // For hosts without SSH access: a self-contained installer for each, equivalent to `quorate deploy`.
 
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
+import { Readable } from 'node:stream';
 import { replaceFile } from '#pki';
 import { installerText } from '#templates';
 import { readOwnedAuthorities, revokedSerials } from '../../dir/authority-history.js';
@@ -219,10 +219,10 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     // A last entry lets the installer detect truncation, since tar accepts an archive that is cut off between files.
     end: '',
   };
-  const archive = await buffer(
+  const archive = await Readable.from(
     streamTar(Object.entries(contents).map(([path, content]) => ({ path, mode: 0o600, content }))),
-  );
+  ).toArray();
   const path = join(folder, `install-${member.name}.sh`);
-  await replaceFile(path, Buffer.concat([Buffer.from(text), archive]), 0o700);
+  await replaceFile(path, Buffer.concat([Buffer.from(text), ...archive]), 0o700);
   return path;
 }
