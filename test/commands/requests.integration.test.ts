@@ -74,7 +74,7 @@ test('through every interface, people get exactly the access that was asked for'
     request,
   } of entries)
     if (request.hasGroup) groups.set(name, await client.auth.userGet(name));
-  writeFileSync(cluster.at('client.secret'), 'secret');
+  writeFileSync(cluster.at('client.secret'), 'secret', { mode: 0o600 });
   const signIn = {
     issuer: `https://127.0.0.1:${port}/none`,
     clientId: 'quorate',

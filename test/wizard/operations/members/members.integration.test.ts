@@ -124,7 +124,7 @@ test('member commands reject invalid arguments before they change the plan or th
   const before = readFileSync(cluster.at('quorate.yaml'), 'utf8');
   for (const [words, code, said] of [
     [['add', 'm2', '0.0.0.0'], 1, /0\.0\.0\.0 is not an address/],
-    [['add', '../m2', '127.0.0.1:1'], 1, /is not a valid member name/],
+    [['add', '../m2', '127.0.0.1:1'], 2, /is not a valid member name/],
     [['add', 'm2', 'nonsense:x'], 1, /is not a member's name and address/],
     [['add', 'm2', `127.0.0.1:${m1?.clientPort}`], 1, /is used twice: client port of m2/],
     [['add', 'm1', '127.0.0.1:1,2'], 1, /the plan already has a member m1, at 127\.0\.0\.1/],

@@ -246,7 +246,7 @@ test('folders and files that are not client kits are rejected', async (t) => {
   for (const name of ['a', 'b']) writeFileSync(join(folder, `${name}.env`), '');
   await t.throwsAsync(findKit(folder), { message: /several files NAME\.env/ });
   await t.throwsAsync(unpackKit(Buffer.from('PK\u0003\u0004'), 'p', 'a.zip'), {
-    message: /a\.zip is not a client kit/,
+    message: /a\.zip is not an encrypted client kit/,
   });
   t.is(readdirSync(folder).length, 2);
 });
