@@ -38,9 +38,9 @@ import { measureSaturated } from './saturated.js';
 import { measure, type Section, sectionOf } from './section.js';
 import { loads, measureLargePuts, measureServing } from './serving.js';
 import { measureStarts } from './starting.js';
-import { measureInviting, measureStatus } from './status.js';
 import { measureStopping } from './stopping.js';
 import { measureSustained } from './sustained.js';
+import { measureToolkit } from './toolkit/toolkit.js';
 import { measureCrowd, measureDelivery } from './watching.js';
 
 const { values: options } = parseArgs({
@@ -62,6 +62,9 @@ const { values: options } = parseArgs({
     minutes: { type: 'string' },
     /** For the section `history`. */
     users: { type: 'string', default: '1000' },
+    /** For the section `toolkit`: the numbers of users, and how many roles each user has. */
+    sizes: { type: 'string', default: '3,200,2000' },
+    'roles-each': { type: 'string', default: '1' },
     /**
      * For the sections `baseline`, `restarts`, `stopping`, `outages` and `memory`: the dist/bundle/main.js of another
      * build to compare with.
@@ -209,8 +212,17 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     async () => measureKubernetes(await beginFresh(), Number(options.megabytes), Number(options.minutes ?? 20)),
   ],
   onboarding: [`Medians of ${rounds} rounds`, async () => measureOnboarding(await beginFresh(), rounds)],
-  status: [`Medians of ${rounds} runs`, async () => measureStatus(await beginFresh(), rounds)],
-  inviting: ['One run', async () => measureInviting(await beginFresh())],
+  toolkit: [
+    `Medians of ${rounds} runs; one run of init, rotate-ca and the 200 rows`,
+    () =>
+      measureToolkit({
+        folder,
+        engine: chosenEngines[0] ?? 'included',
+        sizes: options.sizes.split(',').map(Number),
+        rolesEach: Number(options['roles-each']),
+        rounds,
+      }),
+  ],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
   history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200), Number(options.users))],
   backup: ['One run', () => measureBackup(folder)],
@@ -220,7 +232,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
 };
 
-const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--minutes N] [--users 1000] [--baseline MAIN.JS] [--engine included] [--write]
+const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--minutes N] [--users 1000] [--sizes 3,200,2000] [--roles-each 1] [--baseline MAIN.JS] [--engine included] [--write]
 loads: ${Object.keys(loads).join('; ')}
 loads of go-client: ${Object.keys(goLoads).join('; ')}
 `;

@@ -1,0 +1,83 @@
+// What the everyday features cost as the number of users grows, beside the last release and beside work by hand.
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { releasedMain } from '../../test/support/released.js';
+import { type EngineName, quorate } from '../clusters.js';
+import { shown, table } from '../figures.js';
+import type { Section } from '../section.js';
+import { type Comparison, compareWithHand } from './by-hand.js';
+import { type Cost, type Costs, costOfRun, medianCost } from './cost.js';
+import { measureFeatures } from './features.js';
+import type { Population } from './population.js';
+
+export interface ToolkitOptions extends Pick<Population, 'rolesEach'> {
+  readonly folder: string;
+  readonly engine: EngineName;
+  /** The numbers of users, in ascending order. */
+  readonly sizes: readonly number[];
+  readonly rounds: number;
+}
+
+const lastRelease = '0.9.0';
+
+async function measureInstaller(program: string, dir: string, rounds: number): Promise<Cost> {
+  const plan = {
+    version: 1,
+    cluster: { name: 'bench', run: 'systemd' },
+    members: [{ name: 'm1', host: 'm1.invalid' }],
+  };
+  writeFileSync(`${dir}.yaml`, JSON.stringify(plan));
+  const command = (line: string): Promise<Cost> =>
+    costOfRun([process.execPath, program, ...line.split(' '), '--dir', dir]);
+  await command(`init --yes --files-only --answers ${dir}.yaml`);
+  return medianCost(rounds, (round) => command(`deploy --script ${dir}-installers${round}`));
+}
+
+function growthTable(sizes: readonly number[], measured: readonly Costs[], released: Costs): string {
+  const rows = Object.keys(released).map((name) => {
+    const figures = (figure: keyof Cost): number[] => measured.map((costs) => costs[name]?.[figure] ?? Number.NaN);
+    const cpu = figures('cpuSeconds');
+    const [fewest = Number.NaN, most = Number.NaN] = [cpu[0], cpu.at(-1)];
+    const list = (figure: keyof Cost): string => figures(figure).map(shown).join(' / ');
+    const gain = most / (released[name]?.cpuSeconds ?? Number.NaN);
+    return [name, list('cpuSeconds'), most / fewest, gain, list('seconds'), list('megabytes')];
+  });
+  const head = [`${sizes.join(' / ')} users`, 'CPU, s', 'most ÷ fewest', `most ÷ ${lastRelease}`, 'wall, s', 'peak MB'];
+  return table(head, rows);
+}
+
+function comparisonTable(alternative: string, comparisons: readonly Comparison[]): string {
+  const rows = comparisons.flatMap(([job, own, other]) => [
+    [job, own.seconds, own.cpuSeconds, own.megabytes],
+    [alternative, other.seconds, other.cpuSeconds, other.megabytes],
+    ['**ratio**', own.seconds / other.seconds, own.cpuSeconds / other.cpuSeconds, own.megabytes / other.megabytes],
+  ]);
+  return table(['', 'wall, s', 'CPU, s', 'peak MB'], rows);
+}
+
+export async function measureToolkit({ folder, sizes, rounds, ...shape }: ToolkitOptions): Promise<Section> {
+  const released = await releasedMain(lastRelease);
+  const population = (name: string, program: string, users = 3, members = 1): Population => ({
+    ...shape,
+    program,
+    dir: join(folder, name),
+    users,
+    members,
+  });
+  const measured: Costs[] = [];
+  for (const users of sizes) measured.push(await measureFeatures(population(`users${users}`, quorate, users), rounds));
+  const earlier = await measureFeatures(population('released', released, sizes.at(-1)), rounds);
+  const byHand = await compareWithHand(population('three', quorate, 3, 3), rounds);
+  const installer: Comparison = [
+    'deploy --script',
+    await measureInstaller(quorate, join(folder, 'server'), rounds),
+    await measureInstaller(released, join(folder, 'released-server'), rounds),
+  ];
+  const tables = [
+    growthTable(sizes, measured, earlier),
+    comparisonTable('by hand', byHand),
+    comparisonTable(lastRelease, [installer]),
+  ];
+  return { table: tables.join('\n\n'), data: { measured, earlier, byHand, installer } };
+}
