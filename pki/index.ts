@@ -60,6 +60,7 @@ export {
 } from './bundles/pkcs12.js';
 export { type OutputFile, type WriteOutputOptions, writeOutputFiles } from './bundles/place.js';
 export { type ErrorDetails, PkiError, type PkiErrorCode } from './errors.js';
+export { ignoreMissing } from './files/file-errors.js';
 export {
   changeTimeOf,
   isFolder,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import * as z from 'zod';
-import { privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { decodeText, ignoreMissing, maxTextSize, privateMode, readWholeFile, replaceFile } from '#pki';
 import { WizardError } from '../errors/errors.js';
 import { memoizeRecent } from '../util/cached.js';
 import { parseJson } from '../util/input.js';
@@ -18,7 +18,9 @@ const formatVersion = 1;
 const documentSchema = z.looseObject({ version: z.int().positive() });
 type Sections = Readonly<Record<string, unknown>>;
 
-const parseDocument = memoizeRecent((text: string) => parseJson(documentSchema, text));
+const parseDocument = memoizeRecent((bytes: Buffer, path: string) =>
+  parseJson(documentSchema, decodeText(bytes, path)),
+);
 
 function damaged(dir: string, what: string, hint: string): WizardError {
   const path = join(dir, stateFile);
@@ -26,9 +28,10 @@ function damaged(dir: string, what: string, hint: string): WizardError {
 }
 
 async function readSaved(dir: string): Promise<Sections> {
-  const text = await readTextIfPresent(join(dir, stateFile));
-  if (text === undefined) return {};
-  const document = parseDocument(text);
+  const path = join(dir, stateFile);
+  const bytes = await ignoreMissing(readWholeFile(path, maxTextSize));
+  if (bytes === undefined) return {};
+  const document = parseDocument(bytes, path);
   if (document === undefined)
     throw damaged(
       dir,

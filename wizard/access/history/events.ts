@@ -102,8 +102,9 @@ export function mergeHistories(...all: readonly AccessHistory[]): AccessHistory 
 }
 
 export function eventsMissingFrom(history: AccessHistory, events: AccessHistory): AccessHistory {
-  const known = new Set(history.map(({ id }) => id));
-  return events.filter(({ id }) => !known.has(id));
+  const missing = new Set(events.map(({ id }) => id));
+  for (const { id } of history) missing.delete(id);
+  return events.filter(({ id }) => missing.has(id));
 }
 
 const subjectOf = ({ kind, user, role }: Pick<AccessEvent, 'kind' | 'user' | 'role'>): string =>
@@ -114,7 +115,9 @@ const subjectOf = ({ kind, user, role }: Pick<AccessEvent, 'kind' | 'user' | 'ro
  * even if they were recorded with a clock that is ahead.
  */
 export function stampEvents(history: AccessHistory, events: readonly NewAccessEvent[], now: Date): AccessHistory {
-  const latest = new Map(history.map((event) => [subjectOf(event), event.at]));
+  const subjects = new Set(events.map(subjectOf));
+  const earlier = history.filter((event) => subjects.has(subjectOf(event)));
+  const latest = new Map(earlier.map((event) => [subjectOf(event), event.at]));
   // The removal of a role has an empty user. It must sort after the events of all users, which include its grants.
   latest.set('', history.at(-1)?.at ?? '');
   return events.map(({ id = randomBytes(9).toString('base64url'), ...event }) => {

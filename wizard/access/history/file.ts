@@ -1,10 +1,9 @@
 import { join } from 'node:path';
 import pLimit from 'p-limit';
-import { pathExists, privateMode, readText, replaceFile } from '#pki';
+import { decodeText, pathExists, privateMode, readWholeFile, replaceFile } from '#pki';
 import { historyFile } from '../../dir/layout.js';
 import { withStateLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors/errors.js';
-import { memoizeRecent } from '../../util/cached.js';
 import { parseJson } from '../../util/input.js';
 import {
   type AccessHistory,
@@ -18,8 +17,8 @@ import {
 /** The size limit of the history file. It is enough for more than 200,000 events. */
 const maxBytes = 64 * 1024 * 1024;
 
-const parseHistory = memoizeRecent((text: string, path: string): AccessHistory => {
-  const events = text.split('\n').flatMap((line, index) => {
+function parseEvents(text: string, path: string): AccessHistory {
+  return text.split('\n').flatMap((line, index) => {
     if (line.trim() === '') return [];
     const event = parseJson(eventSchema, line);
     if (event !== undefined) return [event];
@@ -27,12 +26,42 @@ const parseHistory = memoizeRecent((text: string, path: string): AccessHistory =
       'restore the file from a backup, or delete that line; events that the portal or the store still holds are recovered automatically';
     throw new WizardError('files-refused', `${path} is damaged in line ${index + 1}`, { path, hint });
   });
-  return mergeHistories(events);
-});
+}
+
+interface Content {
+  readonly bytes: Buffer;
+  readonly text: string;
+  readonly history: AccessHistory;
+}
+
+const noContent: Content = { bytes: Buffer.alloc(0), text: '', history: [] };
 
 /**
- * A copy of the access history in a file, with one line of JSON for each event. The methods throw a {@link WizardError}
- * `files-refused` if the file is damaged.
+ * The contents that were last read or written, so that a command parses each event once. An entry is used only if a
+ * file has exactly its bytes. There are two, because a command may read both DIR's history and the portal's.
+ */
+let recent: readonly Content[] = [];
+
+function remember(content: Content): Content {
+  recent = [content, ...recent.filter((each) => each !== content)].slice(0, 2);
+  return content;
+}
+
+function parseContent(bytes: Buffer, path: string): Content {
+  const text = decodeText(bytes, path);
+  return { bytes, text, history: mergeHistories(parseEvents(text, path)) };
+}
+
+function appendEvents(before: Content, events: AccessHistory, path: string): Content {
+  const added = mergeHistories(eventsMissingFrom(before.history, events));
+  const lines = added.map((event) => `${JSON.stringify(event)}\n`).join('');
+  const text = before.text === '' || before.text.endsWith('\n') ? before.text + lines : `${before.text}\n${lines}`;
+  return { bytes: Buffer.from(text), text, history: mergeHistories(before.history, parseEvents(lines, path)) };
+}
+
+/**
+ * A copy of the access history in a file, with one line of JSON for each event, in the order in which they were added.
+ * The methods throw a {@link WizardError} `files-refused` if the file is damaged.
  */
 export class HistoryFile {
   readonly #path: string;
@@ -52,7 +81,7 @@ export class HistoryFile {
   }
 
   async read(): Promise<AccessHistory> {
-    return (await this.exists()) ? parseHistory(await readText(this.#path, { maxBytes }), this.#path) : [];
+    return (await this.#readContent()).history;
   }
 
   /**
@@ -74,10 +103,20 @@ export class HistoryFile {
     if (!(await this.exists())) await this.#write([]);
   }
 
+  async #readContent(): Promise<Content> {
+    if (!(await this.exists())) return noContent;
+    const bytes = await readWholeFile(this.#path, maxBytes);
+    return remember(recent.find((each) => each.bytes.equals(bytes)) ?? parseContent(bytes, this.#path));
+  }
+
+  /** The file is replaced although it only grows, because an append that is interrupted would leave half a line. */
   #write(events: AccessHistory): Promise<void> {
     return this.#exclusively(async () => {
-      const lines = mergeHistories(await this.read(), events).map((event) => `${JSON.stringify(event)}\n`);
-      await replaceFile(this.#path, lines.join(''), privateMode);
+      const before = await this.#readContent();
+      const after = appendEvents(before, events, this.#path);
+      await replaceFile(this.#path, after.bytes, privateMode);
+      recent = recent.filter((each) => each !== before);
+      remember(after);
     });
   }
 }
