@@ -13,6 +13,7 @@ import {
   type YAMLSeq,
 } from 'yaml';
 import { valueAt } from '../util/input.js';
+import { findBlockList } from './yaml-lists.js';
 import { readYaml, readYamlValue } from './yaml-text.js';
 
 // Finds the places in a YAML text to change for setting a field, or adding or removing a list item, so that the rest
@@ -53,24 +54,6 @@ export function indentOf(text: string, node: Node): string | undefined {
   const indent = text.slice(text.lastIndexOf('\n', start) + 1, start);
   // The first field of a list item follows its dash.
   return (isMap(node) ? /^ *(- +)?$/ : /^ *$/).test(indent) ? ' '.repeat(indent.length) : undefined;
-}
-
-/**
- * Finds the end of each block list under a field of this name, and the prefix for a new item. Uses indentation alone,
- * because parsing a large text with positions is slow.
- */
-function blockListEnds(text: string, field: string): readonly { readonly at: number; readonly dash: string }[] {
-  const newline = newlineOf(text);
-  return [...text.matchAll(new RegExp(`^ *["']?${field}["']? *:.*`, 'gm'))].flatMap(({ index, 0: heading }) => {
-    const from = index + heading.length;
-    let end: { readonly at: number; readonly indent: string } | undefined;
-    for (const { index: offset, 0: line, 1: indent = '' } of text.slice(from).matchAll(/^( *)[^\s#].*/gm)) {
-      const own = end?.indent ?? indent;
-      if (indent.length <= own.length && !`${line} `.startsWith(`${own}- `)) break;
-      end = { at: from + offset + line.length, indent: own };
-    }
-    return end === undefined ? [] : [{ at: end.at, dash: `${newline}${end.indent}- ` }];
-  });
 }
 
 /** Adds an item to a flow sequence or map; undefined if it is empty or has another form. */
@@ -115,9 +98,12 @@ export function* insertionCuts(text: string, path: Path, at: number, added: read
   const items = added.map((item) => formatListItem(text, item));
   // Search by name only for a section's list. A list within an entry is ambiguous, because every entry may have one.
   const isSection = path.every((step) => typeof step === 'string');
-  if (isSection && at === valueAt(readYamlValue(text), ...path, 'length'))
-    for (const end of blockListEnds(text, String(path.at(-1))))
-      yield text.slice(0, end.at) + end.dash + items.join(end.dash) + text.slice(end.at);
+  const isAtEnd = isSection && at === valueAt(readYamlValue(text), ...path, 'length');
+  const block = isAtEnd ? findBlockList(text, String(path.at(-1))) : undefined;
+  if (block !== undefined) {
+    const dash = `${newlineOf(text)}${block.indent}- `;
+    yield applyCuts(text, [{ from: block.end, to: block.end, text: dash + items.join(dash) }]);
+  }
   const list = listAt(readYaml(text).document, path);
   if (list === undefined) return;
   const areEntries = added.every((item) => item instanceof Object);

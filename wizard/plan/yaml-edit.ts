@@ -5,9 +5,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { WizardError } from '../errors/errors.js';
 import { asRecord, valueAt } from '../util/input.js';
-import { fieldCuts, insertionCuts, isOnOneLine, type Path, removalCuts, replacementCuts } from './yaml-cuts.js';
+import {
+  applyCuts,
+  fieldCuts,
+  insertionCuts,
+  isOnOneLine,
+  type Path,
+  removalCuts,
+  replacementCuts,
+} from './yaml-cuts.js';
+import { findBlockList } from './yaml-lists.js';
 import { unshare } from './yaml-sharing.js';
-import { parseYaml, readYamlValue } from './yaml-text.js';
+import { largeYamlLength, parseYaml, readYamlValue } from './yaml-text.js';
 
 /** Copies a value with another value at a path. Undefined deletes a field. */
 export function replaceAt(value: unknown, path: Path, replacement: unknown): unknown {
@@ -114,10 +123,31 @@ function unshareFor(text: string, step: Step): string | undefined {
   return unshare(text, step.path, step.value === undefined ? 'deletion' : 'replacement');
 }
 
+/**
+ * Yields a text in which one entry of a section's list, such as a user, is removed or edited. Only that entry is parsed
+ * with positions, which is slow for a large plan.
+ */
+function* entryCuts(text: string, step: Step, expected: unknown): Generator<string> {
+  const path = step.kind === 'remove' ? [...step.path, step.at] : step.path;
+  const depth = path.findIndex((each) => typeof each === 'number');
+  const [field, at] = [path[depth - 1], path[depth]];
+  if (typeof field !== 'string' || typeof at !== 'number') return;
+  const { heading = '', items = [] } = findBlockList(text, field) ?? {};
+  const item = items[at];
+  if (item === undefined) return;
+  const alone = heading + text.slice(item.from, item.to);
+  if (step.kind === 'remove' && depth === step.path.length) yield applyCuts(text, [{ ...item, text: '' }]);
+  else if (alone.length <= largeYamlLength && readYamlValue(alone) !== undefined) {
+    const edited = withValue(alone, { [field]: [valueAt(expected, ...path.slice(0, depth + 1))] });
+    yield applyCuts(text, [{ ...item, text: edited.slice(heading.length) }]);
+  }
+}
+
 /** Yields texts that may have the expected value, beginning with the smallest change. */
 function* candidates(text: string, step: Step, expected: unknown): Generator<string> {
   const { path } = step;
   const replaced = (at: Path): Generator<string> => replacementCuts(text, at, valueAt(expected, ...at));
+  if (text.length > largeYamlLength) yield* entryCuts(text, step, expected);
   yield* cutsInPlace(text, step);
   if (step.kind === 'set') yield* replaced(path);
   const unshared = unshareFor(text, step);

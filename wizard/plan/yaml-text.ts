@@ -117,15 +117,21 @@ export const readYaml = memoizeRecent(read);
 /** From this length on, `readYaml` takes a noticeable time in a new process. */
 export const largeYamlLength = 32 * 1024;
 
-/**
- * Parses YAML without positions, and returns undefined if there are errors. A large text is read by js-yaml, which is
- * several times as fast. If js-yaml refuses it, or it has aliases or directives, `readYaml` reads it instead.
- */
-export const readYamlValue = memoizeRecent((text: string): unknown => {
-  if (text.length <= largeYamlLength || /^%/m.test(text)) return readYaml(text).value;
+/** A command edits the plan in a few steps, and takes them twice: to check the result, and to write it. */
+const textsOfOneEdit = 6;
+
+const readLargeYaml = memoizeRecent((text: string): unknown => {
+  if (/^%/m.test(text)) return readYaml(text).value;
   try {
     return load(text, { schema: CORE_SCHEMA.withTags(mergeTag), maxAliases: 0 });
   } catch {
     return readYaml(text).value;
   }
-});
+}, textsOfOneEdit);
+
+/**
+ * Parses YAML without positions, and returns undefined if there are errors. A large text is read by js-yaml, which is
+ * several times as fast. If js-yaml refuses it, or it has aliases or directives, `readYaml` reads it instead.
+ */
+export const readYamlValue = (text: string): unknown =>
+  text.length <= largeYamlLength ? readYaml(text).value : readLargeYaml(text);
