@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { appendFile, mkdir, rename, rm, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { PkiError } from '../errors.js';
 import { errnoOf, withFileErrors } from './file-errors.js';
 import { isFolder, isNonRegularFile, readBytes } from './read-files.js';
@@ -251,10 +252,24 @@ function setOwnerIfAllowed(file: number, { uid, gid }: FileOwner): void {
   }
 }
 
-/** Flushes a folder to disk. The name of a new or renamed file is durable only after that. */
+/** The syncs that have not begun yet, by folder. */
+const waitingSyncs = new Map<string, Promise<void>>();
+
+/**
+ * Flushes a folder to disk. The name of a new or renamed file is durable only after that. Calls in the same turn of the
+ * event loop share one sync, which begins after all of them.
+ */
 export async function syncFolder(path: string): Promise<void> {
   // Windows can't sync a folder: https://github.com/nodejs/node/issues/3879
   if (process.platform === 'win32') return;
+  const waiting = waitingSyncs.get(path) ?? syncInNextTurn(path);
+  waitingSyncs.set(path, waiting);
+  await waiting;
+}
+
+async function syncInNextTurn(path: string): Promise<void> {
+  await nextTurn();
+  waitingSyncs.delete(path);
   const folder = openSync(path, 'r');
   try {
     await sync(folder);
