@@ -17,6 +17,7 @@ import { type RevocationListFields, readRevocationListFields } from '../x509/fie
 import { decodeToDer, parsePemBlocks } from '../x509/pem.js';
 import { reasonCodes, revocationReasons } from '../x509/revocation-reasons.js';
 import { pssAlgorithm, verifyPssSignature, verifySignature } from '../x509/signature-algorithms.js';
+import { TextCache } from '../x509/text-cache.js';
 import { errorFinding, type Finding } from './finding.js';
 
 /** The size limit for a revocation list, in bytes. It is enough for about a million entries. */
@@ -78,6 +79,12 @@ export function parseRevocations(bytes: Buffer, path: string, signer?: Certifica
   );
 }
 
+/** A command reads a list several times, in both encodings, and it may have thousands of entries. */
+const parsedLists = new TextCache<RevocationListFields>(2 * 1024 ** 2);
+
+const fieldsOf = (der: Buffer): RevocationListFields =>
+  parsedLists.getOrCompute(der.toString('latin1'), () => readRevocationListFields(der));
+
 const readLists = async (path: string): Promise<Lists> => parseLists(await readBytes(path, maxListSize), path);
 
 function parseLists(bytes: Buffer, path: string): Lists {
@@ -88,7 +95,7 @@ function parseLists(bytes: Buffer, path: string): Lists {
   const onlyLists = blocks.every(({ label }) => wanted.labels.some((each) => each === label));
   const [first = decodeToDer(bytes, wanted), ...more] = onlyLists ? blocks.map(({ der }) => der) : [];
   try {
-    return [readRevocationListFields(first), ...more.map((der) => readRevocationListFields(der))];
+    return [fieldsOf(first), ...more.map(fieldsOf)];
   } catch (cause) {
     if (!(cause instanceof DerError)) throw cause;
     throw new PkiError(code, `${path} is not a revocation list: ${cause.message}`, { path, cause });

@@ -108,19 +108,12 @@ function printedNames(x509: X509Certificate, where: string): string {
   throw new PkiError('certificate-unreadable', what, { where, hint: 'issue the certificate again', cause });
 }
 
-/** Caches parsed certificates. Chain checks read each certificate many times, and parsing takes most of their time. */
-const opened = new Map<string, X509Certificate>();
-const maxOpened = 256;
+/** Caches parsed certificates. Checks read each certificate many times, and parsing takes most of their time. */
+const opened = new TextCache<X509Certificate>(8 * 1024 ** 2);
 
 /** Returns Node's object for a certificate, to check signatures and keys. */
 export function toX509Certificate(pem: string | Buffer, where: string): X509Certificate {
-  const known = typeof pem === 'string' ? opened.get(pem) : undefined;
-  if (known !== undefined) return known;
-  const certificate = readX509(pem, where);
-  if (typeof pem !== 'string') return certificate;
-  if (opened.size >= maxOpened) opened.clear();
-  opened.set(pem, certificate);
-  return certificate;
+  return typeof pem === 'string' ? opened.getOrCompute(pem, () => readX509(pem, where)) : readX509(pem, where);
 }
 
 function readX509(pem: string | Buffer, where: string): X509Certificate {

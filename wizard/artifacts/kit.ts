@@ -6,7 +6,7 @@ import { fromPlanPermission, toEffectivePermissions } from '../client/permission
 import { kitFiles, kitFolder } from '../dir/layout.js';
 import { hasApplication } from '../plan/applications.js';
 import type { PlanPermission } from '../plan/permissions.js';
-import { clientUrl, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
+import { clientUrl, type Plan, rolesOfUser, rootUserAndRole, type User } from '../plan/plan.js';
 import { userValidity } from '../plan/validity.js';
 import { applicationArtifacts, applicationReadme } from './application-kit.js';
 import { privateFolderMode } from './artifact.js';
@@ -32,9 +32,7 @@ function words(permission: PlanPermission): string {
 
 function kitOf(plan: Plan, user: User, dir: string): Kit {
   const files = kitFiles(user.name);
-  const permissions = plan.access.roles
-    .filter(({ name }) => user.roles.includes(name))
-    .flatMap((role) => role.permissions);
+  const permissions = rolesOfUser(plan, user).flatMap((role) => role.permissions);
   const isRoot = user.roles.includes(rootUserAndRole);
   const example = isRoot ? undefined : readableExample(toEffectivePermissions(permissions.map(fromPlanPermission)));
   return {
@@ -74,13 +72,15 @@ export const kitCredentials = (plan: Plan, user: User): Artifact[] => [
   ...(hasApplication(user) ? applicationArtifacts(plan, user) : []),
 ];
 
-export const kitReadmeArtifact = (plan: Plan, user: User, dir: string): Artifact => ({
+const readmeOf = (kit: Kit): Artifact => ({
   kind: 'file',
-  path: kitFiles(user.name).readme,
+  path: kitFiles(kit.user).readme,
   mode: privateMode,
-  title: `README for ${user.name}`,
-  content: kitReadme(kitOf(plan, user, dir)),
+  title: `README for ${kit.user}`,
+  content: kitReadme(kit),
 });
+
+export const kitReadmeArtifact = (plan: Plan, user: User, dir: string): Artifact => readmeOf(kitOf(plan, user, dir));
 
 /** @param dir - absolute */
 export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
@@ -99,6 +99,6 @@ export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
       content:
         addRelocation(kitEnvironment(kit), user.name) + (kit.needsPassword ? `${kitLoginLine(user.name)}\n` : ''),
     },
-    kitReadmeArtifact(plan, user, dir),
+    readmeOf(kit),
   ];
 }

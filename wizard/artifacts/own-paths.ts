@@ -33,12 +33,13 @@ export async function filesBeforeDirMove(plan: Plan, dir: string): Promise<OfBef
  * they show whether the others are up to date. Missing files are left to `quorate apply`.
  */
 export async function updatePathsAfterDirMove(plan: Plan, dir: string): Promise<void> {
-  const files = desiredArtifacts(plan, dir).filter((artifact) => artifact.kind === 'file');
+  const filesOf = (users?: ReadonlySet<string>) =>
+    desiredArtifacts(plan, dir, users).filter((artifact) => artifact.kind === 'file');
   const outdated = async ({ path, content }: { readonly path: string; readonly content: string }): Promise<boolean> =>
     ![undefined, content].includes(await readTextIfPresent(join(dir, path)));
-  const first = files.find(({ path }) => path === kitFiles(rootUserAndRole).environment);
+  const first = filesOf(new Set([rootUserAndRole])).find(({ path }) => path === kitFiles(rootUserAndRole).environment);
   if (first === undefined || !(await outdated(first))) return;
-  await mapConcurrent(files, async (file) => {
+  await mapConcurrent(filesOf(), async (file) => {
     if (await outdated(file)) await replaceFile(join(dir, file.path), file.content, file.mode);
   });
 }

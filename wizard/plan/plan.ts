@@ -185,3 +185,12 @@ export const invitedUsersOf = ({ access, portal }: Plan): readonly User[] =>
 /** The portal's public URL, without a trailing slash. */
 export const portalUrl = ({ url, host, port }: PortalSettings): string =>
   url?.replace(/\/$/, '') ?? httpsUrl(host, port);
+
+const rolesByName = new WeakMap<readonly Role[], ReadonlyMap<string, Role>>();
+
+/** Returns the plan's entries for a user's roles. The role root has none. */
+export function rolesOfUser({ access: { roles } }: Plan, user: Pick<User, 'roles'>): readonly Role[] {
+  const known = rolesByName.get(roles) ?? new Map(roles.map((role) => [role.name, role]));
+  rolesByName.set(roles, known);
+  return [...new Set(user.roles)].flatMap((name) => known.get(name) ?? []);
+}

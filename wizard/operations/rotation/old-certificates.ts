@@ -23,6 +23,7 @@ const shortLivedMs = 2 * dayMs;
  */
 export async function findUnreplacedCertificates(plan: Plan, dir: string, now: Date): Promise<readonly LedgerEntry[]> {
   const keysChange = await rotationReplacesKeys(dir);
+  const withKit = new Set(kitUsersOf(plan).map(({ name }) => name));
   const found: LedgerEntry[] = [];
   for (const folder of await outgoingCaFolders(dir)) {
     const authority = await readCertificate(join(dir, folder, authorityFiles.certificate));
@@ -34,7 +35,7 @@ export async function findUnreplacedCertificates(plan: Plan, dir: string, now: D
         const pem = old.certificateOf(entry.serial);
         if (!isFound && pem !== undefined && !isSignedBy({ pem }, authority)) return false;
         // A user may have further certificates, for keys that are not in the client kit.
-        const needsSameKey = isFound || (!keysChange && kitUsersOf(plan).some(({ name }) => name === entry.subject));
+        const needsSameKey = isFound || (!keysChange && withKit.has(entry.subject));
         return !successorsOf(entry, current, now).some(
           ({ serial }) => !needsSameKey || mayBeSuccessor(pem, current.certificateOf(serial), isFound),
         );
