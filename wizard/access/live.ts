@@ -11,11 +11,13 @@ export interface AccessQuery {
   readonly roles?: readonly string[] | undefined;
 }
 
-/** All users with their roles, as of an auth revision. Any change to them increases that revision. */
-export interface UsersAtRevision {
-  /** The auth revision, read before the users. Undefined for etcd 3.4, which does not report it. */
-  readonly revision: number | undefined;
-  readonly users: UsersAndRoles['users'];
+/** Users and roles that the command has read before, which saves a request for each. */
+export interface EarlierAccess extends Pick<UsersAndRoles, 'users' | 'roles'> {
+  /**
+   * The auth revision from before they were read. Any change to them increases it, so they are used only if it is still
+   * the same. It is undefined for etcd 3.4, which does not report it. With `any`, they are used without that check.
+   */
+  readonly revision: number | undefined | 'any';
 }
 
 function unlessMissing(error: unknown): undefined {
@@ -23,16 +25,18 @@ function unlessMissing(error: unknown): undefined {
   throw error;
 }
 
+const isCurrent = async ({ revision }: EarlierAccess, { auth }: EtcdClient, signal: AbortSignal): Promise<boolean> =>
+  revision === 'any' || (revision !== undefined && revision === (await auth.status({ signal })).revision);
+
 /**
  * Reads the users and roles of a cluster.
- * @param earlier - An earlier result. If the auth revision is unchanged, it is reused to save one request per user.
  * @throws {@link ClusterError} `permission-denied` if auth is enabled and the client does not have the role root.
  */
 export async function readAccess(
   client: EtcdClient,
   signal: AbortSignal,
   scope: AccessQuery = {},
-  earlier?: UsersAtRevision,
+  earlier?: EarlierAccess,
 ): Promise<UsersAndRoles> {
   const { auth } = client;
   const options = { signal };
@@ -43,11 +47,13 @@ export async function readAccess(
   ]);
   const roles = names.filter((name) => parseEndDateRole(name) === undefined);
   const selected = scope.roles && new Set(scope.roles);
+  const known = earlier !== undefined && (await isCurrent(earlier, client, signal)) ? earlier : undefined;
   const permissionsOf = async (role: string): Promise<readonly Permission[]> =>
-    selected?.has(role) === false ? [] : (await auth.roleGet(role, options)).map(fromStoredPermission);
-  const isCurrent = earlier?.revision !== undefined && earlier.revision === (await auth.status(options)).revision;
+    selected?.has(role) === false
+      ? []
+      : (known?.roles.get(role) ?? (await auth.roleGet(role, options)).map(fromStoredPermission));
   const found = await mapConcurrent(users, async (user) => {
-    const held = isCurrent ? earlier.users.get(user) : await auth.userGet(user, options).catch(unlessMissing);
+    const held = known?.users.get(user) ?? (await auth.userGet(user, options).catch(unlessMissing));
     return held === undefined ? [] : [[user, held] as const];
   });
   const granted = new Map(found.flat());

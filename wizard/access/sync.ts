@@ -15,7 +15,7 @@ import { rolesOfNamedUsers } from './desired/roles.js';
 import { isOfPortal, type ResolvedUser } from './desired/user.js';
 import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './history/events.js';
 import { type HistorySummary, summarizeHistory } from './history/log.js';
-import { type AccessQuery, readAccess, type UsersAtRevision } from './live.js';
+import { type AccessQuery, type EarlierAccess, readAccess } from './live.js';
 import { ownLockoutError } from './operator.js';
 import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
 import { takeSteps } from './reconcile.js';
@@ -33,7 +33,7 @@ export interface AccessSite {
   readonly store: EncryptedStore | undefined;
   readonly now: Date;
   readonly signal: AbortSignal;
-  readonly earlierUsers?: UsersAtRevision | undefined;
+  readonly earlierAccess?: EarlierAccess | undefined;
   /** The user whom `client` signs in as, if that may be another one than root. No update takes their role root. */
   readonly operator?: string | undefined;
   read(): Promise<SiteFacts>;
@@ -78,7 +78,7 @@ async function read(
   const { client, store, now, signal } = site;
   const stored = store && (await readPortalRecords(store, users));
   const known = await site.read();
-  const live = await readAccess(client, signal, { users, roles: rolesOf(known) }, site.earlierUsers);
+  const live = await readAccess(client, signal, { users, roles: rolesOf(known) }, site.earlierAccess);
   const facts: AccessFacts = { ...known, store: live, records: stored?.records, now };
   return { facts, revisions: stored?.revisions ?? new Map<string, number>() };
 }

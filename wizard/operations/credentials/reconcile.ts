@@ -79,7 +79,7 @@ const notReached: UserReconcileResult = {
   signInOutdated: false,
 };
 
-export type ReconcileOptions = Pick<WritingSiteOptions, 'earlierUsers' | 'recordsEndDates'>;
+export type ReconcileOptions = Pick<WritingSiteOptions, 'earlierAccess' | 'recordsEndDates'>;
 
 const connectTimeoutMs = 1_000;
 const timeoutMs = 30_000;

@@ -16,6 +16,7 @@ import { flattenPhases } from '../../../access/steps.js';
 import type { AccessSite } from '../../../access/sync.js';
 import type { DeclaredAccess } from '../../../access/users-and-roles.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../client/client.js';
+import { withUserProgress } from '../../../dir/user-progress.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
@@ -63,7 +64,8 @@ async function compareDeclaration(
   declaration: Declaration,
   store: Connection,
 ): Promise<Compared> {
-  const compared = await planDeclaredAccess(await comparisonOf(context, given, declaration, store));
+  const options = await comparisonOf(context, given, declaration, store);
+  const compared = await withUserProgress(context.report, declaration.declared, () => planDeclaredAccess(options));
   const { own } = declaration;
   const missing = own !== undefined && isOfDir(given) ? await usersMissingFromPlan(openWorkspace(context, own)) : [];
   const isDeleted = ({ kind, name, action }: UserOrRoleChange): boolean =>
@@ -135,7 +137,7 @@ async function applyFile(context: Context, given: Options<'access apply'>): Prom
       ...passwordOptions(context, given, declared),
       progress: terminal.progress,
     };
-    const compared = await planDeclaredAccess(options);
+    const compared = await withUserProgress(context.report, declared, () => planDeclaredAccess(options));
     const { changes } = compared;
     if (given.json !== true) showChanges(terminal, changes);
     // The update checks its steps too, but by then users have been revoked.
