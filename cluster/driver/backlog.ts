@@ -111,7 +111,7 @@ export class ProposalBacklog {
       const batch = firstBatch(waiting, Math.min(maxBytes - proposedBytes, maxProposalBytes));
       verdict = raft.propose(batch.map(({ data }) => data));
       if (isToWait(verdict) || verdict === 'full') break;
-      this.#inFlight.add(batch, raft.term, raft.fencesProposals);
+      this.#inFlight.add(batch, raft.term, true);
       waiting = waiting.slice(batch.length);
       proposedBytes += bytesOf(batch);
     }

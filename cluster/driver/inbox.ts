@@ -14,8 +14,8 @@ export interface InboxLimits {
 const addsEntries = ({ kind }: Message): boolean => kind === 'append' || kind === 'commit' || kind === 'propose';
 
 /**
- * Messages from peers that wait for a turn. Senders that keep to their windows do not fill it. Members up to version
- * 0.5.0 can fill it; their messages are then dropped as if the network had lost them.
+ * Messages from peers that wait for a turn. Senders that keep to their windows do not fill it. Messages beyond its
+ * limits are dropped as if the network had lost them.
  */
 export class Inbox {
   readonly #limits: InboxLimits;

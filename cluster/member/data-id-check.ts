@@ -19,7 +19,7 @@ interface DataIdCheckOptions {
   /** Whether this member has already participated in raft, or its data has no id, as after a restore. */
   readonly hasRun: boolean;
   readonly state: MembersState;
-  readonly knownMembers: Pick<KnownMembers, 'findMembers' | 'membersOf'>;
+  readonly knownMembers: Pick<KnownMembers, 'findMembers'>;
   readonly lookUpAnyCluster?: MemberLookup | undefined;
   readonly network: Pick<PeerNetwork, 'ask' | 'onRequest'>;
   readonly clock: Clock;
@@ -135,21 +135,11 @@ export class DataIdCheck {
     return former === undefined ? undefined : knownToOtherCluster(former, member);
   }
 
-  async #isAcceptedBy(member: Member): Promise<boolean> {
-    const { id } = member;
-    const { network, data, knownMembers, self } = this.#options;
-    try {
-      const { admitted, hasBegun, members } = parse(await network.ask(id, topic, encode({ data })));
-      if (admitted === true) await this.#learn(id, dataIdsFromJson(members), hasBegun);
-      return admitted === true;
-    } catch (error) {
-      if (!hasCode(error, 'unimplemented')) throw error;
-    }
-    // Older versions do not store ids, but know which members have started.
-    const known = (await knownMembers.membersOf(member)).find((one) => one.id === self.id);
-    if (known === undefined)
-      throw new ClusterError('member-not-found', `${formatHexId(id)} does not know this member yet`);
-    return !hasStarted(known);
+  async #isAcceptedBy({ id }: Member): Promise<boolean> {
+    const { network, data } = this.#options;
+    const { admitted, hasBegun, members } = parse(await network.ask(id, topic, encode({ data })));
+    if (admitted === true) await this.#learn(id, dataIdsFromJson(members), hasBegun);
+    return admitted === true;
   }
 
   /** Whether this is a founding member that is not participating in raft yet. */
@@ -173,7 +163,7 @@ export class DataIdCheck {
    * Answers another member's introduction. The response's `hasBegun` has three states:
    * - true: all others have accepted this member, so it knows the founders' data ids
    * - false: this member is not participating yet
-   * - absent: its data is from an early version without this check
+   * - absent: it runs with data that this check has not confirmed, as after a restore
    */
   async #answer(from: MemberId, request: Uint8Array): Promise<Uint8Array> {
     const { dataIds, data: own, self, state, logger } = this.#options;

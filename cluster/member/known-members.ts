@@ -82,11 +82,6 @@ export class KnownMembers {
     });
   }
 
-  /** The member list as the given member knows it; [] if that member does not answer. */
-  membersOf(member: Member): Promise<readonly Member[]> {
-    return this.#lookUp([member]);
-  }
-
   /** The members that remain after this member's removal; [] if no member that knows of the removal responds. */
   async findRemaining(informed: ReadonlySet<MemberId>): Promise<readonly Member[]> {
     // Members that know of the removal are asked first, because other removed members may still list this member.

@@ -43,9 +43,11 @@ function fieldsOf(message: Message): Fields {
   const kind = kinds.indexOf(message.kind);
   switch (message.kind) {
     case 'append': {
-      const { prevIndex, prevTerm, commit, fencing = false } = message;
-      return { kind, term, prevIndex, prevTerm, commit, fencing, entries: message.entries.map(entryFields) };
+      const { prevIndex, prevTerm, commit } = message;
+      return { kind, term, prevIndex, prevTerm, commit, fencing: true, entries: message.entries.map(entryFields) };
     }
+    case 'heartbeat':
+      return { kind, term, commit: message.commit, context: message.context, fencing: true };
     case 'snapshot':
       return { kind, term, mark: snapshotMetadataToProto(message.mark) };
     case 'propose':
@@ -82,14 +84,13 @@ function messageOf(fields: Fields, from: MemberId, to: MemberId): Message {
   const term = termOf(fields.term);
   const kind = kinds[fields.kind ?? 0];
   const rejected = fields.rejected ?? false;
-  const fencing = fields.fencing === true;
   const context = int64ToNumber(fields.context);
   switch (kind) {
     case 'append': {
       const prevIndex = indexOf(fields.prevIndex);
       const entries = (fields.entries ?? []).map((entry, at) => entryOf(entry, index(prevIndex + 1 + at)));
       const prevTerm = termOf(fields.prevTerm);
-      return { kind, from, to, term, prevIndex, prevTerm, entries, commit: indexOf(fields.commit), fencing };
+      return { kind, from, to, term, prevIndex, prevTerm, entries, commit: indexOf(fields.commit) };
     }
     case 'append-reply': {
       const hintIndex = indexOf(fields.hintIndex);
@@ -99,7 +100,7 @@ function messageOf(fields: Fields, from: MemberId, to: MemberId): Message {
     case 'commit':
       return { kind, from, to, term, lastIndex: indexOf(fields.lastIndex), lastTerm: termOf(fields.lastTerm) };
     case 'heartbeat':
-      return { kind, from, to, term, commit: indexOf(fields.commit), context, fencing };
+      return { kind, from, to, term, commit: indexOf(fields.commit), context };
     case 'heartbeat-reply':
     case 'read-index':
       return { kind, from, to, term, context };

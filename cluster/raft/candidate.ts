@@ -7,7 +7,6 @@ import type { Message } from './types.js';
  * term, in which it votes for itself.
  */
 export class Candidate implements RoleBehaviour {
-  readonly fencesProposals = false;
   readonly #core: RaftCore;
   readonly #transitions: RoleTransitions;
   readonly #ballot: 'pre-vote' | 'vote';

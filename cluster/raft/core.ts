@@ -51,7 +51,6 @@ export interface RoleTransitions {
 /** How one role handles input. Messages arrive with the current term or without one. `leave` is the last call. */
 export interface RoleBehaviour {
   readonly role: Role;
-  readonly fencesProposals: boolean;
   tick(): void;
   step(message: Message): void;
   propose(data: readonly Uint8Array[]): ProposeResult;

@@ -12,8 +12,6 @@ type ReadReply = Extract<Message, { kind: 'read-index-reply' }>;
 /** Follows the leader's log and forwards proposals and reads to the leader. */
 export class Follower implements RoleBehaviour {
   readonly role = 'follower';
-  /** Whether the leader has announced fencing. Each term has a new Follower. */
-  fencesProposals = false;
   readonly #core: RaftCore;
   readonly #transitions: RoleTransitions;
   readonly #reads: ForwardedReads;
@@ -34,7 +32,6 @@ export class Follower implements RoleBehaviour {
     switch (message.kind) {
       case 'append':
         this.#followLeader(message.from);
-        this.fencesProposals = message.fencing === true;
         this.#append(message);
         break;
       case 'commit':
@@ -43,7 +40,6 @@ export class Follower implements RoleBehaviour {
         break;
       case 'heartbeat':
         this.#followLeader(message.from);
-        this.fencesProposals = message.fencing === true;
         this.#heartbeat(message);
         break;
       case 'snapshot':
@@ -66,8 +62,7 @@ export class Follower implements RoleBehaviour {
   propose(data: readonly Uint8Array[]): ProposeResult {
     const { id, leader, outbox } = this.#core;
     if (leader === noMember) return 'no-leader';
-    const fence = this.fencesProposals ? this.#core.term : term(0);
-    outbox.send({ kind: 'propose', from: id, to: leader, term: fence, data });
+    outbox.send({ kind: 'propose', from: id, to: leader, term: this.#core.term, data });
     return 'forwarded';
   }
 

@@ -18,7 +18,6 @@ const bytesOf = (data: readonly Uint8Array[]): number => data.reduce((sum, { len
  */
 export class Leader implements RoleBehaviour {
   readonly role = 'leader';
-  readonly fencesProposals = true;
   readonly #core: RaftCore;
   readonly #transitions: RoleTransitions;
   readonly #replication: Replication;

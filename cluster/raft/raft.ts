@@ -89,11 +89,6 @@ export class Raft {
     return this.#core.membership;
   }
 
-  /** Whether commands that are proposed now can enter the log only in the current term. */
-  get fencesProposals(): boolean {
-    return this.#behaviour.fencesProposals;
-  }
-
   /** How often this member has started a leadership transfer because its disk had stalled. */
   get diskStalls(): number {
     return this.#core.diskStalls;

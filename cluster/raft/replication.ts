@@ -59,7 +59,7 @@ export class Replication {
     for (const [to, progress] of this.progress) {
       const told = index(Math.min(progress.match, commit));
       progress.commitSent = index(Math.max(progress.commitSent, told));
-      this.#send({ kind: 'heartbeat', from, to, term, commit: told, context: round, fencing: true });
+      this.#send({ kind: 'heartbeat', from, to, term, commit: told, context: round });
     }
   }
 
@@ -148,7 +148,7 @@ export class Replication {
     const last = index(prevIndex + entries.length);
     progress.appended(last, entriesBytes(entries));
     progress.commitSent = index(Math.max(progress.commitSent, Math.min(commit, last)));
-    this.#send({ kind: 'append', from, to, term, prevIndex, prevTerm, entries, commit, fencing: true });
+    this.#send({ kind: 'append', from, to, term, prevIndex, prevTerm, entries, commit });
   }
 
   #sendSnapshot(to: MemberId, progress: Progress): void {

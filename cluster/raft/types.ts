@@ -57,8 +57,6 @@ export type Message = Envelope &
         readonly prevTerm: Term;
         readonly entries: readonly Entry[];
         readonly commit: Index;
-        /** Whether the leader accepts fenced proposals. Leaders up to version 0.6.0 do not. */
-        readonly fencing?: boolean;
       }
     /**
      * Accepted: `index` is the last matching entry. Rejected: `index` is the refused prevIndex; the hints say where to
@@ -77,7 +75,7 @@ export type Message = Envelope &
      */
     | { readonly kind: 'commit'; readonly lastIndex: Index; readonly lastTerm: Term }
     /** `context` is the read round, or 0 if no read is waiting for the reply. */
-    | { readonly kind: 'heartbeat'; readonly commit: Index; readonly context: number; readonly fencing?: boolean }
+    | { readonly kind: 'heartbeat'; readonly commit: Index; readonly context: number }
     | { readonly kind: 'heartbeat-reply'; readonly context: number }
     | {
         readonly kind: 'vote' | 'pre-vote';

@@ -79,33 +79,36 @@ const firstAppend = (leaderTerm: number): Extract<Message, { kind: 'append' }> =
   commit: index(1),
 });
 
-test('a change that was sent to a leader without fencing fails when the next term begins, and is not repeated', async (t) => {
+test('a forwarded change of membership fails when the next term begins, and is not repeated', async (t) => {
   const rig = await lonelyRig(t, { requestTimeoutMs: 60_000 });
   await rig.receive(heartbeat);
-  const lost = codeOf(propose(rig));
+  const lost = codeOf(rig.consensus.propose({ kind: 'member-remove', id: peer, strict: true }, undefined));
   await rig.pass(10);
   await rig.receive(firstAppend(2));
   const sentToNewLeader = codeOf(propose(rig));
   await rig.pass(100);
   t.is(await Promise.race([lost, 'pending']), 'timeout-leader-failure');
   t.is(await Promise.race([sentToNewLeader, 'pending']), 'pending');
-  t.is(rig.sent.filter(({ kind }) => kind === 'propose').length, 2);
+  t.deepEqual(
+    rig.sent.map(({ kind }) => kind).filter((kind) => kind.startsWith('propose')),
+    ['propose-membership', 'propose'],
+  );
 });
 
 test('a fenced change is repeated only once the next term has a committed entry, unless it was cancelled', async (t) => {
   const rig = await lonelyRig(t);
   const forwarded = (): number[] =>
     rig.sent.flatMap((message) => (message.kind === 'propose' ? message.data.map(() => message.term) : []));
-  await rig.receive({ ...heartbeat, fencing: true });
+  await rig.receive(heartbeat);
   const requester = { isWaiting: true };
   void codeOf(propose(rig));
   const abandoned = codeOf(rig.consensus.propose(put('k', 'v'), undefined, requester));
   await rig.pass(10);
   requester.isWaiting = false;
-  await rig.receive({ ...firstAppend(2), fencing: true, commit: index(0) });
+  await rig.receive({ ...firstAppend(2), commit: index(0) });
   await rig.pass(200);
   t.deepEqual(forwarded(), [1, 1]);
-  await rig.receive({ ...firstAppend(2), fencing: true });
+  await rig.receive(firstAppend(2));
   t.deepEqual(forwarded(), [1, 1, 2]);
   t.is(await abandoned, 'cancelled');
 });

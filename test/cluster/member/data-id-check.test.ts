@@ -51,7 +51,7 @@ class NewCluster {
       hasRun: false,
       clock,
       state: { members, appliedIndex: index(0), durableIndex: index(0) },
-      knownMembers: { findMembers: async () => [], membersOf: async () => [] },
+      knownMembers: { findMembers: async () => [] },
       lookUpAnyCluster: async () => founders.map((member) => ({ ...member, clientUrls: ['http://old:2379'] })),
       logger: { debug() {}, info() {}, warn() {}, error() {} },
       network: {

@@ -8,7 +8,6 @@ import { entryAt } from '../log/fixtures.js';
 
 const append = {
   kind: 'append',
-  fencing: true,
   from: memberId(1n),
   to: memberId(2n),
   term: term(2),

@@ -26,7 +26,6 @@ const append = fc
     prevIndex: fc.nat().map(index),
     prevTerm: anyTerm,
     commit: anyIndex,
-    fencing: fc.boolean(),
     entries: fc.array(fc.record({ term: anyTerm, kind: entryKind, data: bytes }), { maxLength: 5 }),
   })
   .map(
@@ -48,7 +47,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   append,
   simple('append-reply', { rejected: anyBoolean, index: anyIndex, hintIndex: anyIndex, hintTerm: anyTerm }),
   simple('commit', { lastIndex: anyIndex, lastTerm: anyTerm }),
-  simple('heartbeat', { commit: anyIndex, context: number, fencing: anyBoolean }),
+  simple('heartbeat', { commit: anyIndex, context: number }),
   simple('heartbeat-reply', { context: number }),
   simple('vote', vote),
   simple('pre-vote', vote),
@@ -98,7 +97,16 @@ test('invalid batches and unknown message kinds are refused', (t) => {
   t.is(refused('0a042a021063'), 'invalid-argument');
 });
 
-test('a version that would ignore the fence of a proposal finds no commands in it', (t) => {
+test('appends and heartbeats announce fencing, without which a member of 0.9.0 repeats no proposal', (t) => {
+  const common = { ...envelope, term: term(1), commit: index(0) };
+  const sent: Message[] = [
+    { ...common, kind: 'append', prevIndex: index(0), prevTerm: term(0), entries: [] },
+    { ...common, kind: 'heartbeat', context: 0 },
+  ];
+  t.like(quorate.PeerBatch.decode(encodeBatch(sent)).messages, [{ fencing: true }, { fencing: true }]);
+});
+
+test('the commands of a fenced proposal have a field of their own', (t) => {
   const proposals = [0, 7].map(
     (fence): Message => ({ ...envelope, kind: 'propose', term: term(fence), data: [Buffer.from('x')] }),
   );

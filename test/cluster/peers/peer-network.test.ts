@@ -27,7 +27,6 @@ test('members with certificates of the same CA exchange complete messages in ord
   const data = Buffer.alloc(3_000_000, 'x');
   const large = {
     kind: 'append',
-    fencing: true,
     from: one.peer.id,
     to: two.peer.id,
     term: term(2),

@@ -90,7 +90,6 @@ export function certified(t: ExecutionContext, count: number): { authority: Auth
 
 export const heartbeat = (from: Member, to: Member, context: number): Message => ({
   kind: 'heartbeat',
-  fencing: true,
   from: from.peer.id,
   to: to.peer.id,
   term: term(1),
