@@ -1,8 +1,7 @@
 import { posix } from 'node:path';
 import { escapeUnitValue, quoteExecArgument, quoteShellIfNeeded } from './quoting.js';
-import { type ReadinessPorts, scriptChecks } from './unit-checks.js';
+import { linesAfterStart, linesBeforeStart, type StartChecks } from './unit-checks.js';
 import { directiveValues, type UnitDirectives, withDirectives } from './unit-directives.js';
-import { inlineChecks } from './unit-inline-checks.js';
 import { accountOrdering, header, type ServiceAccount, systemdSandboxDirectives } from './unit-parts.js';
 
 /** The options for a member's systemd unit, including what differs between etcd and the included store. */
@@ -29,12 +28,8 @@ export interface MemberUnit {
   readonly writesLogs?: boolean;
   /** The prefix of the names of the member's `certificateUnits`. Default: `quorate`. */
   readonly prefix?: string;
-  /** A symbolic link to the member's data. While it exists and its target does not, the member does not start. */
-  readonly dataLink?: string;
-  /** If set, the unit counts as started only once the member listens on these ports. */
-  readonly readinessPorts?: ReadinessPorts;
-  /** The path of Quorate's start-checks.sh. Without it, `dataLink` and `readinessPorts` add shell code to the unit. */
-  readonly checksScript?: string;
+  /** For a host that has Quorate's start-checks.sh. */
+  readonly startChecks?: StartChecks;
   /** Whether a child process of the member sends the notification for Type=notify. */
   readonly notifiesFromChild?: boolean;
   /** The user's directives, which override or extend the unit's own lines as a drop-in would. */
@@ -79,15 +74,13 @@ function folderLines({ user, account = { user, group: user }, dataFolder, writes
 }
 
 function startLines(unit: MemberUnit): string {
-  const { command, dataLink, readinessPorts, checksScript, notifiesFromChild, directives } = unit;
-  const checks = checksScript === undefined ? inlineChecks : scriptChecks(checksScript);
+  const { command, startChecks, notifiesFromChild, directives } = unit;
   const notifies = directiveValues(directives?.Service?.Type).at(-1) === 'notify';
   return [
-    ...(dataLink === undefined ? [] : checks.dataLines(dataLink)),
+    ...(startChecks === undefined ? [] : linesBeforeStart(startChecks)),
     ...(command[0].includes('/') ? [] : ['# systemd looks for the program in /usr/local/bin and /usr/bin.']),
     `ExecStart=${command.map(quoteExecArgument).join(' ')}`,
-    ...(readinessPorts === undefined || notifies ? [] : checks.readinessLines(readinessPorts)),
-    ...(dataLink !== undefined && notifies ? (checks.linkLines?.() ?? []) : []),
+    ...(startChecks === undefined ? [] : linesAfterStart(startChecks, notifies)),
     ...(notifiesFromChild === true
       ? [
           '# Matters only if you set Type=notify: a child process then reports that the member is ready.',

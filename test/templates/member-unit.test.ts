@@ -15,8 +15,12 @@ const unit: MemberUnit = {
   finalExitCode: 3,
   environmentFile: '/etc/quorate/member.env',
   user: 'quorate',
-  dataLink: '/etc/quorate/.data',
-  readinessPorts: { client: 2379, peer: 2380 },
+  startChecks: {
+    script: '/etc/quorate/start-checks.sh',
+    dataLink: '/etc/quorate/.data',
+    clientPort: 2379,
+    peerPort: 2380,
+  },
   directives: { Unit: { After: ['time-sync.target'] }, Service: { CPUQuota: '50%', IOAccounting: true } },
 };
 

@@ -17,10 +17,13 @@ const unit = objectWith<templates.MemberUnit>({
   dataFolder: optional,
   writesLogs: optional,
   prefix: optional,
-  dataLink: z.string().optional(),
-  checksScript: optional,
   account: optional,
-  readinessPorts: objectWith({ client: required, peer: optional }).optional(),
+  startChecks: objectWith({
+    script: z.string(),
+    dataLink: z.string(),
+    clientPort: required,
+    peerPort: optional,
+  }).optional(),
   notifiesFromChild: optional,
   directives: objectWith<templates.UnitDirectives>({ Unit: optional, Service: optional }).optional(),
 });
