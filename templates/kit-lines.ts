@@ -69,8 +69,8 @@ export function kitEnvironment(kit: KitSettings, { hasCommands = true } = {}): s
 export const kitLoaderFile = 'load.sh';
 
 /**
- * Generates load.sh, which loads a kit from the portal. The preamble is here rather than in the kit's NAME.env, because
- * users renew with their own copy of Quorate, and releases up to 0.5.0 reject commands in that file.
+ * Generates load.sh, which loads a kit from the portal. The preamble is here, so that the kit's NAME.env has only
+ * settings.
  * @param folder - Where the kit is installed, or undefined if it is not installed yet.
  */
 export function kitLoader(user: string, folder?: string): string {

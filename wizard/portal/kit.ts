@@ -71,7 +71,7 @@ export function renderKitFiles(
     'portal.url': `${portalLink(contact, '/')}\n`,
     [`${name}.env`]: kitEnvironment(kit, { hasCommands: false }),
     [`${name}.ps1`]: kitPowerShell(kit),
-    'README.md': kitReadme(kit),
+    'README.md': kitReadme({ ...kit, loaderFile: kitLoaderFile }),
   };
   return {
     texts,
@@ -95,7 +95,6 @@ function renderSetupFiles(kit: Kit): Readonly<Record<string, string>> {
   );
   return {
     [kitLoaderFile]: kitLoader(name),
-    'README.md': kitReadme({ ...kit, loaderFile: kitLoaderFile }),
     '.setup.ps1': variables.join('') + templateFile('kit/setup.ps1'),
     '.setup.sh': withShellVariables(templateFile('kit/setup.sh'), forSh),
   };

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { authorityState, type Ledger, readTextIfPresent, rootOf } from '#pki';
+import { authorityState, type Ledger, readTextIfPresent } from '#pki';
 import { certificateDeviceId } from '../access/records/devices.js';
 import type { IssuedCertificate } from '../access/records/invitations.js';
 import { parsePortalKeyFile } from '../access/records/key-file.js';
@@ -11,8 +11,7 @@ import { portalFiles, portalFolder } from '../dir/layout.js';
 import { listCaFolders } from '../dir/rotation-stage.js';
 import { command } from '../errors/hints.js';
 import { validUserCertificates } from '../operations/credentials/certificates.js';
-import { type PortalAddress, portalLink, readPortalEndpoint } from '../operations/portal/contact.js';
-import { scriptUpgradeCommand } from '../operations/portal/script.js';
+import { portalLink, readPortalEndpoint } from '../operations/portal/contact.js';
 import type { Plan } from '../plan/plan.js';
 import { invitedUsersOf } from '../plan/plan.js';
 
@@ -45,11 +44,8 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
   const view = await synchronizePortal(plan, dir, now);
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const movesKeys = await portalMovesKeys(plan, dir);
-  const hasChain = ({ chainedTo }: IssuedCertificate): boolean => chainedTo === authority.certificate.commonName;
-  const isReady = (each: IssuedCertificate): boolean => hasChain(each) && each.trusts?.includes(fingerprint) === true;
-  // A company's next CA may have the same name as the old one.
-  const usedOldScript = (each: IssuedCertificate): boolean =>
-    hasChain(each) && each.trusts?.includes(rootOf(authority).fingerprint) !== true;
+  const isReady = ({ chainedTo, trusts }: IssuedCertificate): boolean =>
+    chainedTo === authority.certificate.commonName && trusts?.includes(fingerprint) === true;
   const people = (view.store?.people ?? []).filter(
     (each) => each.roles.length > 0 && !predatesRemoval(each, view.revocations),
   );
@@ -74,10 +70,11 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
         ? [{ name, reason: "the portal can't renew their certificate", remedy: enrolAgain() }]
         : [];
     const readyKeys = new Set(certificates.filter(isReady).map(certificateDeviceId));
-    const behind = certificates.filter((each) => !readyKeys.has(certificateDeviceId(each)));
-    if (behind.length === 0) return [];
-    if (movesKeys) return [{ ...notMoved(name, contact), remedyAfterwards: enrolAgain() }];
-    return [notRenewed(name, behind, behind.some(usedOldScript), contact)];
+    if (certificates.every((each) => readyKeys.has(certificateDeviceId(each)))) return [];
+    const remedy = `${name} must run this in the kit's folder: quorate user renew . (or: sh renew.sh)`;
+    if (!movesKeys) return [{ name, reason: 'has not renewed since the rotation began', remedy }];
+    const reason = 'their kit still has its old key, and needs a new invitation after --finish';
+    return [{ name, reason, remedy, remedyAfterwards: enrolAgain() }];
   });
   return { users, complete: view.store !== undefined || view.journalRead };
 }
@@ -86,32 +83,6 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
 export async function portalMovesKeys({ portal }: Plan, dir: string): Promise<boolean> {
   const text = portal && (await readTextIfPresent(join(dir, portalFolder(portal.member), portalFiles.authorityKey)));
   return text !== undefined && parsePortalKeyFile(text).outgoing !== undefined;
-}
-
-/**
- * The lockout of a user whose kit still has the old key type. The kit's script may be too old to replace a key, which
- * the portal can't see before the kit renews.
- */
-const notMoved = (name: string, portal: PortalAddress): RotationLockout => ({
-  name,
-  reason: 'their kit still has its old key, and needs a new invitation after --finish',
-  remedy: `${name} must run this in the kit's folder: quorate user renew . (or: ${scriptUpgradeCommand(portal)})`,
-});
-
-function notRenewed(
-  name: string,
-  behind: readonly IssuedCertificate[],
-  usedOldScript: boolean,
-  portal: PortalAddress,
-): RotationLockout {
-  const hasOldScript = usedOldScript || behind.every(({ trusts }) => trusts === undefined);
-  return {
-    name,
-    reason: usedOldScript
-      ? 'renewed with an old renew.sh, which does not update ca.crt'
-      : 'has not renewed since the rotation began',
-    remedy: `${name} must run this in the kit's folder: quorate user renew . (or: ${hasOldScript ? scriptUpgradeCommand(portal) : 'sh renew.sh'})`,
-  };
 }
 
 /** What to tell the operator once the portal has new keys. */

@@ -92,7 +92,7 @@ export interface KitUpdate {
   readonly portal: string;
   /** The user's permissions and their end dates, a line for each. */
   readonly access: string;
-  /** Asks the kit to renew once more, with a new key of this type. Scripts up to release 0.4.0 ignore it. */
+  /** Asks the kit to renew once more, with a new key of this type. */
   readonly newKeyType?: string;
   /** In the response to a new key: the kit's next portal.pub. */
   readonly newPortalKey?: string;

@@ -29,8 +29,8 @@ requires('etcdctl', 'curl', 'openssl', 'git').test(
     t.true(await canRenew(bob), 'a kit that has moved fetches its portal.pub again');
     const named = await lockouts(t, cluster);
     t.deepEqual(Object.keys(named), ['cy', 'dan']);
-    const upgrade = await shell(`cd ${cy.folder} && ${/\(or: (.*)\)$/.exec(named.cy ?? '')?.[1]}`);
-    t.regex(upgrade.stdout, /replaced cy\.key/, upgrade.stderr);
+    t.regex(named.cy ?? '', /quorate user renew \./);
+    t.is((await runHere(['user', 'renew', cy.folder])).code, 0);
 
     // The curl line of an invitation.
     const { link, code } = await jsonOf<Record<string, string>>(t, cluster, 'invite', 'eve', '--role', 'writer');

@@ -43,7 +43,7 @@ serial(`${engine}: a restore brings no removed user back, and loses no user who 
   t.regex(await runOk(t, cluster, 'user', 'remove', 'rob', '--yes'), /revoked 1 certificate/);
   for (const old of [dan, rob]) {
     t.true(await writes(await inviteAndJoin(t, portal, old.name, 'root')));
-    t.is(await statusOf(old, `${portal.url}/renew`, 'POST'), '403');
+    t.false(await canRenew(old));
     t.true(await isRejected(old));
   }
 });
@@ -104,7 +104,7 @@ requires('curl').serial(
     await client.auth.userAdd('dan', undefined);
     await client.auth.userGrantRole('dan', 'root');
     await portal.restart();
-    t.is(await statusOf(dan, `${portal.url}/renew`, 'POST'), '403');
+    t.false(await canRenew(dan));
     t.is(await statusOf(dan, `${portal.url}/people`), '403');
     t.is(await statusOf(dan, `${portal.url}/records`, 'POST'), '403');
 

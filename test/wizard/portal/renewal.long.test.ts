@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { portalLockouts } from '../../../wizard/portal/lockouts.js';
 import { testEngine } from '../../support/engines.js';
@@ -19,7 +18,6 @@ import {
   inviteAndJoin,
   isRejected,
   jsonOf,
-  type Kit,
   runOk,
   snapshotOf,
   untilRenewed,
@@ -34,46 +32,30 @@ function lockoutsOf({ dir, at }: TestCluster) {
   return portalLockouts(plan, dir, new Date(), 'pki').then(({ users }) => users);
 }
 
-/** What renew.sh did in the first release with a portal. */
-function useOldScript({ folder, name }: Kit, url: string): void {
-  const request = `curl -f -sSk --cert ${name}.crt --key ${name}.key -X POST ${url}/renew -o ${name}.crt.new`;
-  writeFileSync(
-    join(folder, 'renew.sh'),
-    `set -eu\ncd "$(dirname "$0")"\n${request}\nmv ${name}.crt.new ${name}.crt\n`,
-  );
-}
-
 const { serial } = requires('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));
 
 serial(`${engine}: one renewal takes an invited user through a CA rotation`, async (t) => {
   const portal = await runningPortal(t, { engine });
   const { cluster } = portal;
-  const [ann, bob, old, late] = [
+  const [ann, bob, late] = [
     await inviteAndJoin(t, portal, 'ann'),
     await inviteAndJoin(t, portal, 'bob'),
-    await inviteAndJoin(t, portal, 'old'),
     await inviteAndJoin(t, portal, 'late'),
   ];
-  useOldScript(old, portal.url);
   const { code, stderr } = await cluster.run(['cert', 'rotate-ca']);
   t.is(code, 2);
   t.regex(stderr, / send the new client kits in users\/ to: root, app$/m);
-  t.regex(stderr, / invited users have to renew .*: ann, bob, old, late$/m);
+  t.regex(stderr, / invited users have to renew .*: ann, bob, late$/m);
   t.true(await writes(ann));
-  t.is((await lockoutsOf(cluster)).length, 4);
+  t.is((await lockoutsOf(cluster)).length, 3);
   t.true(await canRenew(ann));
   t.is((await runHere(['user', 'renew', bob.folder])).code, 0);
-  t.true(await canRenew(old));
-  for (const kit of [ann, bob, old, late]) t.true(await writes(kit), kit.name);
+  for (const kit of [ann, bob, late]) t.true(await writes(kit), kit.name);
 
-  const behind = await lockoutsOf(cluster);
-  t.like(behind, [
-    { name: 'old', reason: 'renewed with an old renew.sh, which does not update ca.crt' },
-    { name: 'late', reason: 'has not renewed since the rotation began' },
-  ]);
-  const [, remedy] = /\(or: (.*)\)$/.exec(behind[0]?.remedy ?? '') ?? [];
-  t.false((await shell(`cd ${old.folder} && ${remedy}`)).failed);
-  t.is((await lockoutsOf(cluster)).length, 1);
+  t.deepEqual(
+    (await lockoutsOf(cluster)).map(({ name, reason }) => [name, reason]),
+    [['late', 'has not renewed since the rotation began']],
+  );
 
   const { lockedOut } = await jsonOf<{ lockedOut: { name: string }[] }>(
     t,
@@ -87,7 +69,7 @@ serial(`${engine}: one renewal takes an invited user through a CA rotation`, asy
     lockedOut.map(({ name }) => name),
     ['late'],
   );
-  for (const kit of [ann, bob, old]) t.true(await writes(kit), kit.name);
+  for (const kit of [ann, bob]) t.true(await writes(kit), kit.name);
   t.true(await isRejected(late));
   await untilRenewed(late);
   t.true(await writes(late));
@@ -96,7 +78,6 @@ serial(`${engine}: one renewal takes an invited user through a CA rotation`, asy
 requires('etcdctl', 'curl').serial('the running portal and renewed kits follow the members', async (t) => {
   const portal = await runningPortal(t);
   const [ann, bob] = [await inviteAndJoin(t, portal, 'ann'), await inviteAndJoin(t, portal, 'bob')];
-  useOldScript(bob, portal.url);
   const [client, peer] = [await freePort(), await freePort()];
   await runOk(t, portal.cluster, 'member', 'add', 'm2', `127.0.0.1:${client},${peer}`);
   await runOk(t, portal.cluster, 'member', 'remove', 'm1', '--yes');
@@ -105,7 +86,6 @@ requires('etcdctl', 'curl').serial('the running portal and renewed kits follow t
   for (const kit of [ann, bob]) {
     t.true(await writes(kit));
     t.true(fileOf(kit, `${kit.name}.ps1`).includes(`= 'https://127.0.0.1:${client}'\r\n`));
-    t.regex(fileOf(kit, 'renew.sh'), /renew\/kit/);
   }
 });
 

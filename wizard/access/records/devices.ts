@@ -77,7 +77,7 @@ export interface Device {
   readonly added: string | undefined;
   readonly renewed: string | undefined;
   readonly validUntil: string | undefined;
-  /** Whether the device renews with an old script, which fails when the portal's TLS key changes. */
+  /** Whether the kit's script sends unsigned requests, which the portal rejects. `user renew` replaces the script. */
   readonly hasOldScript: boolean;
 }
 

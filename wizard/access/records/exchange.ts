@@ -35,10 +35,8 @@ const reportSchema = z.object({
   history: z.array(eventSchema).readonly().optional(),
   /** The digest of the single sign-on settings that the portal runs with. */
   signIn: z.string(),
-  /** Whether the portal can switch kits to another key type. Missing up to release 0.4.0. */
-  movesKeys: z.boolean().optional(),
-  /** The portal's Node.js version. Missing up to release 0.5.0. */
-  node: z.string().optional(),
+  /** The portal's Node.js version. */
+  node: z.string(),
 });
 
 export type ExchangeRequest = z.infer<typeof offerSchema>;
@@ -106,7 +104,7 @@ async function post(address: string, token: string, body: Uint8Array): Promise<U
 
 /**
  * Sends DIR's records to the portal, and returns the portal's response.
- * @returns Undefined if the portal does not respond, has different keys than DIR, or is too old to support this.
+ * @returns Undefined if the portal does not respond, or has different keys than DIR.
  */
 export async function exchangeRecords(
   seal: Uint8Array,

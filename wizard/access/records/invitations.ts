@@ -103,7 +103,7 @@ export const certificateSchema = z.object({
   /** The type of the portal's public key (portal.pub) in the holder's kit. P-256 if this field is missing. */
   portalKeyType: z.enum(['ecdsa-p256', 'ecdsa-p384']).optional(),
   deviceName: z.string().optional(),
-  /** Whether its holder renews with signed requests, which do not depend on the portal's TLS certificate. */
+  /** Whether its holder's kit signs its renewal requests. The portal accepts no others. */
   signsRequests: z.boolean().optional(),
   /** Set for the certificate of an automated job, which is never renewed. */
   ephemeral: z.boolean().optional(),

@@ -161,12 +161,6 @@ export async function askPortal(plan: Plan, dir: string): Promise<ExchangeRespon
   return exchangeRecords(await sealOf(plan, dir), plan.portal, offer);
 }
 
-/** Whether the portal runs with a release that can't replace the keys of kits. False if it does not respond. */
-export async function isPortalWithoutKeyMoves(plan: Plan, dir: string): Promise<boolean> {
-  const report = await askPortal(plan, dir);
-  return report !== undefined && report.movesKeys !== true;
-}
-
 /** The data for a list of users. `latest` has each user's newest certificate, which may not be in the ledger yet. */
 export interface UsersView {
   readonly history: AccessHistory;

@@ -12,8 +12,13 @@ import type { Workspace } from '../../workspace.js';
 import { dueTime, type Observation, parseValidity, type Validity } from '../due.js';
 import { unobserved } from './unobserved.js';
 
-export const renewDeviceHint =
-  "on the device, in the kit's folder: sh renew.sh --daily (Windows: renew-kit.ps1 -Daily)";
+const renewDeviceHint = "on the device, in the kit's folder: sh renew.sh --daily (Windows: renew-kit.ps1 -Daily)";
+
+/** Returns what makes a device renew again. */
+export const renewalHintOf = ({ hasOldScript }: Device): string =>
+  hasOldScript
+    ? "on the device, in the kit's folder: quorate user renew . (without Quorate, the user needs a new invitation)"
+    : renewDeviceHint;
 
 /** Undefined for a device that can no longer renew. */
 const validityOf = ({ state, renewed, validUntil }: Device): Validity | undefined =>
@@ -23,7 +28,7 @@ const validityOf = ({ state, renewed, validUntil }: Device): Validity | undefine
 
 export function hasStoppedRenewing(device: Device, now: Date): boolean {
   const validity = validityOf(device);
-  return validity !== undefined && now >= dueTime('device', validity);
+  return validity !== undefined && (device.hasOldScript || now >= dueTime('device', validity));
 }
 
 const placeOf = ({ user, id, name = 'unnamed' }: Device): Pick<Observation, 'name' | 'where'> => ({
@@ -94,7 +99,9 @@ export async function observeDevices(
     return [{ ...source, ...devices, name: 'all devices', title: "the devices' certificates", where: 'the store' }];
   const renewing = devices.flatMap((device) => {
     const certificate = validityOf(device);
-    return certificate ? [{ ...source, ...placeOf(device), certificate }] : [];
+    if (certificate === undefined) return [];
+    const due = device.hasOldScript && { dueFrom: certificate.notBefore };
+    return [{ ...source, ...placeOf(device), certificate, next: renewalHintOf(device), ...due }];
   });
   return [...renewing, ...observeStrandedDevices(devices, now())];
 }

@@ -1,7 +1,7 @@
 // Command lines and scripts for machines with curl and openssl, but without quorate.
 
 import { quoteShell, quoteShellIfNeeded, templateFile } from '#templates';
-import { type PortalAddress, portalLink } from './contact.js';
+import type { PortalAddress } from './contact.js';
 import { kitFolderSuffix } from './kit-name.js';
 
 const curlPin = ({ pin }: Pick<PortalAddress, 'pin'>): string =>
@@ -43,17 +43,9 @@ export const joinScript = (
     suffix: kitFolderSuffix(target.url),
   });
 
-/** Returns a curl command that downloads `path`. It passes -f, so that an error page is not run as a script. */
-const downloadCommand = (target: PortalAddress, path: string): string =>
-  `curl ${curlOptions(target).replace('-', '-f')} ${quoteShellIfNeeded(target.url + path)}`;
-
 /**
- * Returns the command that replaces renew.sh in a kit from the first release, and renews the kit. The user runs it in
- * the kit's folder.
+ * Returns the shell command that accepts an invitation on a machine without Quorate. It passes -f to curl, so that an
+ * error page is not run as a script.
  */
-export const scriptUpgradeCommand = (target: PortalAddress): string =>
-  `${downloadCommand(target, '/renew/script')} -o renew.sh && sh renew.sh --portal ${quoteShell(portalLink(target, '/'))}`;
-
-/** Returns the shell command that accepts an invitation on a machine without Quorate. */
 export const joinCommandLine = (portal: PortalAddress, id: string): string =>
-  `${downloadCommand(portal, `/join/${id}/script`)} | sh`;
+  `curl ${curlOptions(portal).replace('-', '-f')} ${quoteShellIfNeeded(`${portal.url}/join/${id}/script`)} | sh`;

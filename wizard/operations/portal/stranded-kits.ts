@@ -5,7 +5,6 @@ import { hostOfUrl, isLoopback } from '../../plan/address.js';
 import { type Plan, type PortalSettings, portalUrl } from '../../plan/plan.js';
 import type { Workspace } from '../../workspace.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
-import { scriptUpgradeCommand } from './script.js';
 
 /**
  * Reads the URL and pin that kits use from the portal's files. Returns undefined if the files are missing or
@@ -30,24 +29,19 @@ export function stillReaches(url: string, portal: PortalSettings): boolean {
   return isEverywhere && isLoopback(host) && url === portalUrl({ ...portal, host });
 }
 
-/** Warns of the users whose kits can't renew because the portal's address or TLS key has changed since `before`. */
+/** Warns of the users whose kits can't renew because the portal's address has changed since `before`. */
 export async function warnOfStrandedKits(workspace: Workspace, before: PortalAddress | undefined): Promise<void> {
   const { plan, report, dir, now } = workspace;
-  const after = before && (await readPortalTarget(plan, dir));
-  if (before === undefined || after === undefined || (before.url === after.url && before.pin === after.pin)) return;
-  const devices = (await synchronizePortal(plan, dir, now())).devices.filter(
-    ({ state }) => state === 'valid' || state === 'expired',
+  if (before === undefined || plan.portal === undefined || stillReaches(before.url, plan.portal)) return;
+  const after = await readPortalTarget(plan, dir);
+  if (after === undefined || before.url === after.url) return;
+  const { devices } = await synchronizePortal(plan, dir, now());
+  const names = new Set(
+    devices.filter(({ state }) => state === 'valid' || state === 'expired').map(({ user }) => user),
   );
-  const namesOf = (hasOldScript: boolean): string =>
-    [...new Set(devices.filter((each) => each.hasOldScript === hasOldScript).map(({ user }) => user))].join(', ');
-  if (namesOf(true) !== '') {
-    report.warn(`these users have an old renew.sh, which does not accept the changed portal: ${namesOf(true)}`);
-    report.hint(`they must run this in the kit's folder: ${scriptUpgradeCommand(after)}`);
-  }
-  if (plan.portal !== undefined && !stillReaches(before.url, plan.portal) && namesOf(false) !== '') {
-    report.warn(
-      `the portal has a new address; these users' kits are updated only if ${before.url} still reaches the portal: ${namesOf(false)}`,
-    );
-    report.hint(`otherwise they must run this in the kit's folder: sh renew.sh --portal '${portalLink(after, '/')}'`);
-  }
+  if (names.size === 0) return;
+  report.warn(
+    `the portal has a new address; these users' kits are updated only if ${before.url} still reaches the portal: ${[...names].join(', ')}`,
+  );
+  report.hint(`otherwise they must run this in the kit's folder: sh renew.sh --portal '${portalLink(after, '/')}'`);
 }

@@ -14,9 +14,8 @@ export interface KeyPair {
 export interface Kit {
   readonly name: string;
   readonly files: Readonly<Record<string, string>>;
-  /** Missing from a kit that this tab has stored before the portal was upgraded from 0.5.0. */
-  readonly setupFiles?: Readonly<Record<string, string>>;
-  readonly access?: readonly string[];
+  readonly setupFiles: Readonly<Record<string, string>>;
+  readonly access: readonly string[];
 }
 
 function pem(label: string, der: ArrayBuffer): string {
@@ -52,7 +51,7 @@ export function deviceKind(): 'phone' | 'windows' | 'unix' {
 
 /** Offers the kit as a file, and shows the commands that install it. */
 export function presentKit(
-  { name, files, setupFiles = {}, access = [] }: Kit,
+  { name, files, setupFiles, access }: Kit,
   { privateKey, publicKey }: KeyPair,
 ): HTMLAnchorElement {
   const { cluster = '', suffix = '' } = requireElement('#done').dataset;

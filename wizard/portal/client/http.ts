@@ -10,7 +10,7 @@ const timeoutMs = 30_000;
 const maxResponseBytes = 1024 * 1024;
 const isRunningHint = 'ask the administrator whether quorate portal is running';
 
-interface Call extends Pick<HttpRequest, 'cert' | 'key' | 'signal'> {
+interface Call extends Pick<HttpRequest, 'signal'> {
   readonly path: string;
   readonly body?: object;
   /** Skips TLS verification. Only for requests without secrets, whose response is signed. */
@@ -26,7 +26,7 @@ export interface RawResponse {
 /** Sends a request after verifying the portal's TLS key against the pin in the link. */
 export async function sendPortalRequest(
   { url, pin }: PortalAddress,
-  { path, body = {}, isSigned = false, signal, ...tls }: Call,
+  { path, body = {}, isSigned = false, signal }: Call,
 ): Promise<RawResponse> {
   const timeout = AbortSignal.timeout(timeoutMs);
   const checkPin = (certificate: Buffer | undefined): Error | undefined => {
@@ -38,7 +38,6 @@ export async function sendPortalRequest(
     });
   };
   const response = await sendRequest(url + path, {
-    ...tls,
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(body),

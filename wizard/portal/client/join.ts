@@ -75,8 +75,6 @@ const publicPem = (key: KeyObject): string => createPublicKey(key).export({ type
 /** Generates a key of the type that the portal names. */
 async function generateDeviceKey(target: PortalAddress, signal: AbortSignal): Promise<KeyObject> {
   const received = await sendPortalRequest(target, { path: keyTypePath, signal });
-  // Portals up to release 0.4.0 name no key type, and send scripts that support only P-256.
-  if (received.status === 404) return generateKey('ecdsa-p256');
   if (received.status === 200 && isDeviceKeyType(received.body)) return generateKey(received.body);
   const { error = `the portal answered with ${received.status}` } = parseResponse(target, received);
   throw new WizardError('busy', error);

@@ -59,29 +59,24 @@ export async function renewKit(
 ): Promise<{ notAfter: Date; access: readonly string[] }> {
   const kit = await findKit(folder);
   await finishKeyReplacement(kit);
-  const nonce = await requestNonce(target);
-  // A portal of the first release sends only the certificate.
-  const update = nonce.status === 404 ? undefined : await fetchUpdate(kit, target, nonce);
-  const files = update === undefined ? await fetchCertificate(kit, target) : await filesAfter(kit, update);
+  const update = await fetchUpdate(kit, target);
+  const files = await filesAfter(kit, update);
   const { notAfter } = parseCertificate(files.get(kit.certificate) ?? '', `the response of ${target.url}`);
   for (const [path, content] of files)
     if (path === kit.certificate || (await readTextIfPresent(path)) !== content) await updateKitFile(path, content);
-  const access = update?.access.split('\n').filter(Boolean) ?? [];
-  const newKeyType = update?.newKeyType ?? '';
+  const access = update.access.split('\n').filter(Boolean);
+  const newKeyType = update.newKeyType ?? '';
   return { notAfter: isDeviceKeyType(newKeyType) ? await moveToKeyType(kit, target, newKeyType) : notAfter, access };
 }
-
-const requestNonce = (target: PortalAddress): Promise<RawResponse> =>
-  sendPortalRequest(target, { path: noncePath, isSigned: true });
 
 /** @returns when the certificate of the new key expires */
 async function moveToKeyType(kit: KitFolder, target: PortalAddress, type: DeviceKeyType): Promise<Date> {
   const key = await generateKey(type);
-  const { certificate, newPortalKey = '' } = await fetchUpdate(kit, target, await requestNonce(target), key);
+  const { certificate, newPortalKey = '' } = await fetchUpdate(kit, target, key);
   const parsed = parseCertificate(certificate, `the response of ${target.url}`);
   if (newPortalKey === '' || !keyMatchesCertificate(key, parsed))
     throw new WizardError('not-running', 'the portal did not certify the new key; the kit keeps its present one');
-  // Replace the renewal scripts, because those of earlier releases may not support the new key.
+  // Replace the renewal scripts, because the kit's own may not support the new key.
   for (const [file, script] of Object.entries(renewalScripts())) await updateKitFile(join(kit.folder, file), script);
   await replaceKitKey(kit, { key: keyToPem(key), portalKey: newPortalKey, certificate });
   return parsed.notAfter;
@@ -102,20 +97,13 @@ async function isDowngrade({ folder }: KitFolder, signer: string): Promise<boole
   }
 }
 
-async function fetchCertificate(kit: KitFolder, target: PortalAddress): Promise<ReadonlyMap<string, string>> {
-  const [cert, key] = await Promise.all([readText(kit.certificate), readText(kit.key)]);
-  return new Map([
-    [kit.certificate, bodyOf(kit, target, await sendPortalRequest(target, { path: '/renew', cert, key }))],
-  ]);
-}
-
 async function fetchUpdate(
   kit: KitFolder,
   target: PortalAddress,
-  first: RawResponse,
   nextKey?: KeyObject,
 ): Promise<KitUpdate & { readonly key: string }> {
-  const nonce = bodyOf(kit, target, first).replace(/[^\da-f.]/g, '');
+  const received = await sendPortalRequest(target, { path: noncePath, isSigned: true });
+  const nonce = bodyOf(kit, target, received).replace(/[^\da-f.]/g, '');
   const challenge = randomUUID();
   const newKey = nextKey && createPublicKey(nextKey).export({ type: 'spki', format: 'der' }).toString('base64');
   const signature = signText(renewalRequestText(nonce, challenge, newKey), await readPrivateKey(kit.key));

@@ -50,16 +50,13 @@ export interface EnrolmentOffer {
 export interface JoinedKit {
   readonly name: string;
   readonly files: Readonly<Record<string, string>>;
-  /**
-   * The setup scripts, load.sh, and a README that uses them. They are separate from `files` because `quorate join` up
-   * to 0.5.0 saves none of them. Portals up to that release send neither this field nor `powerShellExample`.
-   */
-  readonly setupFiles?: Readonly<Record<string, string>>;
+  /** The setup scripts and load.sh. A download lists them last, so that a partly unpacked kit can't be installed. */
+  readonly setupFiles: Readonly<Record<string, string>>;
   /** A command that works with this access. */
   readonly example: string;
-  readonly powerShellExample?: string;
-  /** The permissions and their end dates. Portals before 0.3.0 do not send them. */
-  readonly access?: readonly string[];
+  readonly powerShellExample: string;
+  /** The permissions and their end dates. */
+  readonly access: readonly string[];
 }
 
 /** The kit, or the fingerprint of the key that waits for an administrator. */

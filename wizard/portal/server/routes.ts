@@ -30,12 +30,10 @@ import { adminRoutes } from './admin-routes.js';
 import { joinPage, requestPage, startPage } from './pages.js';
 import {
   htmlResponse,
-  isJson,
   jsonResponse,
   type PortalRequest,
   type PortalResponse,
   type Routes,
-  requireCaller,
   textResponse,
 } from './route.js';
 import { signInRoutes } from './sign-in-routes.js';
@@ -72,19 +70,17 @@ function joinScriptResponse(files: PortalFiles, path: string, credential: 'code'
   return textResponse(joinScript(files.contact, { cluster: files.settings.cluster, curve }, path, credential));
 }
 
-/** Files as a tar archive, for machines without a program that reads JSON. */
-async function archive(files: Readonly<Record<string, string>>, prefix = ''): Promise<PortalResponse> {
-  const entries = Object.entries(files).map(
-    ([file, content]): TarEntry => ({ path: prefix + file, mode: publicMode, content }),
+/** The kit without its key, as a tar archive for machines without a program that reads JSON. */
+async function joinedArchive(joined: JoinResult): Promise<PortalResponse> {
+  if ('waiting' in joined)
+    return textResponse(
+      `An administrator has to approve your key. Tell them its fingerprint: ${joined.waiting}\n`,
+      202,
+    );
+  const entries = Object.entries({ ...joined.files, ...joined.setupFiles }).map(
+    ([file, content]): TarEntry => ({ path: `${joined.name}/${file}`, mode: publicMode, content }),
   );
   return { type: 'application/x-tar', body: await buffer(streamTar(entries)) };
-}
-
-/** The kit without its key. `.example` is the command with which the join.sh of 0.5.0 tests it. */
-async function joinedArchive(joined: JoinResult): Promise<PortalResponse> {
-  if (!('waiting' in joined))
-    return archive({ ...joined.files, ...joined.setupFiles, '.example': joined.example }, `${joined.name}/`);
-  return textResponse(`An administrator has to approve your key. Tell them its fingerprint: ${joined.waiting}\n`, 202);
 }
 
 /** For join.sh: the invitation's state and user on the first line, and then the text to show. */
@@ -137,14 +133,6 @@ async function askForRole({ portal, body, from }: PortalRequest): Promise<Portal
   });
 }
 
-/** Renews a kit that proves possession of its key in the TLS handshake, instead of signing its request. */
-async function renewKit(request: PortalRequest): Promise<PortalResponse> {
-  const { certificate, ca, endpoints } = await request.portal.renewals.renew(requireCaller(request), 'kit');
-  return isJson(request.message)
-    ? jsonResponse({ certificate, ca, endpoints: endpoints.split(',') })
-    : archive({ certificate, ca, endpoints });
-}
-
 async function exchange({ portal, bytes }: PortalRequest): Promise<PortalResponse> {
   const { register, history, files } = portal;
   const offer = decryptExchangeRequest(files.seal, bytes);
@@ -158,7 +146,6 @@ async function exchange({ portal, bytes }: PortalRequest): Promise<PortalRespons
     revocations,
     history: historyDigest(history.events) === offer.historyDigest ? undefined : history.events,
     signIn: signInDigest(files.settings),
-    movesKeys: true,
     node: process.versions.node,
   };
   return { type: 'application/octet-stream', body: encryptExchangeResponse(files.seal, offer, report) };
@@ -185,13 +172,7 @@ export const routes: Routes = {
   'GET /jobs/script': ({ portal }) => joinScriptResponse(portal.files, '/jobs', 'token'),
   'POST /jobs/certificate': async (request) => jsonResponse(await exchangeToken(request)),
   'POST /jobs/kit': async (request) => joinedArchive(await exchangeToken(request)),
-  // Kits of the first release write this response over their certificate.
-  'POST /renew': async (request) =>
-    textResponse((await request.portal.renewals.renew(requireCaller(request), 'certificate')).certificate),
-  'POST /renew/kit': renewKit,
-  'GET /renew/script': () => textResponse(templateFile('kit/renew.sh')),
-  'POST /renew/key': ({ portal, body }) =>
-    textResponse(portalKeyFor(portal.files, z.string().optional().parse(body.certificate))),
+  'POST /renew/key': ({ portal, body }) => textResponse(portalKeyFor(portal.files, z.string().parse(body.certificate))),
   [`POST ${keyTypePath}`]: ({ portal }) => textResponse(deviceKeyTypeOf(portal.files.authority)),
   [`POST ${noncePath}`]: ({ portal }) => textResponse(portal.renewals.newNonce()),
   [`POST ${signedRenewalPath}`]: async ({ portal, body }) =>

@@ -11,7 +11,7 @@ import { withDirLedgers } from '../../../../wizard/dir/authority.js';
 import { openAuthority } from '../../../../wizard/library/authority.js';
 import { mergeRevocations } from '../../../../wizard/operations/sharing/revocations.js';
 import { issueUserCertificate } from '../../../../wizard/portal/issuing.js';
-import { callerFromCertificate } from '../../../../wizard/portal/renewal.js';
+import { renewalRequestText, signText } from '../../../../wizard/portal/signed-renewal.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { quorate, runHere } from '../../../support/quorate.js';
 import { releasedMain } from '../../../support/released.js';
@@ -166,11 +166,15 @@ export function testKeyAtPortal(ending: keyof typeof portalCompromises): void {
     const world = await createWorld(t);
     const key = readKey(world, kitKey);
     const kit = await joinByInvitation(world, 'ann', key);
-    const caller = callerFromCertificate(('files' in kit && kit.files['ann.crt']) || '');
+    const certificate = ('files' in kit && kit.files['ann.crt']) || '';
     await portalCompromises[ending](world, key);
     const routes: Record<string, () => Promise<unknown>> = {
       'CI token': () => joinByToken(world, key),
-      renewal: () => world.portal.renewals.renew(caller, 'kit'),
+      renewal() {
+        const [nonce, challenge] = [world.portal.renewals.newNonce(), 'challenge'];
+        const signature = signText(renewalRequestText(nonce, challenge), key);
+        return world.portal.renewals.renewSigned({ certificate, nonce, challenge, signature });
+      },
       'single sign-on': () => joinBySignIn(world, 'sue', key),
       request: () => joinByRequest(world, 'rob', key),
       invitation: () => joinByInvitation(world, 'ivy', key),

@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import test from 'ava';
 import type { JoinResult } from '../../../../wizard/portal/enrolment/enrolment.js';
-import { callerFromCertificate } from '../../../../wizard/portal/renewal.js';
 import { adminRoutes } from '../../../../wizard/portal/server/admin-routes.js';
 import { servePortal } from '../../../../wizard/portal/server/server.js';
 import { renewalRequestText, signText } from '../../../../wizard/portal/signed-renewal.js';
@@ -57,7 +56,6 @@ function signed({ portal }: World, { certificate, key }: Kit) {
 }
 
 const routes = {
-  'a renewal over TLS': ({ portal }, kit) => portal.renewals.renew(callerFromCertificate(kit.certificate), 'kit'),
   'a signed renewal': (world, kit) => world.portal.renewals.renewSigned(signed(world, kit).request).then(() => {}),
   'a request for a role': (world, kit) => {
     const { request, message } = signed(world, kit);
@@ -101,8 +99,6 @@ const kits: Readonly<Record<string, KitCase>> = {
   'a certificate without its key': {
     create: async (world) => ({ ...(await invited(world, 'dan')), key: newKey() }),
     refusal: /not signed with the certificate's key/,
-    // There, the handshake proves the possession of the key.
-    except: 'a renewal over TLS',
   },
 };
 

@@ -10,8 +10,6 @@ import which from 'which';
 import { defaultKeyType } from '#pki';
 import { quoteShell, standaloneEtcdctlLine } from '#templates';
 import { disableAuthCommand } from '../../../../wizard/access/enable-auth.js';
-import { parseInvitationLink } from '../../../../wizard/operations/portal/contact.js';
-import { scriptUpgradeCommand } from '../../../../wizard/operations/portal/script.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { asRoot } from '../../../support/required-tools.js';
@@ -168,14 +166,6 @@ const rows: Readonly<Record<string, Row>> = {
     },
     prints: isSetUp,
     withoutEtcdctl: isSetUpUntested,
-  },
-  'the line that replaces an old renew.sh': {
-    prepare({ portalKit, link }, home) {
-      cpSync(portalKit, home, { recursive: true });
-      return { lines: scriptUpgradeCommand(parseInvitationLink(link) ?? assert.fail(link)) };
-    },
-    prints: /^renewed ann\.crt/,
-    withoutEtcdctl: /^renewed ann\.crt/,
   },
   'the lines that disable and enable auth': {
     prepare({ plan, cluster: { dir, at, members } }) {

@@ -103,7 +103,7 @@ async function findOldKeys(plan: Plan, dir: string, held: readonly ManagedCertif
 /** Lists the manual steps that remain after a rotation to another key type. */
 async function keyTypeLines(plan: Plan, dir: string, { type, names }: OldKeys): Promise<string[]> {
   const portal = [
-    'the renewal also replaces their keys; the scripts in kits of release 0.4.0 or earlier need an update for that',
+    'the renewal also replaces their keys',
     `--finish ends unused invitation links, and the renewal of kits with an old key: ${command('cert rotate-ca --status')} names their users`,
   ];
   return [

@@ -1,15 +1,10 @@
-import { join } from 'node:path';
 import type { Device } from '../../../access/records/devices.js';
 import { synchronizePortal } from '../../../access/records/synchronize.js';
-import { hasStoppedRenewing, renewDeviceHint } from '../../../certificates/inventory/devices.js';
-import { portalFolder } from '../../../dir/layout.js';
+import { hasStoppedRenewing, renewalHintOf } from '../../../certificates/inventory/devices.js';
 import { type ExitCode, WizardError } from '../../../errors/errors.js';
 import { command } from '../../../errors/hints.js';
 import { usageError } from '../../../errors/usage.js';
 import { endCredentials } from '../../../operations/credentials/end.js';
-import { readPortalEndpoint } from '../../../operations/portal/contact.js';
-import { scriptUpgradeCommand } from '../../../operations/portal/script.js';
-import type { Plan } from '../../../plan/plan.js';
 import { verificationsJson } from '../../../probes/verification.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../util/format.js';
 import { openWorkspace } from '../../../workspace.js';
@@ -33,16 +28,14 @@ export async function deviceListCommand(context: Context, given: Options<'device
   const devices = view.devices
     .filter(({ user }) => given.user === undefined || user === given.user)
     .map((device) => ({ ...device, overdue: hasStoppedRenewing(device, context.now()) }));
-  return { json: () => ({ devices }), text: () => printDevices(context, plan, devices) };
+  return { json: () => ({ devices }), text: () => printDevices(context, devices) };
 }
 
-async function printDevices(
-  { terminal, dir }: Context,
-  plan: Plan,
-  devices: readonly (Device & { readonly overdue: boolean })[],
-): Promise<void> {
-  if (devices.length === 0 || plan.portal === undefined)
-    return terminal.say('no device has a certificate from the portal');
+function printDevices({ terminal }: Context, devices: readonly (Device & { readonly overdue: boolean })[]): void {
+  if (devices.length === 0) {
+    terminal.say('no device has a certificate from the portal');
+    return;
+  }
   const time = (at: string | undefined): string => (at === undefined ? '-' : formatTimestamp(at));
   terminal.table(
     [
@@ -59,17 +52,9 @@ async function printDevices(
     ],
     ['ADDED (UTC)'],
   );
-  const overdue = devices.filter((each) => each.overdue).length;
-  if (overdue > 0) {
-    terminal.warn(`${pluralize(overdue, 'device')} stopped renewing`);
-    terminal.hint(renewDeviceHint);
-  }
-  const old = devices.filter(({ hasOldScript, state }) => hasOldScript && ['valid', 'expired'].includes(state));
-  if (old.length === 0) return;
-  const contact = await readPortalEndpoint(join(dir, portalFolder(plan.portal.member)), plan.portal);
-  terminal.say(`these users have an old renew.sh: ${[...new Set(old.map(({ user }) => user))].join(', ')}`);
-  terminal.say(`to upgrade it, they must run this in the kit's folder:`);
-  terminal.sayCommands(scriptUpgradeCommand(contact));
+  const overdue = devices.filter((each) => each.overdue);
+  if (overdue.length > 0) terminal.warn(`${pluralize(overdue.length, 'device')} stopped renewing`);
+  for (const hint of new Set(overdue.map(renewalHintOf))) terminal.hint(hint);
 }
 
 /** Finds the device by id, device name or user name, in that order. Fails unless exactly one device matches. */

@@ -54,10 +54,7 @@ export async function offerRenewal(
   return 'failed';
 }
 
-export async function firstCommands(
-  { name, example, powerShellExample = example }: JoinedKit,
-  folder: string,
-): Promise<string> {
+export async function firstCommands({ name, example, powerShellExample }: JoinedKit, folder: string): Promise<string> {
   if (isWindows) return `${loadKitLine(folder, `${name}.ps1`)}\n${powerShellExample}`;
   const { shellFile } = await findKit(folder);
   return `${loadKitLine(folder, shellFile)}\n${example}`;
