@@ -14,7 +14,7 @@ const stampSchema = z.object({
   /** When the first stamp with this cluster ID was written. */
   since: z.int(),
   at: z.int(),
-  /** The key ID of the CA that issued the member's certificate. Release 0.4.0 writes none. */
+  /** The key ID of the CA that issued the member's certificate. Not every snapshot's stamp has it. */
   authority: z.string().exactOptional(),
 });
 

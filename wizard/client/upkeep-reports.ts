@@ -13,17 +13,14 @@ export const clusterUpkeepPrefix = (cluster: string): string => `${upkeepPrefix}
 
 const reportSchema = z.object({
   member: z.string(),
-  /** Hexadecimal. Absent in the reports of release 0.4.0. */
-  memberId: z.string().exactOptional(),
-  /**
-   * When it saved its last backup as the leader that was verified and, if the plan says so, copied off the host.
-   * A leader of release 0.4.0 saves none while any of these is recent.
-   */
+  /** Hexadecimal. */
+  memberId: z.string(),
+  /** When it saved its last backup as the leader that was verified and, if the plan says so, copied off the host. */
   backupAt: z.iso.datetime().exactOptional(),
   /** When the newest backup that is on its disk was saved. */
   newestAt: z.iso.datetime().exactOptional(),
-  /** The version of Node.js. Absent up to release 0.5.0. */
-  node: versionSchema.exactOptional(),
+  /** The version of Node.js. */
+  node: versionSchema,
   errors: z.array(z.string()),
 });
 

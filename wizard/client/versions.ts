@@ -10,8 +10,7 @@ import { fetchPage, type TlsCredentials } from './pages.js';
 
 export const versionSchema = z.string().regex(/^[\w.+-]{1,40}$/);
 
-/** `node` is missing up to release 0.5.0. */
-const versionPageSchema = z.object({ quorate: versionSchema, node: versionSchema.optional() });
+const versionPageSchema = z.object({ quorate: versionSchema, node: versionSchema });
 
 export type MemberVersions = z.infer<typeof versionPageSchema>;
 

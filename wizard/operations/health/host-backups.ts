@@ -10,9 +10,7 @@ import type { MemberReport, StatusReport } from './report.js';
 type BackupSettings = Pick<HostUpkeepSettings['backups'], 'folder' | 'command'>;
 
 /** When the newest backup on a member's host was saved. */
-function newestOn(member: MemberReport, report: UpkeepReport, { command }: BackupSettings): string | undefined {
-  // A report without a member ID is from release 0.4.0. It records only uploads, which a replaced host inherits.
-  if (report.memberId === undefined) return command === undefined ? report.backupAt : undefined;
+function newestOn(member: MemberReport, report: UpkeepReport): string | undefined {
   // After a restore or a replacement, the report may be about another host.
   return member.id === undefined || member.id === report.memberId ? report.newestAt : undefined;
 }
@@ -36,7 +34,7 @@ export function describeHostUpkeep(
   });
   const backups = current
     .flatMap(({ member, report }) => {
-      const savedAt = newestOn(member, report, settings);
+      const savedAt = newestOn(member, report);
       if (savedAt === undefined) return [];
       const path = posix.join(settings.folder, snapshotName(cluster, new Date(savedAt)));
       return [{ member: member.name, path, savedAt, ...outcomeAt(member) }];
@@ -48,7 +46,7 @@ export function describeHostUpkeep(
     ? uploadedAt && new Date(uploadedAt).toISOString()
     : backups.find(({ outcome }) => outcome === 'confirmed')?.savedAt;
   const failures = current.flatMap(({ report: { member, errors } }) => errors.map((error) => ({ member, error })));
-  const nodeVersions = current.flatMap(({ report: { member, node } }) => (node === undefined ? [] : [[member, node]]));
+  const nodeVersions = current.map(({ report: { member, node } }) => [member, node]);
   return {
     ...(nodeVersions.length > 0 && { nodeVersions: Object.fromEntries(nodeVersions) }),
     ...(lastBackup && { lastBackup }),

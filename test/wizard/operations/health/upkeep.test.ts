@@ -27,7 +27,8 @@ const members: readonly MemberReport[] = [
   { name: 'm1', endpoint: '', pid: undefined, state: 'unreachable' },
   { name: 'm2', endpoint: '', pid: undefined, state: 'no leader', id: 'b' },
 ];
-const ofLostLeader: UpkeepReport = { member: 'm1', memberId: 'a', backupAt: late, newestAt: late, errors: [] };
+const ofFollower: UpkeepReport = { member: 'm2', memberId: 'b', node: '24.1.0', errors: [] };
+const ofLostLeader: UpkeepReport = { ...ofFollower, member: 'm1', memberId: 'a', backupAt: late, newestAt: late };
 
 function summarize(reports: readonly UpkeepReport[], settings: { command?: string } = {}) {
   const hostUpkeep = describeHostUpkeep('demo', { folder: '/backups', ...settings }, members, reports);
@@ -44,15 +45,14 @@ test('a backup on a host that is down is not good, unless it was uploaded', (t) 
   t.deepEqual(summarize([ofLostLeader], { command: 'upload' }), { last: late, problems: [] });
 });
 
-test('the backup on a surviving host is good, also if release 0.4.0 has reported it', (t) => {
-  for (const fields of [{ memberId: 'b', newestAt: early }, { backupAt: early }])
-    t.deepEqual(summarize([ofLostLeader, { member: 'm2', errors: [], ...fields }]), {
-      last: early,
-      problems: ['only the host of m2 is known to have a recent backup'],
-    });
+test('the backup on a surviving host is good', (t) => {
+  t.deepEqual(summarize([ofLostLeader, { ...ofFollower, newestAt: early }]), {
+    last: early,
+    problems: ['only the host of m2 is known to have a recent backup'],
+  });
 });
 
 test('a backup is not good if its file is gone, or if its member was replaced', (t) => {
-  t.is(summarize([{ member: 'm2', memberId: 'b', backupAt: early, errors: [] }]).last, undefined);
-  t.is(summarize([{ member: 'm2', memberId: 'c', newestAt: early, errors: [] }]).last, undefined);
+  t.is(summarize([{ ...ofFollower, backupAt: early }]).last, undefined);
+  t.is(summarize([{ ...ofFollower, memberId: 'c', newestAt: early }]).last, undefined);
 });
