@@ -119,7 +119,7 @@ function warnOfRepeatedOptions(parser: Parser, { terminal }: Invocation): void {
 }
 
 /**
- * Keeps `invite list` from inviting a user named "list". A script that uses a command's own name keeps working.
+ * Keeps `invite list` from inviting a user named "list". Such an argument needs a confirmation, or `--yes`.
  * @param isAlias - whether the command was typed with an alias
  * @throws {@link WizardError} `usage`
  */
@@ -138,8 +138,9 @@ async function checkFirstArgument(
   const help: NextStep = { text: 'for its arguments', command: [...command.name.split(' '), '--help'] };
   if (isAlias)
     throw usageError(problem, [help, { text: `to use "${word}" as an argument, spell the command "${command.name}"` }]);
-  if (!terminal.interactive || parser.optsWithGlobals<GlobalOptions>().yes === true)
+  if (parser.optsWithGlobals<GlobalOptions>().yes === true)
     return terminal.warn(`${problem}; it is used as an argument`);
+  if (!terminal.interactive) throw usageError(problem, [help, { text: `to use "${word}" as an argument, add --yes` }]);
   const { confirmChange } = await import('../cli/prompts/ask.js');
   if (!(await confirmChange(`${problem}. Use it as an argument?`))) throw usageError(problem, [help]);
 }

@@ -12,7 +12,7 @@ The output and exit codes are Quorate's. In scripts, use the names on this page.
 
 A wrong command line changes nothing, and exits with 2. Its error names all its mistakes, and the corrected command if each has only one reading. For an option that is a field of the plan, it shows the \`--set\`. For \`destroy\`, \`stop\` and similar words, it says what to run for your cluster.
 
-An argument that looks like a subcommand, as \`list\` does in \`invite list\`, needs a confirmation at a terminal, and gets a warning in a script. After an alias, it is refused.
+An argument that looks like a subcommand, as \`list\` does in \`invite list\`, needs a confirmation at a terminal, and \`--yes\` in a script. After an alias, it is refused.
 
 ## For all commands
 

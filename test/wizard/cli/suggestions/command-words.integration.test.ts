@@ -16,10 +16,15 @@ test('a subcommand after an alias is not taken for a name', async (t) => {
   }
 });
 
-test("after a command's own name, a script gets a warning, and common names get none", async (t) => {
+test("after a command's own name, a script needs --yes, except for common names", async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   await runHere(['init', '127.0.0.1', '--files-only', '--yes', '--dir', dir]);
-  const listed = await runHere(['user', 'add', 'list', '--read', '/a/', '--dir', dir]);
+  const add = ['user', 'add', 'list', '--read', '/a/', '--dir', dir];
+  const refused = await runHere(add);
+  t.is(refused.code, 2);
+  t.regex(refused.stderr, /^error: user add has no subcommand "list".*add --yes/s);
+  t.false(existsSync(join(dir, 'users/list')));
+  const listed = await runHere([...add, '--yes']);
   t.regex(listed.stderr, /warning: user add has no subcommand "list"/);
   t.true(existsSync(join(dir, 'users/list/list.crt')), listed.stderr);
   const common = await runHere(['user', 'create', 'backup', '--read', '/a/', '--dir', dir]);
