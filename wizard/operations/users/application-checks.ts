@@ -42,8 +42,6 @@ export function requireUsablePrefix(
     );
   if (usablePart(layout, prefix, effectOf(permissions)) !== undefined) return;
   const { title, usesGateway } = applications[application];
-  // Allow a read-only user, because up to 0.7.0 this was the way to get a kit for another HTTP client.
-  if (usesGateway && permissions.every(({ access }) => access === 'read')) return;
   const [wanted = prefix] = candidatePrefixes(layout, permissions).map(quoteShellIfNeeded);
   const otherwise = usesGateway ? 'for another HTTP client, use --for http' : 'for another client, omit --for';
   throw refusal(

@@ -126,8 +126,7 @@ async function tryAtGateway(attempt: Attempt, at: ProbedMember): Promise<Outcome
 
 async function tryAsPatroni(attempt: Attempt, at: ProbedMember, token: string | undefined): Promise<Outcome> {
   const { user, tls, prefix, held } = attempt;
-  if (held.write.length === 0)
-    return unverified('it signs in, and suits HTTP clients that only read, but Patroni also has to write');
+  if (held.write.length === 0) return unverified('it signs in, but Patroni also has to write');
 
   const key = Buffer.from(prefix);
   const range = { key: key.toString('base64'), range_end: Buffer.from(prefixEnd(key)).toString('base64') };

@@ -44,7 +44,7 @@ serial("the probe fails with a wrong or missing prefix in an application's setti
   await expectRefuted(t, dir, /.*\bown\b.*\n/, '');
   await expectRefuted(t, dir, /.*/s, '[');
   t.regex(await run('user add shop --for patroni --readwrite /service/shop/'), /\(verified at /);
-  t.regex(await run('user add viewer --for patroni --read /own/'), /not verified.*Patroni also has to write/);
+  t.regex(await run('user add viewer --for patroni --read /own/', 1), /--readwrite \/own\/; .* --for http/);
   t.regex(await run('user add edge --for traefik --read edge/', 1), /--read edge;/);
 });
 
