@@ -15,7 +15,7 @@ case $command in /*) etcd_path=$command command=etcd ;; *) etcd_path= ;; esac
 unit=$command$suffix
 prefix=quorate$suffix
 etc=/etc/$prefix
-# Lists the scopes of the changes for which the member has not been restarted yet. Earlier releases left it empty.
+# Lists the scopes of the changes for which the member has not been restarted yet.
 due=/run/$prefix-deploy/restart
 
 fail() { echo "$1" >&2; exit 1; }
@@ -34,7 +34,6 @@ one_line_base64() { base64 <"$1" | tr -d '\n'; }
 
 require_restart() {
   public_folder "$(dirname "$due")"
-  if [ -e "$due" ] && [ ! -s "$due" ]; then echo settings >"$due"; fi
   echo "$1" >>"$due"
 }
 

@@ -25,7 +25,7 @@ package_facts() { [ ! -e /var/lib/dpkg/info/etcd-server.postrm ] || echo "packag
 inspect() {
   echo "architecture $(uname -m)"
   used_data | sed 's/^/data /'
-  if [ -s "$due" ]; then sed 's/^/restart /' "$due"; elif [ -e "$due" ]; then echo "restart settings"; fi
+  if [ -s "$due" ]; then sed 's/^/restart /' "$due"; fi
   file_facts "$etc" "$etc-crl"
   text_fact "$etc/portal/portal.json"
   # Only the recipients of backups: the backup command may contain a secret.

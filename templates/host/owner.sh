@@ -1,6 +1,6 @@
 # Says whose member the host has, whatever its engine and run mode. wizard/runtime/hosts/installation.ts reads the output.
 
-# The cluster, member, CA and generation of DIR that this host was deployed from. Earlier releases wrote none.
+# The cluster, member, CA and generation of DIR that this host was deployed from. A host with copied files has none.
 record=$etc/deployment
 
 pod_settings() { awk '/- name: ETCD_/ {name = $3; getline; sub(/^ *value: /, ""); print name "=" $0}' "$1"; }

@@ -87,7 +87,7 @@ runtime_facts() {
   text_fact "$uploaded_manifest"
   image=$(image_of "$manifest")
   echo "${image%@*}" | sed -nE 's,.*:v?([0-9]+[.][0-9]+[.][0-9]+)[^/]*$,version \1,p'
-  # An image that an earlier release has imported can be inspected only while it runs.
+  # An image without a file of facts can be inspected only while it runs.
   cat "$(facts_file "$(cat "$ready/image" 2>/dev/null || true)")" 2>/dev/null ||
     for pid in $(member_pids); do release_facts "" "/proc/$pid/root/opt/quorate/${image##*:}"; done
   case $image in

@@ -184,8 +184,6 @@ install_files() {
   if [ -e "$units/$portal.service" ] && was_installed "^$etc/portal/|/$portal.service\$"; then
     systemctl enable --quiet "$portal"
     systemctl restart "$portal"
-    # Where an earlier release kept the portal's program.
-    grep -q "/opt/$portal/" "$units/$portal.service" || rm -rf "/opt/${portal:?}"
   fi
 }
 

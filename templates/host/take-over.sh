@@ -1,6 +1,6 @@
 # Takes over an etcd that others set up as a systemd unit.
 
-# Its data folder while it is taken over. Earlier releases added lines for its unit.
+# Its data folder while it is taken over.
 taking_over=$etc/.taking-over
 
 open_files() { for descriptor in "/proc/$(main_pid)/fd/"*; do readlink "$descriptor" 2>/dev/null || true; done; }
@@ -59,10 +59,6 @@ take_over() {
     mv "$taking_over.new" "$taking_over"
   fi
   keep_foreign_unit
-  if [ -n "$(sed 1d "$taking_over")" ]; then
-    public_folder "$units/$unit.service.d"
-    (umask 022; { echo "[Service]"; echo "# As before quorate deploy"; sed 1d "$taking_over"; } >"$units/$unit.service.d/kept.conf")
-  fi
   install_files "$received"
   stop
   if [ "$(stat -c %d:%i "$from/")" != "$(stat -c %d:%i "$data/")" ] && [ -d "$from/member" ]; then

@@ -13,8 +13,6 @@ const toolsFolder = (): string => join(process.env.XDG_DATA_HOME || join(homedir
 
 /** The program in PATH, or else the one that the wizard has installed. */
 export async function findEtcdTool(name: string): Promise<string | undefined> {
-  // Earlier releases installed the Linux binaries on every system.
-  if (process.platform !== 'linux') return findInPath(name);
   const installed = join(toolsFolder(), name);
   return (await findInPath(name)) ?? ((await pathExists(installed)) ? installed : undefined);
 }

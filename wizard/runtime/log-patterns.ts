@@ -8,7 +8,7 @@ export interface ExitReason {
   readonly isTail?: true;
   /** The hint that the member printed. */
   readonly hint?: string;
-  /** The error code that the member logged with `errorCodeLine`. etcd and earlier releases log none. */
+  /** The error code that the member logged with `errorCodeLine`. etcd logs none. */
   readonly code?: string;
   /** The version of the member's data, if etcd exited because that is newer than its own. */
   readonly dataVersion?: string;
@@ -41,9 +41,6 @@ const ambiguousCodes: Readonly<Record<string, RegExp>> = {
   'snapshot-damaged': lostDataPattern,
 };
 
-/** Phrases from the hints of earlier releases, which log no error code. */
-const releasedHints = { replace: 'member replace', restart: 'start the member again' };
-
 /** etcd 3.6 and later name the data's storage version, and earlier versions its cluster version. */
 const newerDataPattern =
   /version \\?"(3\.\d+)\.\d+\\?" is not supported|lower than determined cluster version(?:: |.*"determined-cluster-version":")?(3\.\d+)?/;
@@ -72,16 +69,15 @@ export const hostRemedy = ({ text }: ExitReason): string | undefined =>
   hostProblems.find(([pattern]) => pattern.test(text))?.[1];
 
 /** Whether a restart does not help, because the member's data is unusable. */
-export function meansLostData({ text, hint, code }: ExitReason): boolean {
+export function meansLostData({ text, code }: ExitReason): boolean {
   if (hostRemedy({ text }) !== undefined) return false;
-  if (code === undefined) return lostDataPattern.test(text) || hint?.includes(releasedHints.replace) === true;
+  if (code === undefined) return lostDataPattern.test(text);
   if (lostDataCodes.includes(code)) return true;
   return ambiguousCodes[code]?.test(text) === true;
 }
 
 /** Whether the member can be started again once its disk is repaired. */
-export const meansDiskFailure = ({ hint, code }: ExitReason): boolean =>
-  code === undefined ? hint?.includes(releasedHints.restart) === true : code === diskFailed;
+export const meansDiskFailure = ({ code }: ExitReason): boolean => code === diskFailed;
 
 /**
  * Whether the log reports a cluster ID mismatch. Both sides log that, so it does not show which has the wrong data. A

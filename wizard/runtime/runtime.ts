@@ -241,10 +241,6 @@ export interface MemberDriver {
   /** Present if `snapshot restore` can write to the members' data folders directly. */
   readonly inPlace?: InPlaceRestore;
 
-  /**
-   * Returns the cluster's name, engine and run mode as installed, from the first host that responds and has a member.
-   */
-  installedAs?(session: Session): Promise<ClusterIdentity | undefined>;
   /** The `cluster.instance` that was deployed; empty for none. */
   deployedInstance?(dir: string): Promise<string | undefined>;
   /** Maps each member's name to the version of etcd or Quorate that its host had when it was last reached. */

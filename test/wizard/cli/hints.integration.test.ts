@@ -49,12 +49,6 @@ test('a member with damaged data is recognized by the code in its log, whatever 
   for (const read of [finalError, lastExitReason]) t.true(meansLostData(read(log.split('\n')) ?? { text: '' }), log);
 });
 
-test('the hint of a member counts only if it logs no code', (t) => {
-  const reason = { text: 'it failed', hint: 'replace this member: quorate member replace m2' };
-  t.true(meansLostData(reason));
-  t.false(meansLostData({ ...reason, code: 'data-dir-refused' }));
-});
-
 test('a member that refuses a peer without data has not lost its own', async (t) => {
   const dir = temporaryFolder(t);
   mkdirSync(join(dir, 'run'));

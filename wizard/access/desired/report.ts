@@ -6,7 +6,7 @@ import type { GrantSource } from '../history/events.js';
 import type { Owner } from '../history/log.js';
 import { existsAmong } from './desired.js';
 import { type AccessFacts, allNames } from './facts.js';
-import { hasEnded, isAfterRemoval, isOfPortal, type ResolvedUser, resolveUser, userId } from './user.js';
+import { hasEnded, isOfPortal, type ResolvedUser, resolveUser, userId } from './user.js';
 
 export interface RoleReport {
   readonly role: string;
@@ -30,7 +30,7 @@ export interface UserReport {
   readonly grants: readonly RoleReport[];
   /** Set while checks of this user with the OIDC provider fail: the time of the first failure. */
   readonly failingSince?: string;
-  /** Set if a second owner has also used this name since its last removal. Two different people may then share it. */
+  /** Set if the plan also lists a user whom the portal manages. Two different people may then share the name. */
   readonly sharedWith?: Owner;
 }
 
@@ -45,12 +45,6 @@ function heldRole(user: ResolvedUser, role: string, now: Date): RoleReport {
   const last = logged.ended.get(role);
   const source = (open?.source ?? (isBehind || last === 'request' ? last : undefined) ?? 'store') as GrantSource;
   return { role, source, until: open?.until, state: source === 'store' ? 'active' : 'overdue' };
-}
-
-function sharedWith(facts: AccessFacts, user: ResolvedUser): Owner | undefined {
-  if (isOfPortal(user)) return facts.plan?.users.has(user.name) ? 'plan' : undefined;
-  const { mergedClaim } = user.logged;
-  return mergedClaim !== undefined && isAfterRemoval(user.removal, mergedClaim.at) ? mergedClaim.owner : undefined;
 }
 
 /**
@@ -72,14 +66,13 @@ export function reportAccess(facts: AccessFacts, isObserved = true, names = allN
       ...missing.map((grant): RoleReport => ({ ...grant, state: isObserved ? 'pending' : 'unverified' })),
     ].sort((a, b) => order(a.role) - order(b.role));
     const failingSince = user.record?.failing?.since;
-    const other = sharedWith(facts, user);
     return {
       name,
       id: userId(user),
       owner: user.claim?.owner ?? 'store',
       grants,
       ...(failingSince !== undefined && { failingSince }),
-      ...(other !== undefined && { sharedWith: other }),
+      ...(isOfPortal(user) && facts.plan?.users.has(name) === true && { sharedWith: 'plan' }),
     };
   });
 }

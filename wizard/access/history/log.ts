@@ -22,11 +22,6 @@ export interface NameClaim {
 export interface LoggedUser {
   /** The latest claim to this user name, which says whether the plan, a request or single sign-on owns it. */
   readonly claim: NameClaim | undefined;
-  /**
-   * The portal's earlier claim to this name, if the plan took the name over without removing that user. Releases before
-   * 0.3.0 allowed this.
-   */
-  readonly mergedClaim: NameClaim | undefined;
   readonly open: readonly RoleGrant[];
   /** The roles that the user once had and no longer has, each with the source of its last grant. */
   readonly ended: ReadonlyMap<string, string>;
@@ -51,7 +46,7 @@ export interface HistorySummary {
   readonly removedRoles: ReadonlySet<string>;
 }
 
-export const unloggedUser: LoggedUser = { claim: undefined, mergedClaim: undefined, open: [], ended: new Map() };
+export const unloggedUser: LoggedUser = { claim: undefined, open: [], ended: new Map() };
 
 function claimAfter(before: NameClaim | undefined, event: AccessEvent): NameClaim | undefined {
   const { id, at, kind, role, source, account } = event;
@@ -65,7 +60,6 @@ function claimAfter(before: NameClaim | undefined, event: AccessEvent): NameClai
 
 interface Draft {
   claim: NameClaim | undefined;
-  mergedClaim: NameClaim | undefined;
   readonly open: RoleGrant[];
   readonly ended: Map<string, string>;
   lastLost?: RoleGrant;
@@ -74,7 +68,7 @@ interface Draft {
   passwordReplacedAt?: string;
 }
 
-const newDraft = (): Draft => ({ claim: undefined, mergedClaim: undefined, open: [], ended: new Map() });
+const newDraft = (): Draft => ({ claim: undefined, open: [], ended: new Map() });
 
 const revokingKinds: readonly string[] = ['certificate-revoked', 'device-revoked', 'removed'];
 
@@ -104,10 +98,7 @@ function summarize(history: AccessHistory): HistorySummary {
 
 function noteUserEvent(users: Map<string, Draft>, event: AccessEvent): void {
   const user = users.get(event.user) ?? newDraft();
-  const claim = claimAfter(user.claim, event);
-  if (claim?.owner !== 'plan') user.mergedClaim = undefined;
-  else if (user.claim?.owner !== 'plan') user.mergedClaim = user.claim;
-  user.claim = claim;
+  user.claim = claimAfter(user.claim, event);
   if (revokingKinds.includes(event.kind) && event.reason !== replacedKitReason) user.revokedAt = event.at;
   if (event.kind === 'password-replaced') user.passwordReplacedAt = event.at;
   users.set(event.user, user);

@@ -19,7 +19,7 @@ import { findAccountChange } from './account.js';
 import type { Change } from './change.js';
 import { refusedChange } from './change.js';
 import { findUnpreparedMoves } from './moves.js';
-import { hasOriginalName, withWrittenIdentity } from './written-identity.js';
+import { withWrittenIdentity } from './written-identity.js';
 
 const identityFields = ['name', 'engine', 'run', 'instance'] as const;
 
@@ -29,18 +29,12 @@ const identityFields = ['name', 'engine', 'run', 'instance'] as const;
  */
 async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   const { plan, dir, runtime } = workspace;
-  const recorded = await readAppliedPlan(dir);
-  const applied = recorded ?? (await withWrittenIdentity(plan, dir));
+  const applied = (await readAppliedPlan(dir)) ?? (await withWrittenIdentity(plan, dir));
   if (applied === undefined) return {};
-  const { engine, run } = applied.cluster;
-  const isOriginal = applied.cluster.name !== plan.cluster.name && (await hasOriginalName(plan, dir));
-  const { name } = (isOriginal ? plan : applied).cluster;
+  const { name, engine, run } = applied.cluster;
   const { driver, layout } = runtimeFor(applied);
   const identity = { name, engine, run, instance: await driver.deployedInstance?.(dir) };
-  if (changedFields(plan, identity).length === 0) return identity;
-  // Earlier releases wrote such edits to DIR, so without a record, what the hosts report takes precedence.
-  if ((await driver.manager(dir)) === 'ssh')
-    return recorded === undefined ? { ...identity, ...(await driver.installedAs?.(workspace)) } : identity;
+  if (changedFields(plan, identity).length === 0 || (await driver.manager(dir)) === 'ssh') return identity;
   // Members that Quorate has not started may pass to another tool, or from one.
   if (!layout.hasMemberFiles || (!runtime.layout.hasMemberFiles && run !== 'local')) return {};
   if ((await driver.foreignMembers(dir)).length > 0) return {};

@@ -1,17 +1,10 @@
 // Tells how a cluster was set up, for a DIR that has no record of the applied plan.
 
 import { join } from 'node:path';
-import { authorityState, pathExists } from '#pki';
-import { authorityArtifact } from '../../artifacts/desired.js';
-import { memberFiles, memberFolder, pkiFolder } from '../../dir/layout.js';
+import { pathExists } from '#pki';
+import { memberFiles, memberFolder } from '../../dir/layout.js';
 import type { Plan } from '../../plan/plan.js';
 import { readWrittenMember } from '../../runtime/written.js';
-
-/** Earlier releases wrote an edited name into the members' files. The CA keeps the original one. */
-export async function hasOriginalName(plan: Plan, dir: string): Promise<boolean> {
-  const ca = await authorityState(join(dir, pkiFolder));
-  return ca.state === 'whole' && ca.certificate.commonName === authorityArtifact(plan).commonName;
-}
 
 /** Returns the plan with the name, engine and run mode in the members' files. Undefined if DIR has none. */
 export async function withWrittenIdentity(plan: Plan, dir: string): Promise<Plan | undefined> {

@@ -16,7 +16,7 @@ export interface Installation {
   /** The CA certificates that it trusts: DER in base64. */
   readonly authorities: readonly string[];
   readonly crl: Buffer | undefined;
-  /** The host's record of its last deployment. Absent if an earlier release deployed it. */
+  /** The host's record of its last deployment. Absent if its files were copied by hand. */
   readonly record: HostRecord | undefined;
 }
 

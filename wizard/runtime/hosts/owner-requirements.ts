@@ -72,10 +72,7 @@ function sameAuthority(plan: Plan, { known, generations }: DirHistory): OwnerReq
   ];
 }
 
-/**
- * Detects a newer copy of DIR by a later stage of a CA rotation, on hosts that an earlier release left without a
- * record.
- */
+/** Detects a newer copy of DIR by a later stage of a CA rotation, on hosts with copied files, which have no record. */
 function noLaterRotation({ known }: DirHistory): OwnerRequirement[] {
   const anchorsIn = (folder: string) => known.find((each) => each.folder === folder)?.anchors;
   const folders = anchorsIn(nextPkiFolder) === undefined ? [oldPkiFolder, pkiFolder] : [pkiFolder, nextPkiFolder];

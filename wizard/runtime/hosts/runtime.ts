@@ -119,11 +119,6 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     if (!(await isDeployed(session.dir))) return;
     await (await import('./remove.js')).clearHost({ ...session, plan, layout }, member);
   },
-  async installedAs(session) {
-    const { hosts } = await (await import('./generations.js')).identifyHosts({ ...session, plan, layout }, false);
-    const found = hosts.find(({ installation }) => installation?.state === 'installed')?.installation;
-    return found && { name: found.cluster, engine: found.engine, run: found.run };
-  },
   deployedInstance: async (dir) => (await deployedInstanceSuffix(dir))?.slice(1),
   releases: deployedReleases,
 });
