@@ -80,7 +80,7 @@ test.serial('who is alone answers nobody, and status says why', async (t) => {
   await cluster.kill(cluster.members);
   await cluster.startMember('m1', {});
   await delay(1000);
-  t.regex((await cluster.quorate('status')).stdout, /m1 +unreachable .*running, but not serving/);
+  t.regex((await cluster.quorate('status')).stdout, /m1 +unreachable .*^m1: [^\n]*running, but not serving/ms);
   await cluster.kill(['m1'], 'SIGTERM');
   t.regex(cluster.log('m1').trimEnd().split('\n').at(-1) ?? '', /"stopping: received a signal"/, 'no error');
   t.is((await cluster.quorate('up', '--detach')).code, 0);

@@ -1,7 +1,7 @@
 // Describes what a user can do according to the store. This is shown after a grant and before an approval.
 
 import { WizardError } from '../errors/errors.js';
-import { formatEndDate, noEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
+import { type EndDateFormat, formatEndDate, noEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
 import { quoteIfNeeded } from '../util/format.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';
@@ -91,7 +91,10 @@ export async function readResultingAccess(site: AccessSite, users: readonly stri
 }
 
 /** Describes a role in one line, such as `pay: readwrite prefix /pay/; until 2027-03-31`. */
-export function describeRole({ role, permissions, until }: Pick<HeldRole, 'role' | 'permissions' | 'until'>): string {
-  const end = until === undefined ? 'no end date' : `until ${formatEndDate(until)}`;
+export function describeRole(
+  { role, permissions, until }: Pick<HeldRole, 'role' | 'permissions' | 'until'>,
+  formatDate: EndDateFormat = formatEndDate,
+): string {
+  const end = until === undefined ? 'no end date' : `until ${formatDate(until)}`;
   return `${quoteIfNeeded(role)}: ${permissions.join(', ') || 'no permissions'}; ${end}`;
 }

@@ -235,6 +235,12 @@ export class Terminal {
     if (!this.isOnScreen) this.result(text);
   }
 
+  /** Prints facts that are a command's result, to stdout. */
+  resultFacts(facts: readonly Fact[]): void {
+    const columns = this.stdoutIsTerminal ? this.columns : unlimitedColumns;
+    this.result(layOutFacts(facts, { ...this.#page, columns }));
+  }
+
   facts(facts: readonly Fact[]): void {
     this.#write(`\n${layOutFacts(facts, this.#page)}\n`);
   }

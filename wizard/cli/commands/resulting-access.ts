@@ -59,7 +59,7 @@ export function summaryWithoutChange({ before, workspace, verifications }: Grant
 /** A line for each role, with its permissions and its end date. */
 export const accessFact = (roles: readonly HeldRole[]): Fact => [
   'Access',
-  ...(roles.length === 0 ? ['none'] : new Set(roles.map(describeRole))),
+  ...(roles.length === 0 ? ['none'] : new Set(roles.map((role) => describeRole(role)))),
 ];
 
 /** Prints each role with its permissions and its end date; nothing if the store could not be read. */

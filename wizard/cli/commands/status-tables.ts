@@ -44,10 +44,9 @@ function memberRows(members: readonly MemberReport[], hasVersions = false): read
     member.endpoint,
     ...(hasFigures ? figuresOf(member) : []),
     ...(showsVersions ? [escapeInvisible(shown(versions[at]))] : []),
-    member.reason ?? '',
   ]);
   return [
-    ['MEMBER', 'STATE', 'ENDPOINT', ...(hasFigures ? figureHeads : []), ...(showsVersions ? ['VERSION'] : []), ''],
+    ['MEMBER', 'STATE', 'ENDPOINT', ...(hasFigures ? figureHeads : []), ...(showsVersions ? ['VERSION'] : [])],
     ...rows,
   ];
 }
@@ -68,16 +67,12 @@ export function healthOf({ healthy, members }: StatusReport, terminal: Terminal)
 }
 
 /**
- * Prints the table of members. The brief form omits Raft's counters while the cluster is healthy, and prints failure
- * reasons below the table, where there is room.
+ * Prints the table of members, and the reasons of failures below it, where there is room. The brief form omits Raft's
+ * counters while the cluster is healthy.
  */
 export function sayMembers(terminal: Terminal, { members, healthy }: StatusReport, hasVersions: boolean): void {
   const rows = memberRows(members, hasVersions);
-  if (!terminal.isBrief) {
-    terminal.table(rows);
-    return;
-  }
-  const omitted = ['', 'PID', ...(healthy ? ['TERM', 'APPLIED'] : [])];
+  const omitted = terminal.isBrief ? ['PID', ...(healthy ? ['TERM', 'APPLIED'] : [])] : [];
   terminal.table(
     rows.map((row) => row.filter((_, column) => !omitted.includes(rows[0]?.[column] ?? ''))),
     ['STORE', 'VERSION'],
@@ -132,9 +127,7 @@ export function sayCertificates(terminal: Terminal, certificates: readonly Certi
 /** @param isNew - Whether the cluster is not installed yet. */
 export function sayTables(terminal: Terminal, report: StatusReport, { now }: Context, isNew: boolean): void {
   const { cluster, engine, certificates } = report;
-  // Scripts get the released line.
-  const state =
-    isNew && terminal.isOnScreen ? terminal.paint('yellow', 'not installed yet') : healthOf(report, terminal);
+  const state = isNew ? terminal.paint('yellow', 'not installed yet') : healthOf(report, terminal);
   terminal.result(`${cluster} (${engine}): ${state}`);
   terminal.result('');
   sayMembers(terminal, report, true);
@@ -182,7 +175,6 @@ export function sayBackup(
   wasRestored = false,
 ): void {
   if (last === undefined && hostUpkeep === undefined) return;
-  if (!terminal.isBrief) terminal.result('');
   const { backups = [], isUploaded = false } = hostUpkeep ?? {};
   const newest = backups.find(({ outcome }) => outcome === 'confirmed');
   const sayPlace = (): void => {

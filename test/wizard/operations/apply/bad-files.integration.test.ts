@@ -66,7 +66,7 @@ test("a certificate of another cluster's authority is refused by up, and by a cl
     copyFileSync(stranger.at(`users/root/${file}`), cluster.at(`users/root/${file}`));
   const status = await cluster.run(['status']);
   t.is(status.code, 1);
-  t.regex(status.stdout, /m1 +error .*TLS: the server closed the connection during the handshake\n/);
+  t.regex(status.stdout, /m1 +error .*^m1: [^\n]*TLS: the server closed the connection during the handshake\n/ms);
   t.regex(status.stdout, /user root .*not signed by demo CA of .*ca\.crt/);
   t.regex(
     readFileSync(cluster.at('run/m1.log'), 'utf8'),

@@ -215,7 +215,7 @@ export async function checkCell(
   count += 1;
   const [holder] = await Promise.all([holders[kind](setting, `${kind}-${count}`), delay(startTimeErrorMs)]);
   const { name } = holder.kit;
-  const shown = (await cluster.run(['user', 'show', name])).stdout;
+  const shown = (await cluster.run(['user', 'show', name])).stdout.replace(/^ +Credentials/m, '');
   t.deepEqual(kindsNamedIn(shown), kindsOf(Object.keys(holder.credentials)), `${cell}: ${shown}`);
 
   const said = await end(setting, await row.command(holder.kit, setting));

@@ -49,11 +49,11 @@ test('status says that members ended with a restart of the machine, and what sta
   t.is((await cluster.run(['up', '-d'])).code, 0);
   await cluster.kill('m1');
   const killed = await cluster.run(['status']);
-  t.regex(killed.stdout, /^demo \(included\): not running\n[\s\S]*m1 +not running .* killed/);
+  t.regex(killed.stdout, /^demo \(included\): not running\n[\s\S]*m1 +not running .*\nm1:.* killed/);
   t.true(killed.stderr.endsWith(`hint: quorate up --detach --dir ${cluster.dir}\n`), killed.stderr);
   rewritePid(cluster, 'm1', 2, (started) => started.replace(/^[^:]+/, 'an-earlier-boot'));
   const restarted = await cluster.run(['status']);
-  t.regex(restarted.stdout, /m1 +not running .* exited when this machine was restarted\n/);
+  t.regex(restarted.stdout, /m1 +not running .*\nm1:.* exited when this machine was restarted\n/);
   const line = /^@reboot (.* up --detach --dir .*)$/m.exec(restarted.stderr)?.[1] ?? '';
   t.true(line.startsWith(process.execPath));
 });

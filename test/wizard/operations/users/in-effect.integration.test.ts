@@ -26,8 +26,8 @@ test('user list shows the roles that are held, and marks those that differ from 
   t.like(await jsonOf(t, cluster, 'user', 'show', 'bob'), {
     roles: ['root'],
     owner: 'plan',
-    may: ['readwrite every key'],
   });
+  t.regex((await cluster.run(['user', 'show', 'bob'])).stdout, /root: readwrite every key; .*\(direct\)/);
 
   await runOk(t, cluster, 'user', 'grant', 'bob', 'writer');
   t.regex(await root('user', 'get', 'app'), /root/, 'a command for one user changes no other');
@@ -51,12 +51,14 @@ test('user list shows the roles that are held, and marks those that differ from 
 test('user show names a role that has other permissions in the store', async (t) => {
   const cluster = await appliedCluster(t);
   await runOk(t, cluster, 'up', '--detach');
-  const show = async (): Promise<string> => (await cluster.run(['user', 'show', 'app'])).stdout;
-  t.regex(await show(), /store: up to date\n$/);
+  const show = () => cluster.run(['user', 'show', 'app']);
+  t.like(await show(), { code: 0, stderr: '' });
   await etcdctlAs(cluster, 'root')('role', 'grant-permission', 'writer', 'read', '/direct');
-  t.regex(await show(), /\/direct.*store: the plan has other permissions for writer, quorate access plan/s);
+  const { stdout, stderr } = await show();
+  t.regex(stdout, /\/direct/);
+  t.regex(stderr, /^warning: the plan has other permissions for writer; to see them: quorate access plan/);
   await runOk(t, cluster, 'access', 'apply', '--yes');
-  t.regex(await show(), /store: up to date\n$/);
+  t.like(await show(), { code: 0, stderr: '' });
 });
 
 test('a removed role stays removed after a restore, and a new role has only the given permissions', async (t) => {

@@ -1,35 +1,24 @@
-import { stateOf } from '#pki';
 import type { RoleReport } from '../../../access/desired/report.js';
 import { formatPermissions } from '../../../access/format-keys.js';
 import { summarizeHistory } from '../../../access/history/log.js';
 import { type PortalView, synchronizePortal } from '../../../access/records/synchronize.js';
-import {
-  effectiveRolePermissions,
-  effectiveUserPermissions,
-  toUsersAndRoles,
-  type UsersAndRoles,
-} from '../../../access/users-and-roles.js';
+import { effectiveRolePermissions, toUsersAndRoles, type UsersAndRoles } from '../../../access/users-and-roles.js';
 import { arePermissionsEqual } from '../../../client/permissions.js';
-import { withDirLedger } from '../../../dir/authority.js';
 import { command } from '../../../errors/hints.js';
-import {
-  acceptedCertificates,
-  describeCredential,
-  listCredentials,
-  namesWithPassword,
-} from '../../../operations/credentials/list.js';
+import { acceptedCertificates, listCredentials, namesWithPassword } from '../../../operations/credentials/list.js';
 import { observeStore, reportUsers } from '../../../operations/credentials/observe.js';
 import { invalidAnswerError, requireUser } from '../../../operations/users/refusals.js';
 import type { Plan } from '../../../plan/plan.js';
-import { type EndDateFormat, formatEndDate, formatExactEndDate } from '../../../plan/until.js';
+import type { EndDateFormat } from '../../../plan/until.js';
 import { probeRevocations } from '../../../probes/revocations.js';
 import { quoteIfNeeded } from '../../../util/format.js';
 import type { Options } from '../../catalogue/options.js';
 import type { Context } from '../../command.js';
 import type { CommandResult } from '../../result.js';
 import { readWorkspace } from '../plan-file.js';
-import { type ListedUser, listedUsers, rolesText } from './list.js';
-import { failingChecksWarning, printUser, type StoreProblem } from './user-facts.js';
+import { endDateFormatOf } from '../until.js';
+import { type ListedUser, listedUsers } from './list.js';
+import { printUser } from './user-facts.js';
 
 export async function userShowCommand(context: Context, given: Options<'user show'>): Promise<CommandResult> {
   const { terminal, dir } = context;
@@ -44,49 +33,25 @@ export async function userShowCommand(context: Context, given: Options<'user sho
     refuseUnknown(plan, view, given.name);
   const { name, roles } = user;
   const devices = view.devices.filter((each) => each.user === name);
-  const certificates = await readCertificatesJson(dir, name, now);
   const held: UsersAndRoles = { roles: report.roles, users: new Map([[name, roles]]) };
-  const permissions = effectiveUserPermissions(held, name);
-  const may = formatPermissions(permissions);
   const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
   const isOwn = ({ subject }: { readonly subject: string }): boolean => subject === name;
   const revocations = (await probeRevocations(workspace, isOwn)).filter(isOwn);
   const credentials = [...(await listCredentials(workspace, users, view)), ...acceptedCertificates(revocations)];
   return {
-    json: () => ({ ...user, may, certificates, devices, credentials, store }),
+    json: () => ({ ...user, devices, credentials, store }),
     text() {
       const storeProblem = findStoreProblem(
         store,
         user,
         findEditedRoles(toUsersAndRoles(plan.access, now), held, roles),
       );
-      if (terminal.isBrief) {
-        const permissionsOf = (role: string) => formatPermissions(effectiveRolePermissions(held, role));
-        const ended = endedRoleLines(user, view, formatEndDate);
-        return printUser(context, { user, permissionsOf, ended, credentials, storeProblem });
-      }
-      const rolesHeld = rolesText(user, report.unknown === undefined, formatExactEndDate) || 'no role';
-      terminal.result(`${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesHeld}`);
-      const lines = [
-        ...(may.length === 0 ? ['no permissions'] : may),
-        ...endedRoleLines(user, view, formatExactEndDate),
-        ...keyLines(user),
-        ...(credentials.length === 0 ? ['no valid credentials'] : credentials.map(describeCredential)),
-        `store: ${storeProblem?.state ?? 'up to date'}`,
-      ];
-      for (const line of lines) terminal.result(`  ${line}`);
+      const permissionsOf = (role: string) => formatPermissions(effectiveRolePermissions(held, role));
+      const ended = endedRoleLines(user, view, endDateFormatOf(terminal));
+      printUser(context, { user, permissionsOf, ended, credentials, storeProblem });
     },
   };
 }
-
-const readCertificatesJson = (dir: string, name: string, now: Date): Promise<readonly object[]> =>
-  withDirLedger({ dir }, (ledger) =>
-    [...ledger.select({ now, subject: name, profiles: ['client'] })].map((entry) => ({
-      serial: entry.serial,
-      state: stateOf(entry, now),
-      validUntil: entry.notAfter,
-    })),
-  );
 
 /** Says when the user's last role ended. Empty if the user still has a role. */
 function endedRoleLines(
@@ -98,14 +63,6 @@ function endedRoleLines(
   if (roles.length > 0 || lost?.to === undefined) return [];
   const end = lost.until !== undefined && lost.until <= lost.to ? lost.until : lost.to;
   return [`the role ${quoteIfNeeded(lost.role)} ended ${formatDate(end)}`];
-}
-
-/** Says who holds the user's private key, and whether failing checks with the OIDC provider endanger renewal. */
-function keyLines({ key, failingSince }: ListedUser): readonly string[] {
-  const place = key === 'here' ? 'in the client kit' : 'kept by the user';
-  const lines = [key === 'unknown' ? 'not in the plan' : `private key: ${place}`];
-  if (failingSince !== undefined) lines.push(failingChecksWarning(failingSince));
-  return lines;
 }
 
 /**
@@ -127,29 +84,20 @@ const findEditedRoles = (planned: UsersAndRoles, stored: UsersAndRoles, roles: r
       (role) => !arePermissionsEqual(effectiveRolePermissions(planned, role), effectiveRolePermissions(stored, role)),
     );
 
+/** Says how the cluster differs from what is intended for a user, or why that is unknown. */
 function findStoreProblem(
   store: readonly string[] | 'not there' | { readonly unknown: string },
   user: ListedUser,
   editedRoles: readonly string[],
-): StoreProblem | undefined {
+): string | undefined {
   const name = quoteIfNeeded(user.name);
   const apply = command('access apply');
-  if (store === 'not there')
-    return {
-      state: `missing, ${apply} adds the user`,
-      warning: `the cluster has no user ${name}; to add it: ${apply}`,
-    };
-  if ('unknown' in store)
-    return { state: `not checked, ${store.unknown}`, warning: `not compared with the cluster: ${store.unknown}` };
+  if (store === 'not there') return `the cluster has no user ${name}; to add it: ${apply}`;
+  if ('unknown' in store) return `not compared with the cluster: ${store.unknown}`;
   const differs = ({ source, state }: RoleReport): boolean =>
     state === 'overdue' || state === 'pending' || (source === 'store' && user.owner !== 'store');
-  if (user.grants.some(differs)) {
-    const roles = `other roles (${store.map(quoteIfNeeded).join(', ') || 'none'})`;
-    const warning = `in the cluster, ${name} has ${roles}; to correct them: ${apply}`;
-    return { state: `${roles}, ${apply} corrects them`, warning };
-  }
+  if (user.grants.some(differs))
+    return `in the cluster, ${name} has other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}); to correct them: ${apply}`;
   if (editedRoles.length === 0) return undefined;
-  const edit = `the plan has other permissions for ${editedRoles.map(quoteIfNeeded).join(', ')}`;
-  const compare = command('access plan');
-  return { state: `${edit}, ${compare} shows them`, warning: `${edit}; to see them: ${compare}` };
+  return `the plan has other permissions for ${editedRoles.map(quoteIfNeeded).join(', ')}; to see them: ${command('access plan')}`;
 }

@@ -1,23 +1,16 @@
-// What `quorate user show` prints at a terminal. Scripts and `--verbose` get the lines in show.ts.
+// What `quorate user show` prints.
 
 import { join } from 'node:path';
 import { type RoleReport, roleRemarks } from '../../../access/desired/report.js';
 import { describeRole } from '../../../access/resulting.js';
 import { kitFolder } from '../../../dir/layout.js';
 import { type Credential, describeCredential, isOpenConnection } from '../../../operations/credentials/list.js';
-import { formatEndDate } from '../../../plan/until.js';
+import { type EndDateFormat, formatEndDate } from '../../../plan/until.js';
 import { formatTimestamp, quoteIfNeeded } from '../../../util/format.js';
 import type { Context } from '../../command.js';
 import type { Fact } from '../../layout.js';
-import { printSummary } from '../../result.js';
+import { endDateFormatOf } from '../until.js';
 import type { ListedUser } from './list.js';
-
-/** How the cluster differs from what is intended for a user, or why that is unknown. */
-export interface StoreProblem {
-  /** The text after `store:`, which scripts read. */
-  readonly state: string;
-  readonly warning: string;
-}
 
 interface ShownUser {
   readonly user: ListedUser;
@@ -25,14 +18,14 @@ interface ShownUser {
   /** When the last role ended, for a user who has none. */
   readonly ended: readonly string[];
   readonly credentials: readonly Credential[];
-  readonly storeProblem: StoreProblem | undefined;
+  readonly storeProblem: string | undefined;
 }
 
-export const failingChecksWarning = (since: string): string =>
+const failingChecksWarning = (since: string): string =>
   `the checks with the provider have failed since ${formatTimestamp(since)} UTC`;
 
-function describeGrant({ user, permissionsOf }: ShownUser, grant: RoleReport): string {
-  const line = describeRole({ ...grant, permissions: permissionsOf(grant.role) });
+function describeGrant({ user, permissionsOf }: ShownUser, grant: RoleReport, formatDate: EndDateFormat): string {
+  const line = describeRole({ ...grant, permissions: permissionsOf(grant.role) }, formatDate);
   // The line has the end date already, and a warning says why a role is unverified.
   const state = grant.state === 'unverified' ? 'active' : grant.state;
   const remarks = roleRemarks(user, { ...grant, state, until: undefined });
@@ -40,7 +33,7 @@ function describeGrant({ user, permissionsOf }: ShownUser, grant: RoleReport): s
 }
 
 function keyFact({ terminal, dir }: Context, { name, key }: ListedUser): Fact {
-  if (key === 'here') return ['Kit', terminal.path(join(dir, kitFolder(name)))];
+  if (key === 'here') return ['Kit', terminal.resultPath(join(dir, kitFolder(name)))];
   return ['Key', key === 'unknown' ? 'unknown, because the user is not in the plan' : 'kept by the user'];
 }
 
@@ -55,22 +48,20 @@ const outlastsRevocation = (credential: Credential): boolean =>
 export function printUser(context: Context, shown: ShownUser): void {
   const { terminal } = context;
   const { user, ended, credentials, storeProblem } = shown;
-  const access = [...user.grants.map((grant) => describeGrant(shown, grant)), ...ended];
-  const valid = credentials.filter((each) => !outlastsRevocation(each)).map(describeBriefly);
+  const access = [...user.grants.map((grant) => describeGrant(shown, grant, endDateFormatOf(terminal))), ...ended];
+  const valid = credentials
+    .filter((each) => !outlastsRevocation(each))
+    .map(terminal.isBrief ? describeBriefly : describeCredential);
   const warnings = [
     ...credentials.filter(outlastsRevocation).map(describeCredential),
     ...(user.failingSince === undefined ? [] : [failingChecksWarning(user.failingSince)]),
-    ...(storeProblem === undefined ? [] : [storeProblem.warning]),
+    ...(storeProblem === undefined ? [] : [storeProblem]),
   ];
-  terminal.holdMessages();
+  terminal.result(`${quoteIfNeeded(user.name)}${user.roles.length === 0 ? ' has no role' : ''}`);
+  terminal.resultFacts([
+    ['Access', ...(access.length === 0 ? ['none'] : access)],
+    keyFact(context, user),
+    ['Credentials', ...(valid.length === 0 ? ['none'] : valid)],
+  ]);
   for (const warning of warnings) terminal.warn(warning);
-  printSummary(terminal, {
-    headline: `${quoteIfNeeded(user.name)}${user.roles.length === 0 ? ' has no role' : ''}`,
-    isDone: false,
-    facts: [
-      ['Access', ...(access.length === 0 ? ['none'] : access)],
-      keyFact(context, user),
-      ['Credentials', ...(valid.length === 0 ? ['none'] : valid)],
-    ],
-  });
 }
