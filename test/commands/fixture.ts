@@ -113,7 +113,7 @@ export async function localFixture(t: ExecutionContext): Promise<Fixture> {
   };
   let output = '';
   const prepare = async (line: string): Promise<void> => {
-    if (line === 'JOIN') return useInvitation(cluster.dir, JSON.parse(output));
+    if (line === 'JOIN') return useInvitation(cluster.dir, JSON.parse(output).invitations[0]);
     const { code, stdout, stderr } = await run(line);
     output = stdout;
     if (code !== (line === 'cert rotate-ca' ? 2 : 0)) throw new Error(`${line}: ${stderr}`);

@@ -20,7 +20,8 @@ portal: { host: ${h1.address}, member: m1 }
   );
   const isHealthy = async () => (await h1.run('curl -sk https://localhost:8443/healthz || true')) === 'ok\n';
   const joined = async (name: string, folder: string): Promise<string> => {
-    const { link, code } = JSON.parse((await quorate('invite', name, '--role', 'writer', '--json')).stdout);
+    const { link, code } = JSON.parse((await quorate('invite', name, '--role', 'writer', '--json')).stdout)
+      .invitations[0];
     process.env.CODE = code;
     await runOk('join', link, '--code-env', 'CODE', '--out', join(dir, folder));
     return join(dir, folder);

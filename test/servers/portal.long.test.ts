@@ -15,7 +15,7 @@ onServers.serial(`deploy runs the portal beside a member, moves it, and removes 
   t.regex(await runOk('invite', 'ann', '--role', 'writer'), /the portal must be running: quorate deploy/);
   await runOk('deploy', '--yes');
   t.regex(await runOk('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
-  const { link, code } = JSON.parse((await quorate('invite', 'ann', '--json')).stdout);
+  const { link, code } = JSON.parse((await quorate('invite', 'ann', '--json')).stdout).invitations[0];
   process.env.CODE = code;
   const kit = join(dir, 'ann');
   await runOk('join', link, '--code-env', 'CODE', '--out', kit);

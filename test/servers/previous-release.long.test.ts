@@ -43,7 +43,9 @@ async function bootSite(t: ExecutionContext, engine: string) {
   const runTimer = () => machine.run('systemctl start quorate-upkeep-demo.service');
   await cp('/usr/bin/etcdctl', join(machine.disk, 'root/etcdctl'));
   const onboard = async (name: string): Promise<void> => {
-    const { link, code } = JSON.parse(await machine.run(`quorate invite ${name} --role writer --yes --json`));
+    const printed = JSON.parse(await machine.run(`quorate invite ${name} --role writer --yes --json`));
+    // 0.9.0 prints a single invitation without the list.
+    const { link, code } = printed.invitations?.[0] ?? printed;
     await machine.run(`CODE='${code}' quorate join '${link}' --code-env CODE --out ${name}`);
   };
   const putAs = (name: string): Promise<string> =>

@@ -53,7 +53,8 @@ access: { roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /ap
     const logIn = await addAccount(booted, machine, user);
     const name = `${user}-app`;
     const folder = `${user === 'root' ? '/root' : `/home/${user}`}/it's 100% $mine`;
-    const { link, code } = JSON.parse((await quorate('invite', name, '--role', 'writer', '--json')).stdout);
+    const { link, code } = JSON.parse((await quorate('invite', name, '--role', 'writer', '--json')).stdout)
+      .invitations[0];
     await logIn(`CODE=${code} quorate join '${link}' --code-env CODE --out ${quoteShell(folder)}`);
     const certificate = join(machine.disk, folder, `${name}.crt`);
     return {
@@ -68,7 +69,8 @@ access: { roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /ap
 withSchedulers.serial('one pasted line and the code read a key, and set up a kit that renews itself', async (t) => {
   const { booted, machine, quorate, runOk } = await portalAndMachine(t);
   await runOk('kv', 'put', '/app/first', 'value');
-  const { terminal, code } = JSON.parse((await quorate('invite', 'ann', '--role', 'writer', '--json')).stdout);
+  const { terminal, code } = JSON.parse((await quorate('invite', 'ann', '--role', 'writer', '--json')).stdout)
+    .invitations[0];
   const logIn = await addAccount(booted, machine, 'ann');
   await copyFile(await which('etcdctl'), join(machine.disk, 'home/ann/etcdctl'));
   // Neither Quorate nor Node.js is in her PATH.

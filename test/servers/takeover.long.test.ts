@@ -168,7 +168,7 @@ serial('an invitation works without a takeover, through a portal that runs with 
   await admin.runOk('bootstrap', '--yes', '--lock-out', 'admin');
   const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
   t.regex(invited.stderr, /links do not work yet.*quorate portal --detach/);
-  const { terminal, code } = JSON.parse(invited.stdout);
+  const { terminal, code } = JSON.parse(invited.stdout).invitations[0];
   await admin.runOk('portal', '--detach');
   t.teardown(async () => void (await admin.quorate('down')));
   await first.run(`cd /root; export QUORATE_CODE=${code}; ${terminal}`);
@@ -186,7 +186,7 @@ serial('a takeover installs the portal for an invitation that was created before
   t.like(await admin.quorate('apply', '--yes'), { code: 2 });
   const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
   t.is(invited.code, 0, invited.stderr);
-  const { terminal, code } = JSON.parse(invited.stdout);
+  const { terminal, code } = JSON.parse(invited.stdout).invitations[0];
 
   await admin.runOk('deploy', '--yes');
   t.is(await first.run('systemctl show --value --property=NRestarts quorate-portal'), '0\n');

@@ -50,7 +50,7 @@ onServersWith('faketime').serial(`${engine}: a default cluster works for nine ye
   const release = engine === 'etcd' ? '--etcd ./etcd' : '';
   t.notRegex(await run(`quorate init h1 h2 h3 --engine ${engine} ${release} --yes 2>&1`), /renewal|upkeep|CA expires/);
   await run('cp -r quorate/users/app app');
-  const { link, code } = JSON.parse(await run('quorate invite ann --role app-writer --yes --json'));
+  const { link, code } = JSON.parse(await run('quorate invite ann --role app-writer --yes --json')).invitations[0];
   // A real kit renews every day, but this one only at each step.
   await run(`sed -i 's/graceDays: 30/graceDays: 365/' quorate/quorate.yaml && quorate apply --live --yes`);
   await run(`export CODE=${code}; quorate join '${link}' --code-env CODE --out ann`);

@@ -34,8 +34,6 @@ export interface BootstrapOptions {
 }
 
 interface BootstrapOutcome {
-  /** An output line for each step that was taken. */
-  readonly done: readonly string[];
   /** The facts afterwards. */
   readonly facts: AccessFacts;
   readonly authIsOn: boolean;
@@ -95,5 +93,5 @@ export async function bootstrapUsersAndRoles(
     ...(await updatePasswords(auth, await findPasswordDifferences(auth, plan.access.users, dir, signal), dir, signal)),
   );
   for (const line of last) announce(line);
-  return { done: [...steps, ...last], facts, authIsOn: enabled || startsAuth };
+  return { facts, authIsOn: enabled || startsAuth };
 }

@@ -92,10 +92,7 @@ export async function updateCrl<Result>(
 }
 
 /** The newly revoked serial numbers. */
-export interface RevocationResult extends ListOutcome<readonly string[]> {
-  /** Always empty: revocations take effect at once. Kept for the JSON field `refusedLater`. */
-  readonly later: readonly string[];
-}
+export type RevocationResult = ListOutcome<readonly string[]>;
 
 /**
  * Revokes the certificates that `choose` finds in the ledger of any trusted CA.
@@ -109,7 +106,7 @@ export async function revokeInAllCas(
     const serials = new Set(ledgers.flatMap((each) => choose(each)).map(({ serial }) => serial));
     return ledger.revoke([...serials], 'cessation-of-operation', job.now);
   };
-  return { ...(await updateCrl(job, revoke, false)), later: [] };
+  return updateCrl(job, revoke, false);
 }
 
 /** Copies revocations between the CAs of a rotation, without updating the members' files. Needs DIR's lock. */

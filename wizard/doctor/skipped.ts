@@ -3,9 +3,7 @@
 import type { SkippedCheck } from '../errors/skipped.js';
 import type { DoctorCode, DoctorFinding } from './finding.js';
 
-/**
- * Findings that only say that a check did not run, with that check. Their codes are released, so they stay in `found`.
- */
+/** Findings that only say that a check did not run, with that check. */
 const checksOfNotes: Readonly<Partial<Record<DoctorCode, string>>> = {
   'agreement-unknown': 'comparison with the other members',
   'backups-unknown': 'backups',
@@ -33,7 +31,7 @@ const preventedBy: Readonly<Partial<Record<DoctorCode, Pick<SkippedCheck, 'check
 };
 
 /** Whether a finding is shown as a skipped check only. */
-export const isSkipNote = ({ code, severity }: DoctorFinding): boolean => severity === 'info' && code in checksOfNotes;
+const isSkipNote = ({ code, severity }: DoctorFinding): boolean => severity === 'info' && code in checksOfNotes;
 
 function skippedCheckOf(finding: DoctorFinding): SkippedCheck | undefined {
   const { code, where, what, hint, skipped } = finding;
@@ -52,7 +50,7 @@ export interface DoctorReport {
 export function toDoctorReport(findings: readonly DoctorFinding[]): DoctorReport {
   const skipped = findings.flatMap((each) => skippedCheckOf(each) ?? []);
   return {
-    found: findings.filter(({ code }) => code !== 'not-checked'),
+    found: findings.filter((each) => each.code !== 'not-checked' && !isSkipNote(each)),
     skipped: [...new Map(skipped.map((each) => [JSON.stringify(each), each])).values()],
   };
 }

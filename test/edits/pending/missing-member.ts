@@ -75,7 +75,7 @@ async function checkOldPlan(t: ExecutionContext, cluster: Cluster): Promise<void
   t.deepEqual(await revoke(cluster, 'ann'), everywhere);
   const removal = await cluster.quorate(['user', 'remove', 'eve', '--yes', '--json']);
   await request(cluster, oldKit(cluster, 'eve'), 'get /app/a', 'rejected');
-  t.true(JSON.parse(removal.stdout).watchesEnded);
+  t.like(JSON.parse(removal.stdout), { store: 'removed', stillWorks: [] });
 
   t.regex((await cluster.quorate(['apply', '--yes'], 1)).stderr, /has the member m3, which the plan lacks/);
   t.deepEqual(await revoke(cluster, 'bob'), everywhere);

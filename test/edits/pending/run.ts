@@ -67,7 +67,7 @@ class Sequence {
     const { dir, site } = this.#cluster;
     const { host, clientPort } = site.memberFields(1) as { host: string; clientPort: number };
     const words = line.replace('OUT', join(dir, 'out')).replace('SECOND', `${host}:${clientPort}`).split(' ');
-    if (line === 'JOIN') await useInvitation(dir, JSON.parse(this.#printed));
+    if (line === 'JOIN') await useInvitation(dir, JSON.parse(this.#printed).invitations[0]);
     else if (words[0] === 'LOSE') for (const path of words.slice(1)) await rm(join(dir, path));
     // With --yes, `up` applies the plan.
     else return runHere([...words, ...(words[0] === 'up' ? [] : ['--yes']), '--dir', dir], 0, environmentFor(line));

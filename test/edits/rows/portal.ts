@@ -17,7 +17,7 @@ import type { Round, Topic } from '../row.js';
 import { readerOf } from './access.js';
 
 const invite = async (cluster: Cluster, ...args: readonly string[]): Promise<{ link: string; code: string }> =>
-  JSON.parse((await cluster.quorate(['invite', ...args, '--yes', '--json'])).stdout);
+  JSON.parse((await cluster.quorate(['invite', ...args, '--yes', '--json'])).stdout).invitations[0];
 
 async function inviteAndEnrol(cluster: Cluster, name: string): Promise<X509Certificate> {
   const { link, code } = await invite(cluster, name);

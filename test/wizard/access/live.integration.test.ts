@@ -88,7 +88,7 @@ for (const engine of bothEngines) {
       await etcdctl('root', 'role', 'add', 'stray');
       const drift = await cluster.run(['plan', '--json']);
       t.is(drift.code, 2);
-      t.like(JSON.parse(drift.stdout), { steps: [], changes: [{ kind: 'role', subject: 'role writer' }] });
+      t.like(JSON.parse(drift.stdout), { changes: [{ kind: 'role', subject: 'role writer' }, undefined] });
       const { changes } = JSON.parse((await cluster.run(['access', 'plan', '--json'])).stdout) as {
         changes: { name: string; action: string; diff: string[] }[];
       };

@@ -113,7 +113,8 @@ export async function followCompanyGuide(t: ExecutionContext, options: ClusterOp
   await untilAdmin();
   const appKit = copyOut(cluster, 'users/app');
   const stopWriting = keepWriting(t, cluster, appKit);
-  const { link, code } = JSON.parse((await exits(t, cluster, 0, 'invite', 'ann', '--role', 'writer', '--json')).stdout);
+  const { link, code } = JSON.parse((await exits(t, cluster, 0, 'invite', 'ann', '--role', 'writer', '--json')).stdout)
+    .invitations[0];
   const joined = await quorate(['join', link, '--code-env', 'CODE', '--out', pki.path('ann')], '', { CODE: code });
   t.is(joined.code, 0, joined.stderr);
   const ann = kitIn(pki.path('ann'), 'ann');

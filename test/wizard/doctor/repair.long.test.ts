@@ -126,7 +126,8 @@ test('an issuing CA is trusted without its root, whether or not the member sends
     t.is((await runHere(['cert', 'verify', '--strict', site.folder])).code, 0);
     const found = [...(await doctor(site.unit)), ...(await doctor(...site.options()))];
     t.deepEqual(errorsOf(found), []);
-    t.false(found.some(({ code }) => code === 'chain-surplus' || code === 'figures-unread'));
+    t.false(found.some(({ code }) => code === 'chain-surplus'));
+    t.notRegex((await runHere(['doctor', ...site.options()])).stdout, /metrics are not available/);
   }
 });
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { portalHere } from './here.js';
-import { canRenew, fails, joinWith, jsonOf, runOk, snapshotOf, writes } from './kits.js';
+import { canRenew, fails, invitationOf, joinWith, runOk, snapshotOf, writes } from './kits.js';
 
 requires('etcdctl', 'curl', 'openssl').test(
   'an end date from a spreadsheet outlasts further invitations',
@@ -31,7 +31,7 @@ requires('etcdctl', 'curl', 'openssl').test(
       (await runHere(['user', 'request', kit.folder, '--role', 'root', '--reason', 'work'])).stderr,
       /grant you a role/,
     );
-    const second = await jsonOf<{ link: string; code: string }>(t, cluster, 'invite', 'con');
+    const second = await invitationOf(t, cluster, 'con');
     t.regex((await cluster.run(['user', 'list'])).stdout, /^con +writer \(until 2099-01-31\) .* left; invited again$/m);
 
     cluster.writePlan((plan) => plan.replace('2099-01-31', '2020-01-31'));

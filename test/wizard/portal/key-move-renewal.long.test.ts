@@ -5,7 +5,7 @@ import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts, withOldScript } from './key-move.js';
-import { canRenew, inviteAndJoin, isRejected, jsonOf, runOk, writes } from './kits.js';
+import { canRenew, invitationOf, inviteAndJoin, isRejected, jsonOf, runOk, writes } from './kits.js';
 
 requires('etcdctl', 'curl', 'openssl', 'git').test(
   'kits move to P-384 when they renew, and users with an old script are named before the old CA ends',
@@ -33,7 +33,7 @@ requires('etcdctl', 'curl', 'openssl', 'git').test(
     t.is((await runHere(['user', 'renew', cy.folder])).code, 0);
 
     // The curl line of an invitation.
-    const { link, code } = await jsonOf<Record<string, string>>(t, cluster, 'invite', 'eve', '--role', 'writer');
+    const { link, code } = await invitationOf(t, cluster, 'eve', '--role', 'writer');
     await shell(`cd ${home} && curl -sk ${link?.split('#')[0]}/script | sh`, { QUORATE_CODE: code });
     const eve = { name: 'eve', folder: `${home}/eve` };
 

@@ -9,7 +9,7 @@ import type { TestCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
 import { type ShellResult, shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
-import type { TestPortal as AnyPortal } from './portal.js';
+import type { TestPortal as AnyPortal, Invitation } from './portal.js';
 import { pathWithSchedulers } from './scheduler-stand-ins.js';
 
 type TestPortal = Pick<AnyPortal, 'cluster' | 'home' | 'url'>;
@@ -42,6 +42,17 @@ export async function joinWith(t: ExecutionContext, { home }: TestPortal, link: 
   return folder;
 }
 
+/** Invites one user. */
+export async function invitationOf(
+  t: ExecutionContext,
+  cluster: TestCluster,
+  ...args: readonly string[]
+): Promise<Invitation> {
+  const [invitation] = (await jsonOf<{ invitations: Invitation[] }>(t, cluster, 'invite', ...args)).invitations;
+  assert(invitation);
+  return invitation;
+}
+
 /** Invites a user, who joins. */
 export async function inviteAndJoin(
   t: ExecutionContext,
@@ -49,9 +60,7 @@ export async function inviteAndJoin(
   name: string,
   role = 'writer',
 ): Promise<Kit> {
-  const invited = await portal.cluster.run(['invite', name, '--role', role, '--json']);
-  t.is(invited.code, 0, invited.stderr);
-  const { link, code } = JSON.parse(invited.stdout);
+  const { link, code } = await invitationOf(t, portal.cluster, name, '--role', role);
   return { name, folder: await joinWith(t, portal, link, code) };
 }
 

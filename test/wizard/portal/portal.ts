@@ -17,7 +17,7 @@ import { freePort } from '../../support/ports.js';
 import { execute } from '../../support/programs.js';
 import { main } from '../../support/quorate.js';
 
-/** What `quorate invite --json` prints. */
+/** An entry of `invitations` in the output of `quorate invite --json`. */
 export interface Invitation {
   readonly name: string;
   readonly link: string;
@@ -108,7 +108,7 @@ export async function runningPortal(
     invite: async (name, ...more) => {
       const { code, stdout, stderr } = await cluster.run(['invite', name, '--role', 'writer', '--json', ...more]);
       assert.equal(code, 0, stderr);
-      return JSON.parse(stdout);
+      return JSON.parse(stdout).invitations[0];
     },
     pid: () => running.pid,
     stop,

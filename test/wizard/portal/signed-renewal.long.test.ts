@@ -23,6 +23,7 @@ import {
   canRenew,
   fails,
   fileOf,
+  invitationOf,
   inviteAndJoin,
   isRejected,
   jsonOf,
@@ -89,7 +90,7 @@ requires(...tools).test('a renewal works once, only with the key, and for a whil
 
   // A new invitation replaces the kit in its folder, and keeps the reload command.
   writeFileSync(join(bob.folder, 'on-renew.sh'), 'echo reloaded\n');
-  const { link, code } = await jsonOf<{ link: string; code: string }>(t, cluster, 'invite', 'bob');
+  const { link, code } = await invitationOf(t, cluster, 'bob');
   const key = fileOf(bob, 'bob.key');
   const again = await quorate(['join', link, '--code-env', 'CODE', '--out', bob.folder], '', { CODE: code });
   t.regex(again.stderr, /to renew it automatically, run this once:\nsh \S+\/renew\.sh --daily\n/);
@@ -212,11 +213,11 @@ requires(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
     t.deepEqual(await Promise.all([laptop, stolen, tablet, earlier].map(isRejected)), [true, true, true, true]);
     await untilRenewed(desktop);
     t.true(await writes(desktop));
-    const joining = ({ link, code }: Record<string, unknown> = {}, folder = join(home, 'unused')) =>
+    const joining = ({ link, code }: { link?: unknown; code?: unknown } = {}, folder = join(home, 'unused')) =>
       quorate(['join', String(link), '--code-env', 'CODE', '--out', folder], '', { CODE: String(code) });
     for (const each of [bob, cy]) t.regex((await joining(each)).stderr, /this invitation was withdrawn/);
     rmSync(join(stolen.folder, 'ann.crt'));
-    t.regex((await joining(await jsonOf(t, cluster, 'invite', 'ann'), stolen.folder)).stderr, /this key was revoked/);
+    t.regex((await joining(await invitationOf(t, cluster, 'ann'), stolen.folder)).stderr, /this key was revoked/);
     const { events = [] } = await jsonOf(t, cluster, 'access', 'history', '--events', '--user', 'ann');
     t.is(events.filter(({ kind }) => kind === 'device-revoked').length, 2);
 

@@ -7,7 +7,7 @@ import { executeOnline } from '../../support/programs.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
-import { fileOf, jsonOf, writes } from './kits.js';
+import { fileOf, invitationOf, writes } from './kits.js';
 
 // node.exe is conda-forge's Node.js 22 for Windows: Wine 8 does not run Node.js 24.
 
@@ -38,7 +38,7 @@ requires('wine', 'node.exe', 'etcdctl').test('join and renewal run on Node.js fo
     t.false(failed, output);
     return output;
   };
-  const { link, code } = await jsonOf<{ link: string; code: string }>(t, cluster, 'invite', 'ann', '--role', 'writer');
+  const { link, code } = await invitationOf(t, cluster, 'ann', '--role', 'writer');
   const said = await quorate(`join '${link}' --code-env CODE`, { CODE: code });
   t.regex(said, /^cd 'Z:\\.*\\ann'; Get-Content ann\.ps1 -Raw \| Invoke-Expression$/m);
   t.regex(said, /renew-kit\.ps1 -Daily$/m);

@@ -44,7 +44,7 @@ requires('faketime', 'curl', 'openssl', 'etcdctl').test(
     // While the members are stopped, apply starts no portal.
     await admin('apply');
     await admin('up --detach');
-    const { link, code } = JSON.parse((await admin('invite ann --role writer --json')).stdout);
+    const { link, code } = JSON.parse((await admin('invite ann --role writer --json')).stdout).invitations[0];
     const log = startProgram(t, [process.execPath, main, 'portal', '--dir', cluster.dir], then);
     await eventually('the portal runs', () => log().includes(' is open') || undefined);
     const ann = { name: 'ann', folder: join(home, 'ann') };

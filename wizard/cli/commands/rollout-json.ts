@@ -17,17 +17,12 @@ function stepJson(step: RolloutStep): object {
 
 /** What `quorate deploy --json` prints. */
 export function rolloutJson({ phases, deferred, facts }: PlannedRollout): object {
-  const hosts = facts.map(({ member: { name }, host, destination, measurements, failure }) => {
-    const steps = phases.flat().filter(({ member }) => member === name);
-    const has = (...kinds: readonly RolloutStep['kind'][]): boolean => steps.some(({ kind }) => kinds.includes(kind));
-    const tasks = {
-      files: host?.changes.map(({ path }) => path) ?? [],
-      program: has('switch-release'),
-      data: has('replace-data'),
-      member: has('restart', 'take-over') ? 'restart' : has('start') ? 'start' : 'keep',
-    };
-    return { name, host: destination, tasks, facts: measurements, error: failure?.message };
-  });
+  const hosts = facts.map(({ member: { name }, destination, measurements, failure }) => ({
+    name,
+    host: destination,
+    facts: measurements,
+    error: failure?.message,
+  }));
   const steps = phases.flatMap((phase, at) => phase.map((step) => ({ phase: at + 1, ...stepJson(step) })));
   return { hosts, steps, deferred: deferred.map(({ step, reason }) => ({ ...stepJson(step), reason })) };
 }

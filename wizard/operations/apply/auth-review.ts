@@ -46,8 +46,6 @@ export interface AuthOptions {
 }
 
 export interface BootstrapResult {
-  readonly done: readonly string[];
-  readonly verified: readonly string[];
   readonly difference: readonly AccessDifference[];
   /** The known clients that could read before, and are denied now. */
   readonly lockedOut: readonly string[];
@@ -118,7 +116,7 @@ export function startAuthReview({ report, dir, signal }: Session, options: AuthO
         return mayLockOut || options.force ? 'confirmed' : 'if-safe';
       },
     },
-    async conclude(workspace, { done, check }) {
+    async conclude(workspace, { check }) {
       if (check === undefined)
         throw new WizardError('unverified', 'auth is still disabled', { hint: [{ command: ['bootstrap', '--yes'] }] });
       if (await isAdopted(dir)) await sayHowToUndo(workspace, mayLockOut);
@@ -131,7 +129,7 @@ export function startAuthReview({ report, dir, signal }: Session, options: AuthO
       for (const { name, file } of denied)
         report.warn(`had access, and is now denied: ${quoteIfNeeded(name)} (${quoteIfNeeded(file)})`);
       const verifications = await verifySignIns(workspace, clients.kept);
-      return { done, verified: check.verified, difference, lockedOut: denied.map(({ name }) => name), verifications };
+      return { difference, lockedOut: denied.map(({ name }) => name), verifications };
     },
   };
 }

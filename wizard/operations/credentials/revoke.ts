@@ -38,7 +38,7 @@ export interface RevokedUsers extends RevocationResult {
   readonly names: readonly string[];
 }
 
-const nothingRevoked: RevocationResult = { result: [], later: [], listed: undefined, delivered: [] };
+const nothingRevoked: RevocationResult = { result: [], listed: undefined, delivered: [] };
 
 /** Valid certificates that the portal issued to users who were removed afterwards, or to revoked devices. */
 const outlivingRemoval = (ledger: Ledger, { issued, revocations }: PortalView, now: Date): readonly LedgerEntry[] =>

@@ -174,7 +174,7 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   });
   const { ended, store, leases, unseen, leasesError } = await endAccess(workspace, name);
   const { workspace: edited, difference } = await writeDecision(change);
-  const { result: revoked, later, listed, delivered } = ended;
+  const { result: revoked, listed, delivered } = ended;
   const hasCa = !(await needsCaImport(plan, dir));
   // An invalid user name has no kit, and is not safe to use in a path.
   const kit = userNameRule(name) === undefined ? await moveToRetired(dir, kitFolder(name), now) : undefined;
@@ -185,7 +185,6 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   const verifications = await verifyEndedCredentials(edited, ended, [isGone]);
   return {
     revoked,
-    later,
     listed,
     delivered,
     verifications,

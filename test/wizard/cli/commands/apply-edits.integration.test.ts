@@ -55,7 +55,7 @@ serial('kits and unused invitations keep working after apply --listen', async (t
   t.regex((await run('invite ann --role writer')).stderr, /^other machines can't reach .*\n.*apply --listen /);
   const [home, kit] = [temporaryFolder(t), copyOut(cluster, 'users/app')];
   const invite = async (name: string): Promise<string> => {
-    const { terminal, code } = JSON.parse((await run(`invite ${name} --role writer --json`)).stdout);
+    const { terminal, code } = JSON.parse((await run(`invite ${name} --role writer --json`)).stdout).invitations[0];
     return `cd ${home} && export QUORATE_CODE=${code} && ${terminal}`;
   };
   await shell(await invite('ann'));

@@ -65,7 +65,7 @@ test('plan lists pending steps as text or JSON, and exits with 2', async (t) => 
   t.is(code, 2);
   t.regex(stdout, /^create +pki +key and certificate of demo CA\n/);
   t.regex(stderr, /^\d+ changes, 0 up to date; quorate apply --dir \S+ makes the changes\n$/);
-  const json = await runHere(['plan', '--json', '--dir', dir]);
+  const json = await runHere(['plan', '--offline', '--json', '--dir', dir]);
   t.is(json.code, 2);
   const { steps } = JSON.parse(json.stdout);
   t.is(steps.length, stdout.trimEnd().split('\n').length);

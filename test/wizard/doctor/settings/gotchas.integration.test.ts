@@ -236,11 +236,9 @@ openssl.test('a correct configuration has no findings, with ECDSA or RSA keys', 
   t.deepEqual(await look(t, shop.line), []);
   for (const name of ['server', 'peer']) shop.make(name, { key: 'rsa' });
   t.deepEqual(await look(t, `${shop.line} --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`), []);
-  const elsewhere = await look(t, shop.line.replaceAll(shop.at(''), '/nowhere/'));
-  t.deepEqual(
-    elsewhere.map(({ code, severity }) => `${severity} ${code}`),
-    ['info files-elsewhere', 'info files-elsewhere'],
-  );
+  const { found, skipped } = await examine(t, shop.line.replaceAll(shop.at(''), '/nowhere/'));
+  t.deepEqual(found, []);
+  t.is(skipped.filter(({ why }) => why.endsWith('is not on this machine')).length, 2);
 });
 
 openssl.test('devices, pipes and folders are reported as unreadable certificates', async (t) => {

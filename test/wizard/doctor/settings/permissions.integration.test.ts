@@ -56,5 +56,5 @@ for (const line of [
   asRoot.test(`with ${line}, access to files is unknown`, async (t) => {
     const report = await prepare(t, 'true').check(line);
     t.deepEqual(problemsOf(report), []);
-    t.true(report.found.some(({ what }) => what.includes("the member's files is unknown")));
+    t.true(report.skipped.some(({ why }) => why.includes("the member's files is unknown")));
   });

@@ -13,7 +13,7 @@ import { etcdctlAs } from '../../../support/etcdctl.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { startForbiddenWriter } from '../../../support/first-answers.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, plannedCluster, rootClient } from '../../../support/local-cluster.js';
+import { appliedCluster, plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { etcdPath, requires } from '../../../support/required-tools.js';
 import { testWorkspace } from '../../../support/workspace.js';
 
@@ -24,25 +24,27 @@ requires('etcd').test('etcd starts with its users and auth, and bootstrap recrea
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
   t.deepEqual(new Set(await firstAnswers()), new Set(['denied']));
-  const done = async () => {
-    const { code, stdout, stderr } = await cluster.run(['bootstrap', '--json']);
-    t.is(code, 0, stderr);
-    return JSON.parse(stdout).done;
-  };
-  t.deepEqual(await done(), []);
+  t.deepEqual(await bootstrapSteps(t, cluster), []);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   const client = await connectAsRoot(plan, cluster.dir);
   t.teardown(() => client.close());
   t.like(await client.auth.status(), { enabled: true });
   await client.auth.userDelete('app');
   await client.auth.roleDelete('writer');
-  t.deepEqual(await done(), [
+  t.deepEqual(await bootstrapSteps(t, cluster), [
     'added role writer',
     'granted role writer readwrite prefix /app/',
     'added user app',
     'granted user app role writer',
   ]);
 });
+
+/** Runs `bootstrap`, and returns the changes that it has made in the store. */
+async function bootstrapSteps(t: ExecutionContext, cluster: TestCluster): Promise<readonly string[]> {
+  const { code, stderr } = await cluster.run(['bootstrap', '--verbose']);
+  t.is(code, 0, stderr);
+  return stderr.match(/^(added|granted|revoked|removed|deleted|changed|enabled) .*/gm) ?? [];
+}
 
 /** Returns a folder with an etcd that only knows its version. */
 function failingEtcdFolder(t: ExecutionContext): string {
@@ -160,9 +162,7 @@ for (const engine of ['included', 'etcd'] as const)
         (await client.auth.roleGet('writer')).map(({ access, key }) => `${access} ${Buffer.from(key)}`).sort();
       const before = await granted();
       for (let times = 0; times < 2; times += 1) {
-        const { code, stdout, stderr } = await cluster.run(['bootstrap', '--json']);
-        t.is(code, 0, stderr);
-        t.deepEqual(JSON.parse(stdout).done, [], 'nothing is left to do');
+        t.deepEqual(await bootstrapSteps(t, cluster), [], 'nothing is left to do');
         t.deepEqual(await granted(), before);
       }
       t.deepEqual(before, ['readwrite /app/', 'readwrite /one']);

@@ -6,7 +6,7 @@ import type { ExecutionContext } from 'ava';
 import { portalLink } from '../../../../wizard/operations/portal/contact.js';
 import { runHere } from '../../../support/quorate.js';
 import type { PortalHere } from '../../portal/here.js';
-import { fileOf, inviteAndJoin, jsonOf, type Kit, runOk, signedIn, signInLink } from '../../portal/kits.js';
+import { fileOf, invitationOf, inviteAndJoin, type Kit, runOk, signedIn, signInLink } from '../../portal/kits.js';
 import type { Probe, TestClients } from './clients.js';
 
 export interface Setting extends PortalHere {
@@ -78,7 +78,7 @@ export const holders = {
   async invited(setting, name) {
     const { t, cluster } = setting;
     const [kit, second] = [await inviteAndJoin(t, setting, name), await inviteAndJoin(t, setting, name)];
-    const { link, code } = await jsonOf<{ link: string; code: string }>(t, cluster, 'invite', name);
+    const { link, code } = await invitationOf(t, cluster, name);
     t.is((await runHere(['user', 'request', kit.folder, '--role', 'root', '--reason', 'work'])).code, 0);
     return {
       kit,

@@ -104,8 +104,8 @@ for (const engine of ['included', 'etcd'] as const)
     const [next, { ca }] = [kitOf(cluster, 'app'), kitOf(cluster, 'root')];
     const removed = await cluster.run(['user', 'remove', 'app', '--yes', '--json']);
     t.is(removed.code, 0, removed.stderr);
-    const { revoked, refusedLater, store } = JSON.parse(removed.stdout);
-    t.deepEqual([store, revoked.length, refusedLater.length], ['removed', 2, 0]);
+    const { revoked, store } = JSON.parse(removed.stdout);
+    t.deepEqual([store, revoked.length], ['removed', 2]);
     t.deepEqual(await rootClient(t, cluster).auth.userList(), ['root']);
     await eventually('the old one is refused', async () =>
       (await isAdmitted(cluster, { ...old, ca })) ? undefined : true,

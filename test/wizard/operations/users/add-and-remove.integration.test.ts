@@ -25,7 +25,10 @@ const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =>
     listed.users.map(({ name }) => name),
     ['root', 'app', 'ann'],
   );
-  t.regex((await cluster.run(['user', 'show', 'ann'])).stdout, /^ann: writer\n {2}readwrite prefix \/app\/\n/);
+  t.regex(
+    (await cluster.run(['user', 'show', 'ann'])).stdout,
+    /^ann\n {2}Access +writer: readwrite prefix \/app\/; no end date\n/,
+  );
   const ending = async (days: string): Promise<string[]> =>
     [...(await cluster.run(['user', 'list', '--expiring', days])).stdout.matchAll(/^(\w+) +\w+ +here/gm)].map(
       ([, name = '']) => name,
@@ -226,13 +229,14 @@ test('several users are added at once, each with a packed kit', async (t) => {
   const add = ['user', 'add', 'ann', 'bob', 'eve', '--role', 'writer'];
   const { code, stdout, stderr } = await cluster.run([...add, '--pack', kits, '--json']);
   t.is(code, 0, stderr);
-  const { users } = JSON.parse(stdout) as { users: { name: string; packed: string }[] };
+  const { users } = JSON.parse(stdout) as { users: { name: string; packed: string; passphrase: string }[] };
   t.deepEqual(
     users.map(({ name, packed }) => [name, packed]),
     ['ann', 'bob', 'eve'].map((name) => [name, join(kits, `${name}.kit`)]),
   );
   for (const name of ['ann', 'bob', 'eve']) {
     const [, passphrase = ''] = new RegExp(`^passphrase of ${name}\\.kit: (\\S+)$`, 'm').exec(stderr) ?? [];
+    t.is(users.find((user) => user.name === name)?.passphrase, passphrase);
     const file = join(kits, `${name}.kit`);
     t.is((await unpackKit(readFileSync(file), passphrase, file)).name, name);
   }

@@ -9,7 +9,7 @@ import type { Page } from 'playwright-core';
 import { createAdminLink } from '../../../../wizard/access/records/admin-links.js';
 import { browserPage } from '../../../support/chromium.js';
 import { type PortalHere, portalHere } from '../here.js';
-import { jsonOf } from '../kits.js';
+import { invitationOf } from '../kits.js';
 import type { Invitation } from '../portal.js';
 import { runningProvider, type TestProvider } from '../provider.js';
 import { type FaultyProxy, faultyProxy } from './proxy.js';
@@ -54,7 +54,7 @@ export const press = (page: Page, name: string): Promise<void> =>
   page.getByRole('button', { name }).click({ noWaitAfter: true });
 
 export const invite = ({ t, cluster, name }: Scene, ...options: readonly string[]): Promise<Invitation> =>
-  jsonOf<Invitation>(t, cluster, 'invite', name, '--role', 'writer', ...options);
+  invitationOf(t, cluster, name, '--role', 'writer', ...options);
 
 export const adminLink = async ({ portal, url }: Site): Promise<string> =>
   `${url}/people/link#${await createAdminLink((await portal.connection()).store, 'boss', portal.now())}`;

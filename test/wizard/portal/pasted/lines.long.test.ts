@@ -18,7 +18,7 @@ import { inKit } from '../../../support/shell.js';
 import { sized } from '../../../support/size.js';
 import { testWorkspace } from '../../../support/workspace.js';
 import { portalHere } from '../here.js';
-import { joinWith, jsonOf, runOk } from '../kits.js';
+import { invitationOf, joinWith, runOk } from '../kits.js';
 import type { Invitation } from '../portal.js';
 import {
   downloadFromPage,
@@ -50,7 +50,7 @@ const worldOf = shared(async (t) => {
   const here = await portalHere(t, {}, { dir, keyType: defaultKeyType });
   const { cluster } = here;
   await runOk(t, cluster, 'kv', 'put', '/app/first', 'value');
-  const invite = (name: string) => jsonOf<Invitation>(t, cluster, 'invite', name, '--role', 'writer');
+  const invite = (name: string) => invitationOf(t, cluster, name, '--role', 'writer');
   const invitations: Invitation[] = [];
   // For the two lines of an invitation.
   while (invitations.length < 2 * conditions.flatMap((_, at) => shellsFor(0, at)).length)

@@ -103,7 +103,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const links = linksOf(contact, invitations, approve);
   return {
-    json: () => (given.from === undefined ? { ...links[0], difference } : { invitations: links, skipped, difference }),
+    json: () => ({ invitations: links, skipped, difference }),
     async text() {
       sayWhichWereReplaced(context, invitations);
       printLinks(context, given, links, access, contact);

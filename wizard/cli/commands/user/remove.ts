@@ -10,7 +10,6 @@ import { renderHint } from '../../../errors/hints.js';
 import { resumeAfterFailureHint } from '../../../errors/store-hints.js';
 import { withoutMemberCertificates } from '../../../operations/adopt/presented.js';
 import { certificatesSharedWithMembers, validUserCertificates } from '../../../operations/credentials/certificates.js';
-import { isOpenConnection } from '../../../operations/credentials/list.js';
 import { reportCrlDistribution } from '../../../operations/deliver-certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
 import {
@@ -129,9 +128,7 @@ const admittedBy = ({ verifications }: UserRemoval): readonly string[] => member
 const removalJson = (name: string, removal: UserRemoval): object => ({
   name,
   revoked: removal.revoked,
-  refusedLater: removal.later,
   store: removal.store,
-  watchesEnded: typeof removal.store === 'string' && !removal.stillWorks.some(isOpenConnection),
   kit: removal.kit,
   leases: removal.leases.map(leaseJson),
   leasesUnseen: removal.leasesUnseen,
