@@ -1,5 +1,5 @@
-// The leader revokes roles at their end dates. It appends the commands that an administrator would send, so members of
-// earlier releases can apply them, and applying them needs no clock.
+// The leader revokes roles at their end dates. It appends the commands that an administrator would send, so
+// applying them needs no clock.
 
 import { decodeCommand, encodeCommand, type ProposalId } from '../apply/command.js';
 import type { Auth } from '../auth/auth.js';

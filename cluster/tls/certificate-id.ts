@@ -139,9 +139,9 @@ const serverAuth = '1.3.6.1.5.5.7.3.1';
 const clientAuth = '1.3.6.1.5.5.7.3.2';
 
 /**
- * Whether a member may use this certificate, judged by its profile. A certificate without a profile comes from another
- * tool, where only the CA matters as in etcd, or from an earlier version of quorate. It is refused only if it is for
- * client use alone and this member's own certificate has a profile.
+ * Whether a member may use this certificate, judged by its profile. A certificate without a profile usually comes from
+ * another tool, where only the CA matters as in etcd. It is refused only if it is for client use alone and this
+ * member's own certificate has a profile.
  */
 export function mayBeMemberCertificate(certificate: X509Certificate, own: X509Certificate): boolean {
   const profile = profileOf(certificate);

@@ -71,7 +71,7 @@ export const enforcerSteps = ({ cluster }: Plan): readonly NextStep[] => [
   },
 ];
 
-/** Returns a test for the dates that are in effect already, as an earlier release may have left them. */
+/** Returns a test for the dates that are in effect already. */
 async function readAccepted(site: Site): Promise<(date: UnenforcedDate) => boolean> {
   const { dir } = site;
   const { state } = await readRecord(dir);

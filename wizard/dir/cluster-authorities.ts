@@ -29,8 +29,8 @@ export async function recordClusterAuthorities(dir: string): Promise<void> {
 }
 
 /**
- * Whether a backup names a CA that this cluster never had. Backups of earlier releases, and of clusters without upkeep
- * on the hosts, name no CA, and don't count as foreign.
+ * Whether a backup names a CA that this cluster never had. A backup that names no CA, as in a cluster without upkeep on
+ * the hosts, doesn't count as foreign.
  */
 export const isForeignAuthority = (own: ReadonlySet<string>, keyId: string | undefined): boolean =>
   keyId !== undefined && !own.has(keyId);

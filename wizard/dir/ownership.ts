@@ -51,10 +51,7 @@ export async function withDirOwnership<Result>(dir: string, work: () => Promise<
 /** Folders in which every command reads or writes. */
 const usedFolders = ['.', pkiFolder, runFolder, kitFolder('root')];
 
-/**
- * Returns a hint if the caller's DIR contains another user's files, such as those that an earlier version left for
- * root.
- */
+/** Returns a hint if the caller's DIR contains another user's files, such as root's. */
 export async function ownerHint(dir: string): Promise<string | undefined> {
   const me = process.geteuid?.();
   const ownerAt = (path: string): Promise<number | undefined> =>

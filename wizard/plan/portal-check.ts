@@ -51,7 +51,7 @@ function jobUsers({ portal: { jobs }, users }: PlanParts): PlanFinding[] {
 
 /**
  * Warns of a CI job whose claims don't identify its owner. The portal refuses such a job; an error here would keep
- * plans of earlier releases from opening.
+ * the whole plan from opening.
  */
 function jobOwners({ portal: { jobs } }: PlanParts): PlanFinding[] {
   return (Array.isArray(jobs) ? jobs : []).flatMap((job, index) => {

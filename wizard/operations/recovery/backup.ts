@@ -231,7 +231,7 @@ export async function chooseBackup(
         {
           claim: 'backup-is-ours',
           subject: basename(path),
-          ...unverified('an earlier release saved it, without a CA'),
+          ...unverified('it names no CA'),
         },
       ]);
     const { keys } = await snapshotStatus(snapshot, { signal: workspace.signal });

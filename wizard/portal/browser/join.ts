@@ -40,7 +40,7 @@ interface UnconfirmedRequest extends Pick<Progress, 'ticket' | 'keys'> {
 }
 
 interface Finished {
-  /** Missing if the tab has stored the kit before the portal was upgraded from 0.9.0. */
+  /** Optional, because a tab's stored kit outlasts an upgrade of the portal. */
   readonly id?: string;
   readonly kit: Kit;
   readonly keys: KeyPair;

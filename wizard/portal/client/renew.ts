@@ -84,7 +84,7 @@ async function moveToKeyType(kit: KitFolder, target: PortalAddress, type: Device
 
 /**
  * Whether a response is signed with a weaker key than the kit knows. The portal's CA also endorses a P-256 key for
- * older kits, which other kits must not accept.
+ * kits with that key type, which other kits must not accept.
  */
 async function isDowngrade({ folder }: KitFolder, signer: string): Promise<boolean> {
   const known = await readTextIfPresent(join(folder, 'portal.pub'));

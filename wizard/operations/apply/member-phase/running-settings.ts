@@ -29,8 +29,8 @@ const quotaVariable = 'ETCD_QUOTA_BACKEND_BYTES';
 const defaultQuota = 2 * 1024 ** 3;
 
 /**
- * Fetches a member's settings, keyed by environment variable. Returns undefined if it does not serve them, as with etcd
- * and older releases of the included store.
+ * Fetches a member's settings, keyed by environment variable. Returns undefined if it does not serve them, as with
+ * etcd.
  */
 async function fetchSettings(member: Member, tls: TlsCredentials, signal: AbortSignal) {
   const url = `${clientUrl(member)}/quorate/settings`;
