@@ -48,7 +48,7 @@ test.serial('longLived extends the certificates of machines at once, and those o
   t.is((await findings(cluster, 'renewal-avoidable')).length, 1);
 
   cluster.writePlan(longLived);
-  t.regex((await cluster.run(['plan', '--offline', '--json'])).stdout, /client kit of app/);
+  t.regex((await cluster.run(['plan', '--live', '--json'])).stdout, /client kit of app/);
   for (const line of ['apply', 'cert issue proxy-client gateway', 'cert issue metrics-client', 'cert issue client ci'])
     t.notRegex(await runOk(t, cluster, line), /CA expires/);
   const expected = [
