@@ -5,7 +5,7 @@ import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts, withOldScript } from './key-move.js';
-import { canRenew, inviteAndJoin, isRejected, jsonOf, runOk, writes } from './kits.js';
+import { canRenew, invitationOf, inviteAndJoin, isRejected, jsonOf, runOk, writes } from './kits.js';
 
 requires('etcdctl', 'curl', 'openssl', 'git').test(
   'kits move to P-384 when they renew, and users with an old script are named before the old CA ends',
@@ -29,11 +29,11 @@ requires('etcdctl', 'curl', 'openssl', 'git').test(
     t.true(await canRenew(bob), 'a kit that has moved fetches its portal.pub again');
     const named = await lockouts(t, cluster);
     t.deepEqual(Object.keys(named), ['cy', 'dan']);
-    const upgrade = await shell(`cd ${cy.folder} && ${/\(or: (.*)\)$/.exec(named.cy ?? '')?.[1]}`);
-    t.regex(upgrade.stdout, /replaced cy\.key/, upgrade.stderr);
+    t.regex(named.cy ?? '', /quorate user renew \./);
+    t.is((await runHere(['user', 'renew', cy.folder])).code, 0);
 
     // The curl line of an invitation.
-    const { link, code } = await jsonOf<Record<string, string>>(t, cluster, 'invite', 'eve', '--role', 'writer');
+    const { link, code } = await invitationOf(t, cluster, 'eve', '--role', 'writer');
     await shell(`cd ${home} && curl -sk ${link?.split('#')[0]}/script | sh`, { QUORATE_CODE: code });
     const eve = { name: 'eve', folder: `${home}/eve` };
 

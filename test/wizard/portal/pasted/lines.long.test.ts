@@ -10,8 +10,6 @@ import which from 'which';
 import { defaultKeyType } from '#pki';
 import { quoteShell, standaloneEtcdctlLine } from '#templates';
 import { disableAuthCommand } from '../../../../wizard/access/enable-auth.js';
-import { parseInvitationLink } from '../../../../wizard/operations/portal/contact.js';
-import { scriptUpgradeCommand } from '../../../../wizard/operations/portal/script.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { asRoot } from '../../../support/required-tools.js';
@@ -20,7 +18,7 @@ import { inKit } from '../../../support/shell.js';
 import { sized } from '../../../support/size.js';
 import { testWorkspace } from '../../../support/workspace.js';
 import { portalHere } from '../here.js';
-import { joinWith, jsonOf, runOk } from '../kits.js';
+import { invitationOf, joinWith, runOk } from '../kits.js';
 import type { Invitation } from '../portal.js';
 import {
   downloadFromPage,
@@ -52,7 +50,7 @@ const worldOf = shared(async (t) => {
   const here = await portalHere(t, {}, { dir, keyType: defaultKeyType });
   const { cluster } = here;
   await runOk(t, cluster, 'kv', 'put', '/app/first', 'value');
-  const invite = (name: string) => jsonOf<Invitation>(t, cluster, 'invite', name, '--role', 'writer');
+  const invite = (name: string) => invitationOf(t, cluster, name, '--role', 'writer');
   const invitations: Invitation[] = [];
   // For the two lines of an invitation.
   while (invitations.length < 2 * conditions.flatMap((_, at) => shellsFor(0, at)).length)
@@ -168,14 +166,6 @@ const rows: Readonly<Record<string, Row>> = {
     },
     prints: isSetUp,
     withoutEtcdctl: isSetUpUntested,
-  },
-  'the line that replaces an old renew.sh': {
-    prepare({ portalKit, link }, home) {
-      cpSync(portalKit, home, { recursive: true });
-      return { lines: scriptUpgradeCommand(parseInvitationLink(link) ?? assert.fail(link)) };
-    },
-    prints: /^renewed ann\.crt/,
-    withoutEtcdctl: /^renewed ann\.crt/,
   },
   'the lines that disable and enable auth': {
     prepare({ plan, cluster: { dir, at, members } }) {
