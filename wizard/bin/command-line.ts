@@ -19,6 +19,7 @@ import { findMisreadArgument } from '../cli/suggestions/command-words.js';
 import { findStrayValue, optionValue } from '../cli/suggestions/line.js';
 import { addEtcdFlags, addGlobalOptions, addSyntax, leadingWords, takeHostsFromSet } from '../cli/syntax.js';
 import type { Terminal } from '../cli/terminal.js';
+import { refuseUnusedCredentials } from '../cli/unused-credentials.js';
 import { pkiFolder, planFile } from '../dir/layout.js';
 import { type ExitCode, exitCodes } from '../errors/errors.js';
 import { type NextStep, withCaller } from '../errors/hints.js';
@@ -145,6 +146,9 @@ async function checkFirstArgument(
   if (!(await confirmChange(`${problem}. Use it as an argument?`))) throw usageError(problem, [help]);
 }
 
+/** These commands also take endpoints from elsewhere: from DIR or a member's files, and from etcdctl's variables. */
+const findsEndpoints = /^(adopt$|kv )/;
+
 function addCommand(
   parser: Parser,
   command: ParsedCommand,
@@ -173,6 +177,7 @@ function addCommand(
     const dir = given.dir || invocation.environment.QUORATE_DIR || undefined;
     await withCaller({ program: cliInvocationName(), dir }, async () => {
       await checkFirstArgument(invocation, command, parser, isAlias);
+      if (options.has('endpoints') && !findsEndpoints.test(command.name)) refuseUnusedCredentials(parser.opts());
       try {
         finish(await runCommand(command, context, all, parser.processedArgs));
       } catch (error) {

@@ -1,4 +1,5 @@
 import test from 'ava';
+import { commands } from '../../../wizard/cli/catalogue/catalogue.js';
 import { appliedCluster } from '../../support/local-cluster.js';
 import { runHere } from '../../support/quorate.js';
 
@@ -37,4 +38,20 @@ test('status does not take wrong credentials for a fault of the cluster', async 
   }
   await cluster.run(['down']);
   t.regex((await runHere(['status', '--endpoints', endpoint])).stdout, /^the cluster: not healthy/);
+});
+
+test('credentials without endpoints are refused, instead of acting as root', async (t) => {
+  const cluster = await appliedCluster(t, {});
+  const connecting = commands.filter(
+    (each) => each.name !== 'adopt' && JSON.stringify(each).includes('--endpoints <urls'),
+  );
+  t.true(connecting.length > 10);
+  for (const { name } of connecting)
+    for (const option of ['--cacert', '--cert', '--key', '--user']) {
+      const operands =
+        { 'kv put': ['a', 'b'], 'access explain': ['app', 'a'] }[name] ?? (name.startsWith('kv') ? ['a'] : []);
+      const { code, stderr } = await cluster.run([...name.split(' '), ...operands, option, 'app']);
+      t.is(code, 2, `${name} ${option}`);
+      t.regex(stderr, /needs --endpoints/, `${name} ${option}`);
+    }
 });

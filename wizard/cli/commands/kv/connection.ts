@@ -8,6 +8,7 @@ import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import type { Options } from '../../catalogue/options.js';
 import type { ConnectionOptions, Context } from '../../command.js';
 import { passwordVariable } from '../../given-secrets.js';
+import { refuseUnusedCredentials } from '../../unused-credentials.js';
 import { exampleUser } from '../next-lines.js';
 import { noteUnusedPlan } from '../other-kit.js';
 import { readPlan } from '../plan-file.js';
@@ -47,7 +48,10 @@ async function connect(context: Context, given: KvOptions): Promise<Connection> 
   }
   const isOfDir = as !== undefined || context.hasDirOption;
   const { settings, environment } = isOfDir ? { settings: given, ...context } : withVariables(context, given);
-  if (parseEndpointsOption(settings).length === 0) return connectToPlan(context, await readPlan(context), as);
+  if (parseEndpointsOption(settings).length === 0) {
+    refuseUnusedCredentials(given);
+    return connectToPlan(context, await readPlan(context), as);
+  }
   if (endpoints === undefined) await noteUnusedPlan(context);
   const { client } = await openStore({ ...context, environment }, settings);
   return { client };
