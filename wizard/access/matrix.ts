@@ -9,14 +9,17 @@ import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles 
 /** How much of a range a user can access; `part` means some of its keys. */
 export type RangeCoverage = 'none' | 'part' | 'all';
 
+export interface RangeCell {
+  readonly read: RangeCoverage;
+  readonly write: RangeCoverage;
+}
+
 export interface MatrixRow {
   readonly user: string;
   readonly roles: readonly string[];
   /** The end dates, by role. */
   readonly until: ReadonlyMap<string, string>;
   readonly rights: EffectivePermissions;
-  /** The user's access to each range, in the order of the matrix's `ranges`. */
-  readonly cells: readonly { readonly read: RangeCoverage; readonly write: RangeCoverage }[];
 }
 
 export interface AccessMatrix {
@@ -47,13 +50,16 @@ export function buildAccessMatrix(access: UsersAndRoles, log?: HistorySummary): 
   );
   const rows = [...access.users].sort().map(([user, roles]) => {
     const rights = effectiveUserPermissions(access, user);
-    const cells = ranges.map((range) => ({ read: extent(rights.read, range), write: extent(rights.write, range) }));
     const grants = log?.users.get(user)?.open.filter(({ role }) => roles.includes(role)) ?? [];
     const until = new Map(grants.flatMap((grant) => (grant.until === undefined ? [] : [[grant.role, grant.until]])));
-    return { user, roles, until, rights, cells };
+    return { user, roles, until, rights };
   });
   return { ranges, rows };
 }
+
+/** Returns a user's access to each range. Only the HTML page needs that, and it takes long for thousands of both. */
+export const coverageOf = ({ rights }: MatrixRow, ranges: readonly Interval[]): readonly RangeCell[] =>
+  ranges.map((range) => ({ read: extent(rights.read, range), write: extent(rights.write, range) }));
 
 function extent(rights: EffectivePermissions['read'], range: Interval): RangeCoverage {
   if (coversIntervals(rights, [range])) return 'all';

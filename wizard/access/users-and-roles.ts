@@ -44,3 +44,11 @@ export const effectiveUserPermissions = (access: UsersAndRoles, user: string): E
   (access.users.get(user) ?? [])
     .map((role) => effectiveRolePermissions(access, role))
     .reduce(unionPermissions, noPermissions);
+
+/** Returns the users who have each role. A role that no user has is absent. */
+export function holdersByRole({ users }: Pick<UsersAndRoles, 'users'>): ReadonlyMap<string, readonly string[]> {
+  const holders = new Map<string, string[]>();
+  for (const [user, roles] of users)
+    for (const role of roles) if (holders.get(role)?.push(user) === undefined) holders.set(role, [user]);
+  return holders;
+}

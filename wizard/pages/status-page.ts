@@ -1,7 +1,7 @@
 import { dayMs } from '#pki';
 import { formatKeyInterval } from '../access/format-keys.js';
-import type { AccessMatrix, MatrixRow, RangeCoverage } from '../access/matrix.js';
-import { formatRowRoles } from '../access/matrix.js';
+import type { AccessMatrix, MatrixRow, RangeCell, RangeCoverage } from '../access/matrix.js';
+import { coverageOf, formatRowRoles } from '../access/matrix.js';
 import {
   type DoctorFinding,
   explainFinding,
@@ -149,7 +149,7 @@ function timeLine(certificates: readonly CertificateReport[], now: Date): Markup
 
 const words: Readonly<Record<RangeCoverage, string>> = { all: '', part: ' some', none: '' };
 
-function cell({ read, write }: MatrixRow['cells'][number]): Markup {
+function cell({ read, write }: RangeCell): Markup {
   const may = [
     ...(read === 'none' ? [] : [`read${words[read]}`]),
     ...(write === 'none' ? [] : [`write${words[write]}`]),
@@ -158,15 +158,15 @@ function cell({ read, write }: MatrixRow['cells'][number]): Markup {
   return html`<td class="${kind}">${may.length === 0 ? '–' : may.join(', ')}</td>`;
 }
 
-const rowOf = (row: MatrixRow): Markup =>
-  html`<tr><th scope="row">${row.user}<small>${formatRowRoles(row)}</small></th>${row.cells.map(cell)}</tr>
+const rowOf = (row: MatrixRow, ranges: AccessMatrix['ranges']): Markup =>
+  html`<tr><th scope="row">${row.user}<small>${formatRowRoles(row)}</small></th>${coverageOf(row, ranges).map(cell)}</tr>
 `;
 
 /** A table of users and key ranges. */
 export const matrixTable = ({ ranges, rows }: AccessMatrix): Markup => html`<div class="scroll"><table>
 <thead><tr><th scope="col">user</th>${ranges.map((range) => html`<th scope="col"><code>${formatKeyInterval(range)}</code></th>`)}</tr></thead>
 <tbody>
-${rows.map(rowOf)}</tbody>
+${rows.map((row) => rowOf(row, ranges))}</tbody>
 </table></div>`;
 
 export const matrixPage = (matrix: AccessMatrix, title: string, at: Date): string =>

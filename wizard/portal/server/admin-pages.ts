@@ -1,7 +1,7 @@
 // The administrators' pages for roles and the history, and the page that a link opens. Only that one needs a script.
 
 import { describeEvent } from '../../access/history/format.js';
-import { effectiveRolePermissions, type UsersAndRoles } from '../../access/users-and-roles.js';
+import { effectiveRolePermissions, holdersByRole, type UsersAndRoles } from '../../access/users-and-roles.js';
 import { html } from '../../pages/page.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
@@ -12,10 +12,11 @@ import { portalPage } from './pages.js';
 
 export function rolesPage(view: AdminView, access: UsersAndRoles): string {
   const { requests, signIn } = view.files.settings;
+  const holders = holdersByRole(access);
   const rows = [...new Set([rootUserAndRole, ...access.roles.keys()])].map((name) => ({
     name,
     allows: describePermissions(effectiveRolePermissions(access, name)),
-    holders: [...access.users.values()].filter((roles) => roles.includes(name)).length,
+    holders: holders.get(name)?.length ?? 0,
     ways: [
       ...(requests?.roles.includes(name) ? ['on request'] : []),
       ...Object.entries(signIn?.roles ?? {}).flatMap(([group, roles]) =>

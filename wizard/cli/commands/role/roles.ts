@@ -1,7 +1,7 @@
 import { describeDifference, warnOfNewEndDates } from '../../../access/difference.js';
 import { readLiveAccess } from '../../../access/drift.js';
 import { formatPermissions } from '../../../access/format-keys.js';
-import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
+import { effectiveRolePermissions, holdersByRole, toUsersAndRoles } from '../../../access/users-and-roles.js';
 import { arePermissionsEqual, type EffectivePermissions, intersectPermissions } from '../../../client/permissions.js';
 import { command } from '../../../errors/hints.js';
 import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../errors/usage.js';
@@ -125,6 +125,7 @@ export async function roleListCommand(context: Context): Promise<CommandResult> 
   const declared = toUsersAndRoles(plan.access, context.now());
   const live = await readLiveAccess(openWorkspace(context, plan));
   const stored = 'unknown' in live ? undefined : live.facts.store;
+  const holders = holdersByRole(stored ?? declared);
   const roles = [...new Set([...declared.roles.keys(), ...(stored?.roles.keys() ?? [])])].map((name) => {
     const [planned, actual] = [declared, stored].map((each) =>
       each !== undefined && (name === rootUserAndRole || each.roles.has(name))
@@ -134,7 +135,7 @@ export async function roleListCommand(context: Context): Promise<CommandResult> 
     return {
       name,
       permissions: formatPermissions(planned ?? actual ?? { read: [], write: [] }),
-      users: [...(stored ?? declared).users].flatMap(([user, held]) => (held.includes(name) ? [user] : [])),
+      users: holders.get(name) ?? [],
       store: stored === undefined ? 'unknown' : storeState(planned, actual),
     };
   });
