@@ -33,7 +33,11 @@ interface GivenCode {
 const clientSecret = 'a secret: with +%& signs';
 
 /** @param hasSecret - whether the portal identifies itself with a secret, or is a public client */
-export async function runningProvider(t: ExecutionContext, hasSecret: boolean): Promise<TestProvider> {
+export async function runningProvider(
+  t: ExecutionContext,
+  hasSecret: boolean,
+  fixedPort?: number,
+): Promise<TestProvider> {
   const folder = temporaryFolder(t);
   const [certificate, key, secretFile] = ['provider.crt', 'provider.key', 'client.secret'].map((file) =>
     join(folder, file),
@@ -63,7 +67,7 @@ export async function runningProvider(t: ExecutionContext, hasSecret: boolean): 
   );
   writeFileSync(secretFile, `${clientSecret}\n`);
   const directory: TestProvider['directory'] = new Map();
-  const port = await freePort();
+  const port = fixedPort ?? (await freePort());
   const issuer = `https://127.0.0.1:${port}`;
   const server = createServer({ cert: readFileSync(certificate), key: readFileSync(key) });
   const toggle = async (): Promise<void> => {
