@@ -8,7 +8,7 @@ import { formatHexId } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { TlsMaterial } from '../tls/material.js';
 import { checkDataDirMember, type DataDir, decodeIdentity, type MemberIdentity } from './data/folder.js';
-import { recoverClusterToken } from './data/token.js';
+import { recoverClusterToken } from './migrations/cluster-token.js';
 import { fetchMembers, type KnownCluster } from './peer-pages.js';
 import { effectiveClusterToken, readRestoreId } from './restore/mark.js';
 

@@ -18,8 +18,8 @@ import { unknownAuthor } from './history/events.js';
 import { openHistoryFile } from './history/file.js';
 import type { HistorySummary } from './history/log.js';
 import { unloggedPermissions } from './history/permissions.js';
-import { updateHostCopies } from './host-copies.js';
 import { readAccess } from './live.js';
+import { updateHostCopies } from './migrations/host-copies.js';
 import { operatorOfDir } from './operator.js';
 import { type AccessSite, type AccessUpdate, logEvents, syncAccess } from './sync.js';
 

@@ -1,8 +1,5 @@
-import { join } from 'node:path';
 import * as z from 'zod';
-import { listSubfolders } from '#pki';
 import { mergePermissionsByRange } from '../client/permissions.js';
-import { kitsFolder } from '../dir/layout.js';
 import { StateSection } from '../dir/state.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { accessTypes } from '../plan/values.js';
@@ -45,27 +42,14 @@ export function mergeDeclared(before: UsersAndRoles, added: UsersAndRoles): User
   return { roles, users };
 }
 
-/**
- * Finds former users by their retired client kits. Release 0.1.0 kept no other record of a user who was deleted from
- * the plan, and did not revoke their certificate.
- */
-async function usersOfRetiredKits(dir: string): Promise<UsersAndRoles> {
-  const kits = await listSubfolders(join(dir, 'retired', kitsFolder));
-  const names = kits.flatMap((kit) => /^(.+)-\d{8}T\d{6}Z$/.exec(kit)?.[1] ?? []);
-  return { roles: new Map(), users: new Map(names.map((name) => [name, []])) };
-}
-
-async function additionsOf(dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> {
-  const withExpired = toUsersAndRoles(declared, new Date(0));
-  return mergeDeclared(withExpired, await usersOfRetiredKits(dir));
-}
+const withExpired = (declared: DeclaredAccess): UsersAndRoles => toUsersAndRoles(declared, new Date(0));
 
 /**
  * Adds what the plan declares now to the record of everything that it has ever granted.
  * @throws {@link WizardError} `files-refused` if DIR's state file is damaged.
  */
 export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess): Promise<void> {
-  const added = await additionsOf(dir, declared);
+  const added = withExpired(declared);
   await history.update(dir, (saved) => toSaved(mergeDeclared(fromSaved(saved), added)));
   await deletedRoles.update(dir, (names) => names?.filter((name) => !added.roles.has(name)));
 }
@@ -74,7 +58,7 @@ export const readDeclaredAccess = async (dir: string): Promise<UsersAndRoles> =>
 
 /** Returns the record as `recordDeclaredAccess` would leave it, and writes nothing. */
 export const readDeclaredAccessWith = async (dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> =>
-  mergeDeclared(await readDeclaredAccess(dir), await additionsOf(dir, declared));
+  mergeDeclared(await readDeclaredAccess(dir), withExpired(declared));
 
 /** Returns the roles that have left the plan, and that have not been deleted from the store since. */
 export async function readFormerRoles(dir: string, { roles }: DeclaredAccess): Promise<readonly string[]> {

@@ -6,9 +6,7 @@ import { pathExists, readTextIfPresent } from '#pki';
 import { adoptedFolder, kitsFolder, membersFolder, pkiFolder, planFile } from './layout.js';
 import { StateSection } from './state.js';
 
-/**
- * The first line of a plan written by `quorate adopt`. For local members, earlier versions recorded adoption only here.
- */
+/** The first line of a plan written by `quorate adopt`. It marks the adoption if state.json has no record of it. */
 export const adoptedHeader = '# Written by quorate adopt';
 
 const clientSchema = z.object({

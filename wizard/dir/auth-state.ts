@@ -15,7 +15,7 @@ export async function startsWithAuth(plan: Plan, dir: string): Promise<boolean> 
   return !(await isAdopted(dir)) && (engine === 'included' || (run !== 'statefulset' && !isFilesOnly(plan)));
 }
 
-/** Whether auth has ever been enabled. Earlier releases recorded only that the cluster has its users. */
+/** Whether auth has ever been enabled. Without a record of auth, a cluster that has run counts, unless it is adopted. */
 export async function hasHadAuth(plan: Plan, dir: string): Promise<boolean> {
   if (await startsWithAuth(plan, dir)) return true;
   const state = await section.read(dir);

@@ -36,7 +36,7 @@ const copySchema = z.object({
   notAfter: z.iso.datetime(),
   /** The fingerprints of the trusted CAs. */
   trusts: z.array(z.string()),
-  /** The folder on the host. Earlier releases did not record it. */
+  /** The folder on the host, if it is known. */
   folder: z.string().optional(),
 });
 
@@ -82,7 +82,7 @@ export async function updateKubeadmFiles(dir: string): Promise<void> {
     (await readTextIfPresent(join(dir, kit.certificate))) === undefined
   )
     return;
-  // Earlier releases kept no record, so assume that the existing files were distributed.
+  // Without any record, assume that the existing files were distributed.
   if ((await controlPlaneCopies.read(dir)) === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
   for (const { from, name, mode } of controlPlaneFiles) {
     const path = join(dir, kubeadmFolder, name);

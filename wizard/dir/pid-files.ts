@@ -118,7 +118,7 @@ export async function recordPid(dir: string, name: string, pid: number, logFrom:
   await removeIfPresent(startingPath(dir, name));
 }
 
-/** Returns the offset at which the member's latest start began to log. Earlier versions did not record it. */
+/** Returns the offset at which the member's latest start began to log. Undefined if it is not recorded. */
 export async function readLogStartOffset(dir: string, name: string): Promise<number | undefined> {
   const line = (await readTextIfPresent(pidPath(dir, name)))?.split('\n')[3];
   return line === undefined || line === '' ? undefined : Number(line);

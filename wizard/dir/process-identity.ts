@@ -11,7 +11,7 @@ export interface ProcessIdentity {
   readonly host: string;
   /** When the process started: `BOOT_ID:TICK` on Linux, and a time on macOS. Empty if it is unknown. */
   readonly started: string;
-  /** Identifies the machine, even after it is renamed. Absent if it is unknown, and in records of earlier versions. */
+  /** Identifies the machine, even after it is renamed. Absent if it is unknown. */
   readonly machine?: string;
 }
 

@@ -158,8 +158,7 @@ export const rotationReplacesKeys = async (dir: string): Promise<boolean> =>
 
 /**
  * The folder of the CA that signs the members' certificates. During a rotation that is the old CA, because clients
- * without a new kit can verify no other. A rotation that an earlier release began has no marker, and its members
- * already use the new CA.
+ * without a new kit can verify no other. Once the rotation has no marker, the members use the new CA.
  */
 export const serverCaFolder = async (dir: string): Promise<string> =>
   (await firstMarked(dir, 'signs-servers')) ?? pkiFolder;

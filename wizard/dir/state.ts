@@ -11,8 +11,8 @@ import { memoizeRecent } from '../util/cached.js';
 import { parseJson } from '../util/input.js';
 import { manualPath } from '../version.js';
 import { stateFile } from './layout.js';
-import { deleteLegacyFiles, findLegacyFiles, importLegacyFiles } from './legacy-state.js';
 import { withStateLock } from './lock.js';
+import { importStateFiles } from './migrations/state-files.js';
 
 const formatVersion = 1;
 const documentSchema = z.looseObject({ version: z.int().positive() });
@@ -26,8 +26,13 @@ function damaged(dir: string, what: string, hint: string): WizardError {
 }
 
 async function readSaved(dir: string): Promise<Sections> {
-  const text = await readTextIfPresent(join(dir, stateFile));
-  if (text === undefined) return {};
+  let text = await readTextIfPresent(join(dir, stateFile));
+  if (text === undefined) {
+    const imported = await importStateFiles(dir);
+    // A concurrent migration may have written state.json, and deleted the files before they were read.
+    text = await readTextIfPresent(join(dir, stateFile));
+    if (text === undefined) return imported;
+  }
   const document = parseDocument(text);
   if (document === undefined)
     throw damaged(
@@ -47,20 +52,12 @@ async function readSaved(dir: string): Promise<Sections> {
 const oneAtATime = pLimit(1);
 
 /** Changes the state atomically. It does not need the lock of DIR, which `quorate upkeep` does not hold. */
-function updateState(dir: string, change: (sections: Sections) => Sections): Promise<void> {
+export function updateState(dir: string, change: (sections: Sections) => Sections): Promise<void> {
   const update = async (): Promise<void> => {
-    const legacy = await findLegacyFiles(dir);
-    const saved = await readSaved(dir);
-    const next = { version: formatVersion, ...change(await importLegacyFiles(dir, legacy, saved)) };
+    const next = { version: formatVersion, ...change(await readSaved(dir)) };
     await replaceFile(join(dir, stateFile), `${JSON.stringify(next, undefined, 2)}\n`, privateMode);
-    await deleteLegacyFiles(dir, legacy);
   };
   return oneAtATime(() => withStateLock(dir, update));
-}
-
-/** Moves the records of earlier releases into state.json, if there are any. */
-export async function migrateState(dir: string): Promise<void> {
-  if ((await findLegacyFiles(dir)).length > 0) await updateState(dir, (sections) => sections);
 }
 
 /** One section of the state. All methods throw WizardError `files-refused` if the file or the section is damaged. */
@@ -73,11 +70,8 @@ export class StateSection<Value> {
     this.#schema = schema;
   }
 
-  /** Returns the section's value, also from a legacy file. Never writes, so it does not migrate that file. */
   async read(dir: string): Promise<Value | undefined> {
-    // Read the legacy files first, because a concurrent migration writes state.json before it deletes them.
-    const imported = await importLegacyFiles(dir, await findLegacyFiles(dir), {});
-    return this.#parse(dir, { ...imported, ...(await readSaved(dir)) });
+    return this.#parse(dir, await readSaved(dir));
   }
 
   /**

@@ -73,7 +73,7 @@ export async function readWrittenCas(dir: string): Promise<{ own: Certificate[];
 }
 
 /**
- * Returns the roots that an earlier release has written into the members' files, and that the plan does not list.
+ * Returns the roots that the members' files have, and that the plan does not list.
  * Clients of other CAs may depend on them, so every command keeps them, except for an `apply` that has listed the
  * change.
  */

@@ -8,10 +8,8 @@ import { exampleCommandLines, exampleUser, kitExampleLines } from '../cli/comman
 import { runsLocally } from '../cli/prompts/offers.js';
 import { currentTransport } from '../client/transport.js';
 import { kitFiles, kitFolder } from '../dir/layout.js';
-import { command } from '../errors/hints.js';
 import {
   type ApplicationUser,
-  applicationOf,
   applications,
   applicationUsersOf,
   isGatewayUser,
@@ -45,14 +43,6 @@ async function printApplicationSettings(context: Context, plan: Plan, user: Appl
   pointToApplicationKits(context, plan);
 }
 
-/** Suggests the command that adds the application's settings to its kit. Kits from 0.5.0 and earlier lack them. */
-function suggestCompleteKit({ terminal }: Context, plan: Plan): void {
-  const name = applicationOf(plan);
-  if (name === undefined) return;
-  const { title, user } = applications[name];
-  terminal.next(`add the settings for ${title} to its kit`, command('user add', user, '--for', name));
-}
-
 /** @param firstAdded - The name of a user to connect as. By default, it is the plan's application. */
 export async function printConnectionSettings(context: Context, plan: Plan, firstAdded?: string): Promise<void> {
   const { terminal, dir } = context;
@@ -66,10 +56,8 @@ export async function printConnectionSettings(context: Context, plan: Plan, firs
   if (application !== undefined) await printApplicationSettings(context, plan, application);
   if (added !== undefined)
     terminal.snippet(await kitExampleLines(plan, context, added, isDirect), `Connect as ${added.name}`);
-  else if (application === undefined) {
+  else if (application === undefined)
     terminal.snippet(await exampleCommandLines(plan, context, isDirect), `Connect as ${user}`);
-    suggestCompleteKit(context, plan);
-  }
   if (runsLocally(plan)) return;
   if (application === undefined) terminal.facts([['Endpoints', plan.members.map(clientUrl).join(', ')]]);
   const certificate = await readCertificate(join(dir, kitFiles(user).certificate)).catch(() => undefined);

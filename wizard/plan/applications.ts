@@ -83,8 +83,8 @@ export const isGatewayUser = (user: User): user is ApplicationUser =>
   hasApplication(user) && applications[user.application].usesGateway === true;
 
 /**
- * Returns the first application that has a user in the plan. Plans of 0.5.0 and earlier have no `application` field, so
- * the user's name decides there.
+ * Returns the first application that has a user in the plan. If no user has the field `application`, a user with an
+ * application's usual name counts.
  */
 export const applicationOf = ({ access }: Plan): ApplicationName | undefined =>
   access.users.find(hasApplication)?.application ??

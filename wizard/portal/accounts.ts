@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { byName } from '../access/desired/facts.js';
-import { adoptionEvents, newestAccount } from '../access/desired/sign-in.js';
+import { newestAccount } from '../access/desired/sign-in.js';
 import { summarizeHistory } from '../access/history/log.js';
 import type { AccountFiles } from '../access/records/account-files.js';
 import {
@@ -15,7 +15,6 @@ import {
   unreadableRecordRevision,
 } from '../access/records/people.js';
 import { recordKeyId } from '../access/records/sealed.js';
-import { readRecordFacts } from '../access/sync.js';
 import { WizardError } from '../errors/errors.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import type { PortalAccess } from './access.js';
@@ -77,14 +76,12 @@ export class SignInAccounts {
   }
 
   /**
-   * Adds the accounts of earlier releases to the history, and synchronizes the journal with the store.
+   * Synchronizes the journal with the store.
    * @throws {@link ClusterError}
    */
   maintain(): Promise<void> {
     const { access } = this.#context;
     return access.exclusively(async () => {
-      const site = await access.site(false);
-      await site.record(adoptionEvents(await readRecordFacts(site)));
       const { newest, records, revisions, own } = await this.#read(undefined);
       const accounts = byName(newest.filter((each) => !isFromAccessRequest(each)));
       await mapConcurrent([...accounts], async ([name, account]) => {

@@ -7,7 +7,7 @@ import { ClusterError, isDiskFull } from '../../errors.js';
 import type { Logger } from '../../logger.js';
 import { type ClusterId, clusterId, formatHexId, type MemberId, memberId } from '../../numbers.js';
 
-/** The file that records the cluster token if the log's identity lacks it; see token.ts. */
+/** The file that records the cluster token if the log's identity lacks it; see `recoverClusterToken`. */
 export const clusterTokenPath = (root: string): string => join(root, 'cluster-token.json');
 
 export const encodeClusterToken = (found: MemberIdentity, token: string | undefined): string =>
@@ -26,9 +26,9 @@ export interface MemberIdentity {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly name: string;
-  /** --initial-cluster-token; missing in data written by versions that did not store it. */
+  /** --initial-cluster-token; missing if the log's identity lacks it. */
   readonly token?: string;
-  /** The data id, see DataIdCheck. Absent in data written by an older version or created by a restore. */
+  /** The data id, see DataIdCheck. Absent in some data, such as what a restore has created. */
   readonly data?: string;
 }
 

@@ -100,9 +100,7 @@ function* freePagesIn(list: Buffer): Generator<number> {
   }
 }
 
-/**
- * @param said - the stored checksums. Undefined if the file was last written by the first release, which stored none.
- */
+/** @param said - The stored checksums. Undefined if the file has none. */
 function checkSums(path: string, found: TableChecksums, said: TableChecksums | undefined): void {
   if (said === undefined) return;
   for (const name of new Set([...found.keys(), ...said.keys()])) {

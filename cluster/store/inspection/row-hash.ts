@@ -68,11 +68,11 @@ function finished(hash: number): number {
 //
 //     applied index u64 · format of all rows u32 · { length of a table's name u8 · name · sum of its rows i32 } … · hash i32
 //
-// The first version wrote only the index and the format, and still does in a mixed cluster: such a file has no sums.
+// A row with only the index and the format is valid too: such a file has no sums.
 
 export const backendTable = 'backend';
 export const appliedIndexKey = Buffer.from('appliedIndex');
-/** Version of the row format used by records.ts and the other tables; 0 was used before the first release. */
+/** Version of the row format used by records.ts and the other tables. */
 const rowFormat = 1;
 const fixedBytes = 12;
 const sumBytes = 4;

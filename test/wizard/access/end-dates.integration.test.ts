@@ -8,7 +8,7 @@ import type { ExecutionContext } from 'ava';
 import { endPassedGrants } from '../../../wizard/access/end-dates.js';
 import type { AccessEvent } from '../../../wizard/access/history/events.js';
 import { summarizeHistory } from '../../../wizard/access/history/log.js';
-import { importHostCopy, updateHostCopies } from '../../../wizard/access/host-copies.js';
+import { importHostCopy, updateHostCopies } from '../../../wizard/access/migrations/host-copies.js';
 import { EncryptedStore } from '../../../wizard/access/records/sealed.js';
 import { memberFiles, memberFolder, upkeepFiles } from '../../../wizard/dir/layout.js';
 import { findEndDateProcess } from '../../../wizard/dir/process-records.js';

@@ -2,7 +2,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import * as z from 'zod';
-import { migrateState, StateSection } from '../../../wizard/dir/state.js';
+import { readDeclaredAccess } from '../../../wizard/access/ever-declared.js';
+import { StateSection } from '../../../wizard/dir/state.js';
+import { migrateDir } from '../../../wizard/operations/migrations/dir-state.js';
 import { temporaryFolder } from '../../support/folders.js';
 
 const users = new StateSection('users', z.array(z.string()));
@@ -14,13 +16,38 @@ test('the files of earlier releases are read as they are, and moved into state.j
   writeFileSync(join(dir, 'run/m1.member'), '{"peer":"a"}');
   t.deepEqual(await users.read(dir), ['ann']);
   t.false(existsSync(join(dir, 'state.json')));
-  await migrateState(dir);
+  await migrateDir(dir);
   t.deepEqual(JSON.parse(readFileSync(join(dir, 'state.json'), 'utf8')), {
     version: 1,
     users: ['ann'],
     localMembers: { m1: { peer: 'a' } },
   });
   t.false(existsSync(join(dir, 'run/users.json')));
+});
+
+test('a migration that was interrupted after it wrote state.json is completed, and keeps later changes', async (t) => {
+  const dir = temporaryFolder(t);
+  mkdirSync(join(dir, 'run'));
+  writeFileSync(join(dir, 'run/users.json'), '["ann"]');
+  await users.write(dir, undefined);
+  t.is(await users.read(dir), undefined);
+  await migrateDir(dir);
+  t.is(await users.read(dir), undefined);
+  t.false(existsSync(join(dir, 'run/users.json')));
+});
+
+test('the users of retired kits are added to the declared users of a DIR without state.json', async (t) => {
+  const dir = temporaryFolder(t);
+  for (const name of ['ann', 'gone'])
+    mkdirSync(join(dir, `retired/users/${name}-20250101T000000Z`), { recursive: true });
+  writeFileSync(join(dir, 'access-history.json'), '{"roles":[],"users":[{"name":"ann","roles":["writer"]}]}');
+  const expected = new Map([
+    ['ann', ['writer']],
+    ['gone', []],
+  ]);
+  t.deepEqual((await readDeclaredAccess(dir)).users, expected);
+  await migrateDir(dir);
+  t.deepEqual((await readDeclaredAccess(dir)).users, expected);
 });
 
 test('concurrent updates are all kept, and so are sections of a later release', async (t) => {

@@ -5,7 +5,7 @@ import type { NewAccessEvent } from '../history/events.js';
 import { unloggedUser } from '../history/log.js';
 import { accountKey, type PortalUser, rolesOfGroups } from '../records/people.js';
 import type { AccessFacts } from './facts.js';
-import { isAfterRemoval, type ResolvedUser, resolveUser } from './user.js';
+import { isAfterRemoval, type ResolvedUser } from './user.js';
 
 export const signInAuthor = 'single sign-on';
 
@@ -85,21 +85,4 @@ export function newestAccount(
   if (newest === undefined) return undefined;
   if (claim?.account !== accountKey(newest)) return { ...newest, roles: stored?.roles ?? [] };
   return { ...newest, roles: open.flatMap(({ role, source }) => (source === 'sign-in' ? role : [])).sort() };
-}
-
-/**
- * Returns events that add to the history the single sign-on accounts that a portal before 0.3.0 recorded only in the
- * store. Roles that have ended according to the log are not granted again.
- */
-export function adoptionEvents(facts: AccessFacts): readonly NewAccessEvent[] {
-  return [...(facts.records?.keys() ?? [])].flatMap((name) => {
-    const user = resolveUser(facts, name, () => true);
-    const { claim, record, logged } = user;
-    if (claim?.owner !== 'sign-in' || claim.account !== undefined || record === undefined) return [];
-    return groupRoleEvents(
-      user,
-      accountKey(record),
-      record.roles.filter((role) => !logged.ended.has(role)),
-    );
-  });
 }

@@ -13,8 +13,8 @@ export interface NameClaim {
   readonly owner: Owner;
   readonly at: string;
   /**
-   * Identifies the person: the id of the approval event, or the `accountKey` of their single sign-on account. Portals
-   * before 0.3.0 logged no accounts.
+   * Identifies the person: the id of the approval event, or the `accountKey` of their single sign-on account. Missing
+   * until the portal has added the account to the history.
    */
   readonly account?: string | undefined;
 }

@@ -14,8 +14,6 @@ const invitationKey = (id: string): string => `${folder}invitations/${id}`;
 const certificatesFolder = `${folder}certificates/`;
 const certificateKey = ({ name, serial }: Named): string => `${certificatesFolder}${name}/${serial}`;
 const revocationsKey = `${folder}revocations`;
-/** The key of a second list that has only the revoked serials. Portals of earlier releases read this list. */
-const revokedKey = `${folder}revoked`;
 
 const requestSchema = z.object({
   role: z.string(),
@@ -54,7 +52,6 @@ const invitationSchema = z.object({
   certificate: z.string().optional(),
   /** For a single sign-on user, the `accountKey` of their account. */
   account: z.string().optional(),
-  // The following fields are missing in records of earlier releases.
   /** How the invitation was created: `request`, `sign-in` or `token`. Absent if an administrator created it. */
   method: z.string().optional(),
   request: requestSchema.optional(),
@@ -79,7 +76,6 @@ export const certificateSchema = z.object({
   ends: z.string(),
   /** The certificate in PEM, without its CA's certificate. */
   certificate: z.string(),
-  // The following fields are missing in records of earlier releases.
   /** For the first certificate of a key: the id of its invitation. */
   invitation: z.string().optional(),
   /** The time of the invitation that led to the device's first certificate. Renewals keep this time. */
@@ -229,11 +225,6 @@ export class PortalRecords {
     return (await this.#store.get(revocationsKey, revocationsSchema))?.value ?? noRevocations;
   }
 
-  /** Reads the list that has only the revoked serials, which an earlier release may have written. */
-  async revoked(): Promise<readonly string[]> {
-    return (await this.#store.get(revokedKey, z.array(z.string())))?.value ?? [];
-  }
-
   /**
    * Merges revocations into the store's copy. Nothing is written unless that changes it.
    * @returns All revocations.
@@ -247,11 +238,10 @@ export class PortalRecords {
       if (isDeepStrictEqual(known, merged)) return merged;
       // A value that can't be decrypted reads as absent but has to be overwritten, so compare with its actual revision.
       const number = found?.modRevision ?? (await store.unreadableRevision(revocationsKey));
-      const serials = merged.certificates.map(({ serial }) => serial);
       const { succeeded } = await store.client.txn(
         {
           compare: [{ key: Buffer.from(revocationsKey), result: 'equal', against: { target: 'mod', number } }],
-          success: [store.putting(revocationsKey, merged), store.putting(revokedKey, serials)],
+          success: [store.putting(revocationsKey, merged)],
         },
         storeCallOptions,
       );

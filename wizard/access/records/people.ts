@@ -18,7 +18,7 @@ export const portalUserSchema = z.object({
   subject: z.string(),
   /** The roles that were last applied to the store. */
   roles: z.array(z.string()),
-  /** The groups that the provider last reported. Missing in records of earlier releases. */
+  /** The groups that the provider last reported. Missing if they were never recorded. */
   groups: z.array(z.string()).optional(),
   /** Where the provider last reported the groups: `idToken` or `userInfo`. */
   groupsFrom: z.string().optional(),

@@ -23,7 +23,7 @@ export const revocationsSchema = z.object({
   certificates: z.array(z.object({ serial: z.string(), ends: z.string() })),
   /** The last removal of each name. It invalidates all earlier enrolments, including those that DIR has never seen. */
   users: z.array(removalSchema),
-  /** The ids of keys that never get a certificate again. Missing in records of earlier releases. */
+  /** The ids of keys that never get a certificate again. */
   devices: z.array(z.string()).default([]),
 });
 

@@ -68,7 +68,7 @@ export async function writeFilesToDeploy(workspace: Workspace, options: DeployPl
   if (revoke.length > 0) await options.reviewRevocations(revoke);
   const endsWithFiles = await needsOnlyFiles(workspace);
   const written = (await applyPlan(workspace, { parts: ['files'], revoke, endsWithFiles })).workspace;
-  // If only the files of an earlier release kept DIR from getting a record, they match now.
+  // If only outdated generated files kept DIR from getting a record, they match now.
   await restoreRecord(written);
   return written;
 }

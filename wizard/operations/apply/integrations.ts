@@ -36,7 +36,7 @@ async function listAdminChanges({ plan, dir }: Workspace): Promise<Change[]> {
   if (plan.admins === undefined) return [];
   const planned = plan.admins.map(({ key }) => key);
   const last = await lastDirCopySection.read(dir);
-  // Earlier releases did not record the recipients.
+  // A copy without recorded recipients counts as encrypted to the plan's.
   const present = last === undefined ? [] : (last.recipients ?? planned);
   const names = plan.admins.map(({ name }) => name).join(', ');
   const change = automaticChange('files', 'change', 'admins', `the copy of DIR is encrypted to ${names}`);

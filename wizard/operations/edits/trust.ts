@@ -28,7 +28,7 @@ async function findUnlistedCas({ plan, dir }: Workspace): Promise<readonly Certi
   return (await readWrittenCas(dir)).listed.filter((ca) => !hasKeyOf(listed, ca));
 }
 
-/** Lists the withdrawal for a command that applies the plan's edits, but keeps the roots of an earlier release. */
+/** Lists the withdrawal for a command that applies the plan's edits, but keeps the unlisted roots. */
 export const listEditedTrust = async (workspace: Workspace): Promise<Change[]> =>
   describeWithdrawal(workspace, await findUnlistedCas(workspace));
 

@@ -7,7 +7,6 @@ import { acceptsConnections } from '../../client/health.js';
 import { memberFiles, memberFolder, upkeepFiles } from '../../dir/layout.js';
 import type { PlanEdit } from '../../dir/plan-draft.js';
 import { previewPlanEdit } from '../../dir/plan-draft.js';
-import { membersAwaitingRebuild, rebuildStateSection } from '../../dir/rebuild-record.js';
 import { moveToRetired } from '../../dir/set-aside.js';
 import {
   withJoiningMember,
@@ -20,6 +19,7 @@ import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import type { Fate } from '../../rollout/recovery/model.js';
 import { openWorkspace, type Workspace } from '../../workspace.js';
 import { revokeMemberCertificates } from '../members/revoke.js';
+import { membersAwaitingRebuild, rebuildStateSection } from '../migrations/rebuild-record.js';
 import { inspectMembers } from './observer.js';
 
 /** Maps a member's name to its replacement, or to undefined if it is removed without one. */

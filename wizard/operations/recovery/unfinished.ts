@@ -1,10 +1,10 @@
 import { readAbandonedHosts } from '../../dir/abandoned-hosts.js';
-import { membersAwaitingRebuild } from '../../dir/rebuild-record.js';
 import { readRestoreRecord } from '../../dir/restore-record.js';
 import { isReplacingData } from '../../dir/staged-data.js';
 import { command } from '../../errors/hints.js';
 import type { Workspace } from '../../workspace.js';
 import { describeAbsentMembers } from '../member-state/unplanned.js';
+import { membersAwaitingRebuild } from '../migrations/rebuild-record.js';
 import { findResponders } from './live-clusters.js';
 
 /**

@@ -6,9 +6,7 @@ const maxAncestors = 100;
 
 export interface CopyLineage {
   readonly sequence: number;
-  /**
-   * The copy's ID, in the form `SEQUENCE-DIGEST`. Copies from 0.2.0 have neither an ID nor ancestors in their header.
-   */
+  /** The copy's ID, in the form `SEQUENCE-DIGEST`. A header may lack it and the ancestors. */
   readonly id?: string;
   /** The IDs of the latest copies that this one continues or supersedes. */
   readonly ancestors?: readonly string[];

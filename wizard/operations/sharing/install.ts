@@ -45,7 +45,7 @@ async function unpack(
 ): Promise<Version> {
   const name = describeDirCopy(header);
   await unpackStream(decryptStream(Readable.from([ciphertext]), identity, `${name},`), folder);
-  // Prefer the unpacked state to the header, because only the state identifies a copy from 0.2.0.
+  // Prefer the unpacked state to the header, which may lack the ID.
   return { folder, name, lineage: (await readLastDirCopy(folder)) ?? header };
 }
 

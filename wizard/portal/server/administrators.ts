@@ -8,6 +8,7 @@ import type { PortalContext } from '../context.js';
 import { certificateRejectedError, EnrolmentError } from '../errors.js';
 import type { PortalFiles } from '../files.js';
 import { readUserPermissions } from '../issuing.js';
+import { readRevokedSerials } from '../migrations/index.js';
 import { type Caller, isIssuedByPortal } from '../renewal.js';
 import { Sessions } from '../sessions.js';
 
@@ -43,9 +44,9 @@ export class AdminAuthenticator {
    */
   async checkCertificate({ name, serial, certificate }: Caller): Promise<void> {
     const { files, register } = this.#context;
-    const { records } = await this.#context.connection();
+    const { store } = await this.#context.connection();
     await register.revocations();
-    if (register.isRevoked(serial) || (await records.revoked()).includes(serial))
+    if (register.isRevoked(serial) || (await readRevokedSerials(store)).includes(serial))
       throw certificateRejectedError(`the certificate ${serial} of ${name} was revoked`);
     const client = parseCertificate(certificate.raw, 'the client');
     if (client.issuer === files.authority.certificate.commonName) {

@@ -13,6 +13,7 @@ import type { SignInMethod } from '../enrolment/sign-in/sign-in.js';
 import type { TokenMethod } from '../enrolment/token.js';
 import { type PortalFiles, portalFilesStamp, readPortalFiles } from '../files.js';
 import { PortalHistory } from '../history.js';
+import { migratePortalRecords } from '../migrations/index.js';
 import { CertificateRegistry } from '../register.js';
 import { RenewalService } from '../renewal.js';
 import { type ConnectedStore, StoreConnection } from '../store-connection.js';
@@ -165,6 +166,7 @@ export class Portal implements PortalContext {
     const { records } = await this.connection();
     await this.register.maintain();
     await this.access.enforce();
+    await migratePortalRecords(this.access);
     await this.accounts.maintain();
     for (const { id, method, state, ends } of await records.invitations()) {
       // A request that expired without a decision stays for as long again, so that both sides can see what happened.

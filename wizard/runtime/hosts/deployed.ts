@@ -2,7 +2,8 @@
 
 import { basename } from 'node:path';
 import * as z from 'zod';
-import { memberFiles, portalFiles } from '../../dir/layout.js';
+import { portalFiles } from '../../dir/layout.js';
+import { digestOnlyHostRecord } from '../../dir/migrations/host-records.js';
 import { StateSection } from '../../dir/state.js';
 import type { Member } from '../../plan/plan.js';
 import { hostCrlPath } from '../host-layout.js';
@@ -10,7 +11,7 @@ import type { PendingChange } from '../runtime.js';
 import { stripInitialCluster } from '../settings-text.js';
 import { backupRecipientsIn, isCertificateFile, isInitialAccessFile } from './changes.js';
 import { readLineage, writeLineage } from './lineage.js';
-import { type DeploymentContext, hostFiles, readMemberTree, sha256 } from './tree.js';
+import { type DeploymentContext, hostFiles, sha256 } from './tree.js';
 
 /**
  * A host's record. For each scope it has a digest of the files that the host received, or '' if some were still
@@ -23,6 +24,8 @@ const recordSchema = z.object({
   exceptList: z.string().exactOptional(),
   /** The version of the host's release. */
   release: z.string().exactOptional(),
+  /** Set if the host runs a release whose version was never recorded. */
+  isReleaseUnknown: z.literal(true).exactOptional(),
   /** `-INSTANCE`, or empty. */
   suffix: z.string(),
 });
@@ -30,8 +33,11 @@ const recordSchema = z.object({
 type HostRecord = z.infer<typeof recordSchema>;
 type Digests = Pick<HostRecord, PendingChange['scope'] | 'exceptList'>;
 
-/** The records, by member name. Earlier releases stored a string instead: see `legacyDigest`. */
-const section = new StateSection('hosts', z.record(z.string(), z.union([z.string(), recordSchema])));
+/** The records, by member name. */
+const section = new StateSection<Record<string, HostRecord>>(
+  'hosts',
+  z.record(z.string(), z.union([recordSchema, digestOnlyHostRecord])),
+);
 
 const readRecords = async (dir: string) => new Map(Object.entries((await section.read(dir)) ?? {}));
 
@@ -52,16 +58,6 @@ async function digestsOf(site: DeploymentContext, member: Member, withPortal = t
   const hasJob = files.some(([path]) => path === site.layout.accessTimer);
   const ofJob = hasJob && { exceptList: digest(true, hostCrlPath(site.layout)) };
   return { certificates: digest(true), settings: digest(false), ...ofJob };
-}
-
-/** Computes the single digest of all of a member's files that earlier releases recorded. */
-async function legacyDigest(dir: string, { name }: Member): Promise<string> {
-  const parts = [...(await readMemberTree(dir, name))].map(([path, content]) => {
-    if (isInitialAccessFile(path)) return '';
-    if (basename(path) === memberFiles.environment) return content.toString().replace(/^ETCD_INITIAL_.*\n/gm, '');
-    return `${path} ${sha256(content)}\n`;
-  });
-  return sha256(parts.join(''));
 }
 
 export interface HostOutcome {
@@ -115,22 +111,17 @@ export const isDeployed = async (dir: string): Promise<boolean> => (await deploy
 /** The suffix of the deployed instance: `-INSTANCE`, or empty. Undefined if nothing was deployed. */
 export async function deployedInstanceSuffix(dir: string): Promise<string | undefined> {
   const [record] = (await readRecords(dir)).values();
-  return typeof record === 'string' ? '' : record?.suffix;
+  return record?.suffix;
 }
 
 /** Maps each member's name to the version of the release that its host last had. */
 export async function deployedReleases(dir: string): Promise<ReadonlyMap<string, string>> {
   const records = [...(await readRecords(dir))];
-  return new Map(
-    records.flatMap(([name, record]) =>
-      typeof record === 'string' || record.release === undefined ? [] : [[name, record.release]],
-    ),
-  );
+  return new Map(records.flatMap(([name, record]) => (record.release === undefined ? [] : [[name, record.release]])));
 }
 
-/** Whether any host was last deployed by an earlier release of Quorate, which did not record the version. */
 export const hasUnrecordedRelease = async (dir: string): Promise<boolean> =>
-  [...(await readRecords(dir)).values()].some((record) => typeof record === 'string');
+  [...(await readRecords(dir)).values()].some(({ isReleaseUnknown }) => isReleaseUnknown);
 
 /** The digests with which a host's record is compared. */
 async function wantedDigests(site: DeploymentContext, member: Member, record: HostRecord): Promise<Digests> {
@@ -152,13 +143,12 @@ interface HostComparison {
 async function compareHost(
   site: DeploymentContext,
   member: Member,
-  record: HostRecord | string | undefined,
+  record: HostRecord | undefined,
 ): Promise<HostComparison> {
   const { name } = member;
-  if (typeof record !== 'object') {
-    const isSame = record !== undefined && record === (await legacyDigest(site.dir, member));
+  if (record === undefined) {
     const digests = await digestsOf(site, member);
-    return { changes: isSame ? [] : scopes.map((scope) => ({ member: name, scope, digest: digests[scope] })) };
+    return { changes: scopes.map((scope) => ({ member: name, scope, digest: digests[scope] })) };
   }
   const digests = await wantedDigests(site, member, record);
   return {

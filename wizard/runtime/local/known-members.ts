@@ -32,9 +32,7 @@ export function rememberMembers(dir: string, members: readonly Member[]): Promis
 export const forgetMember = (dir: string, name: string): Promise<void> =>
   section.update(dir, (known) => known && Object.fromEntries(Object.entries(known).filter(([each]) => each !== name)));
 
-/**
- * Returns a member's recorded address. Undefined if it never joined, or ran only under an earlier version of Quorate.
- */
+/** Returns a member's recorded address. Undefined if no command has seen it join. */
 export async function knownAddress(dir: string, name: string): Promise<KnownAddress | undefined> {
   const known = (await section.read(dir)) ?? {};
   const address = Object.hasOwn(known, name) ? known[name] : undefined;
@@ -44,9 +42,7 @@ export async function knownAddress(dir: string, name: string): Promise<KnownAddr
 /** Matches the line that both engines log once the cluster has accepted the member. */
 const published = /\bpublished .*\bto cluster\b/;
 
-/**
- * Whether the member has been part of the cluster. Its log is searched too, because earlier versions kept no record.
- */
+/** Whether the member has been part of the cluster. Its log is searched too, because its join may be unrecorded. */
 export async function wasMember(dir: string, name: string): Promise<boolean> {
   if ((await knownAddress(dir, name)) !== undefined) return true;
   const log = logPath(dir, name);

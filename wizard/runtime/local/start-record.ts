@@ -2,14 +2,12 @@
 // needs a restart.
 
 import { hash } from 'node:crypto';
-import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Variables } from '#templates';
 import { runFolder } from '../../dir/layout.js';
-import { startTimeOf } from '../../dir/process-identity.js';
 import { engineFor } from '../../engine/engines.js';
-import { effectiveSettings, type Member, type Plan } from '../../plan/plan.js';
+import type { Member, Plan } from '../../plan/plan.js';
 import type { ChangeScope } from '../driver.js';
 import { readWrittenMember } from '../written.js';
 import { localSettings } from './launch.js';
@@ -54,17 +52,9 @@ export async function unloadedChangeScopes(
   variables: Variables = localSettings(plan, member, dir),
 ): Promise<readonly ChangeScope[]> {
   const [recordedPid, ...recorded] = (await readTextIfPresent(recordPath(dir, member.name)))?.trim().split(' ') ?? [];
+  // Without a record of this process, nothing shows what it has loaded.
+  if (Number(recordedPid) !== pid) return ['settings'];
   const [settings, ca] = await digestsOf(variables);
-  // Without a record, an earlier release started the member. It had none of these plan fields, so any of them is a
-  // change.
-  const hasNewFields =
-    Object.keys(effectiveSettings(plan, member)).length > 0 ||
-    (member.listen ?? member.dataDir ?? plan.cluster.dataDir) !== undefined;
-  const changedAt = (await stat(variables.ETCD_TRUSTED_CA_FILE ?? '').catch(() => undefined))?.mtime;
-  const [hasSettings, hasCa] =
-    Number(recordedPid) === pid
-      ? [recorded[0] === settings, recorded[1] === ca]
-      : [!hasNewFields, changedAt === undefined || changedAt < (startTimeOf(pid) ?? new Date(0))];
-  const scopes: ChangeScope[] = hasSettings ? [] : ['settings'];
-  return hasCa || engineFor(plan).reloadsCa ? scopes : [...scopes, 'certificates'];
+  const scopes: ChangeScope[] = recorded[0] === settings ? [] : ['settings'];
+  return recorded[1] === ca || engineFor(plan).reloadsCa ? scopes : [...scopes, 'certificates'];
 }

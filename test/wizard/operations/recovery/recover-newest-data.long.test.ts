@@ -2,7 +2,7 @@
 
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { rebuildStateSection } from '../../../../wizard/dir/rebuild-record.js';
+import { rebuildStateSection } from '../../../../wizard/operations/migrations/rebuild-record.js';
 import { memberSchema } from '../../../../wizard/plan/schema.js';
 import { stopMember, stopMembers } from '../../../../wizard/runtime/local/member-process.js';
 import { testEngine } from '../../../support/engines.js';

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { listFolder } from '#pki';
 import { membersFolder } from '../../../dir/layout.js';
-import { membersAwaitingRebuild } from '../../../dir/rebuild-record.js';
 import { usageError } from '../../../errors/usage.js';
 import { selectMembersByName } from '../../../operations/deploy/deploy.js';
+import { membersAwaitingRebuild } from '../../../operations/migrations/rebuild-record.js';
 import type { MemberReplacements } from '../../../operations/recovery/plan-changes.js';
 import { clientUrl, type Member, type Plan, peerUrl } from '../../../plan/plan.js';
 import type { Options } from '../../catalogue/options.js';

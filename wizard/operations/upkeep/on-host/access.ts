@@ -3,7 +3,7 @@
 import { EtcdClient, type MemberStatus } from '#cluster';
 import { readClientFiles, readText } from '#pki';
 import { describeEndedGrant, endPassedGrants } from '../../../access/end-dates.js';
-import { importHostCopy } from '../../../access/host-copies.js';
+import { importHostCopy } from '../../../access/migrations/host-copies.js';
 import { isUnavailable } from '../../../client/client.js';
 import { requestStatus, serves } from '../../../client/survey.js';
 import type { Session } from '../../../dir/session.js';

@@ -3,7 +3,7 @@ import { type Disk, syncPath } from '../../disk.js';
 import { ClusterError } from '../../errors.js';
 import { Log } from '../../log/log.js';
 import { formatHexId, type MemberId } from '../../numbers.js';
-import { clusterTokenPath, type DataDir, encodeClusterToken, type MemberIdentity } from './folder.js';
+import { clusterTokenPath, type DataDir, encodeClusterToken, type MemberIdentity } from '../data/folder.js';
 
 // Earlier versions did not store the cluster token in the log's identity, notably when they restored a snapshot. The id
 // of a founding member is a hash of its peer URLs and the token, so one founder that is still in --initial-cluster

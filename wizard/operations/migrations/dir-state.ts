@@ -1,0 +1,14 @@
+// Brings the state of DIR into the present format. Until then, every read converts it in memory.
+
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { findStateFiles } from '../../dir/migrations/state-files.js';
+import { updateState } from '../../dir/state.js';
+
+/** Writes state.json before it deletes the separate files, so the next call completes an interrupted one. */
+export async function migrateDir(dir: string): Promise<void> {
+  const files = await findStateFiles(dir);
+  if (files.length === 0) return;
+  await updateState(dir, (sections) => sections);
+  for (const file of files) await rm(join(dir, file), { force: true });
+}
