@@ -285,7 +285,7 @@ send_signed() {
 fetch_update() {
   new_key=${1:-}
   set --
-  # Kits of the first release do not have the portal's signing key yet.
+  # Fetch the portal's signing key if the kit lacks it.
   if [ ! -f portal.pub ]; then
     if [ -n "$pin" ]; then set -- -k --pinnedpubkey "sha256//$pin="; fi
     request "$work/key" "$@" --data-urlencode "certificate@./$name.crt" "$url/renew/key"

@@ -27,6 +27,7 @@ async function checkPortal(t: ExecutionContext, site: Site, { link, code }: NonN
   t.true(await writes(site, 'late', 'kits/late'));
   const accounts = site.at('quorate/portal-state/accounts');
   await until('the journal has the account', () => existsSync(accounts) && readdirSync(accounts).length > 0);
+  t.regex(site.read('quorate/portal-state/history.jsonl'), /"user":"sso".*"account":"[^"]+ sso"/);
   t.true(await writes(site, 'sso', 'kits/sso'));
 }
 
