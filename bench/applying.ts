@@ -9,6 +9,8 @@ import { median } from './figures.js';
 import { run, secondsOf } from './processes.js';
 import { measure, type Round, type Section, sectionOf } from './section.js';
 
+const commitOf030 = '20460992';
+
 /** Without `--yes`, it fails if there is a change. */
 const applyNothing = ['apply', '--live'];
 
@@ -40,7 +42,7 @@ async function measureOnServers(engine: EngineName, dir: string, rounds: number)
       for (let round = 0; round < rounds; round += 1) seconds.push(await secondsOf(() => call()));
       return median(seconds);
     };
-    const deploy = await time(await releasedMain('0.3.0'), ['deploy']);
+    const deploy = await time(await releasedMain(commitOf030), ['deploy']);
     const apply = await time(quorate, applyNothing);
     return { 'deploy of 0.3.0, s': deploy, 'apply --live, s': apply, 'apply / deploy': apply / deploy };
   } finally {

@@ -42,11 +42,10 @@ requires('go-with-etcd', 'etcd').serial('on etcd, rolling restarts lose no event
 });
 
 requires('go-with-etcd').serial(
-  'an upgrade from 0.7.0 and a downgrade lose no event and expire no lease',
+  'an upgrade from the last release and a downgrade lose no event and expire no lease',
   async (t) => {
-    const previous = await releasedMain('0.7.0');
+    const previous = await releasedMain();
     const cluster = await startCluster(t, 'included', previous);
-    // A member of 0.7.0 still fails the writes of its own clients when it stops.
     const upgrade = await rollingRestarts(cluster, [main]);
     t.log(upgrade);
     t.like(upgrade, intact);

@@ -14,7 +14,7 @@ for (const engine of bothEngines)
   test(`${engine}: an end date of 0.9.0 is enforced after the upgrade`, async (t) => {
     const isMixed = engine === 'included';
     const cluster = await plannedCluster(t, { engine, count: isMixed ? 3 : 1 });
-    const released = await releasedMain('0.9.0');
+    const released = await releasedMain();
     const exits = async (code: number, line: string, program?: string): Promise<string> => {
       const ended = await quorate([...line.split(' '), '--dir', cluster.dir], '', {}, program);
       t.is(ended.code, code, `${line}: ${ended.stdout}${ended.stderr}`);

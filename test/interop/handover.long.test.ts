@@ -66,9 +66,9 @@ async function moveLeader(cluster: LocalCluster, to: string): Promise<void> {
 }
 
 requires('etcdctl').serial(
-  'from 0.6.0 to this version and back, no write is applied twice, and none fails between upgraded members',
+  'from the last release to this version and back, no write is applied twice, and none fails between upgraded members',
   async (t) => {
-    const previous = await releasedMain('0.6.0');
+    const previous = await releasedMain();
     const cluster = await LocalCluster.start('included', 3, previous);
     t.teardown(() => cluster.stop());
     const upgraded = new Set<string>();

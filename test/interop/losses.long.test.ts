@@ -166,7 +166,7 @@ serial('a killed leader is replaced without waiting for the election timeout', a
 });
 
 serial('a killed leader is replaced in every mix with the previous release', async (t) => {
-  const cluster = await three(t, await releasedMain('0.1.0'));
+  const cluster = await three(t, await releasedMain());
   for (let round = 0; round < 4; round += 1) {
     const leader = await leaderOf(cluster);
     await cluster.kill([leader]);

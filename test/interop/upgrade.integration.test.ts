@@ -1,4 +1,62 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import test from 'ava';
-import { rollingUpgrade } from './rolling-upgrade.js';
+import { version } from '../../wizard/version.js';
+import { quorate } from '../support/quorate.js';
+import { lastRelease, releasedMain } from '../support/released.js';
+import { until } from '../support/wait.js';
+import { checkCopies, copyOf } from './copies.js';
+import { LocalCluster } from './local-cluster.js';
+import { Writers } from './writers.js';
 
-test(rollingUpgrade, '0.5.0', '0.5.0');
+test('members of the last release are replaced one by one under load, and no acknowledged write is lost', async (t) => {
+  const before = await releasedMain();
+  const cluster = await LocalCluster.start('included', 3, before);
+  t.teardown(() => cluster.stop());
+  await cluster.as('app', async (client) => {
+    for (let row = 0; row < 500; row += 1) await client.put(`/app/old/${row % 300}`, `value ${row}`);
+  });
+  const { rows } = await copyOf(cluster, 'm1', '/app/old/');
+  t.is(rows.length, 300);
+
+  const writers = new Writers(cluster, '/app/new/', 4, 1, 100);
+  try {
+    for (const member of cluster.members) {
+      await writers.progress(100);
+      await cluster.kill([member], 'SIGTERM');
+      await writers.progress(100);
+      const { code, stderr } = await cluster.quorate('up', '--detach');
+      t.is(code, 0, stderr);
+      t.regex(stderr, new RegExp(`started ${member}`));
+      let shown: readonly string[] = [];
+      const showsAllVersions = async (): Promise<boolean> => {
+        shown = (await cluster.quorate('status')).stdout.match(/(?<= MB +)\d\S+/g) ?? [];
+        return shown.length === cluster.members.length;
+      };
+      await until('all members respond to status in time', showsAllVersions, 180_000);
+      t.deepEqual(
+        shown,
+        cluster.members.map((name) => (name <= member ? version() : lastRelease.version)),
+      );
+    }
+    await writers.progress(100);
+  } finally {
+    await writers.stop();
+  }
+
+  await checkCopies(t, cluster, '/app/new/', writers.acknowledged);
+  for (const member of cluster.members) t.deepEqual((await copyOf(cluster, member, '/app/old/')).rows, rows, member);
+  const { code, stderr } = await cluster.quorate('user', 'add', 'later', '--role', 'app-writer');
+  t.is(code, 0, stderr);
+  await cluster.as('later', (client) => client.put('/app/later', 'allowed'));
+
+  // And back, as docs/how-to/upgrading.md promises, with the steps of the changelog.
+  t.is((await cluster.quorate('down')).code, 0);
+  const plan = join(cluster.dir, 'quorate.yaml');
+  writeFileSync(plan, readFileSync(plan, 'utf8').replace(/^revision: .*\n/m, ''));
+  rmSync(join(cluster.dir, 'applied.yaml'));
+  const back = await quorate(['up', '--detach', '--dir', cluster.dir], '', {}, before);
+  t.is(back.code, 0, back.stderr);
+  await checkCopies(t, cluster, '/app/new/', writers.acknowledged);
+  await cluster.as('later', (client) => client.put('/app/later', 'still allowed'));
+});

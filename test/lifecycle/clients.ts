@@ -97,12 +97,6 @@ export class Clients {
     }
   }
 
-  /** The contents of invited users' certificate files. */
-  certificatesFromPortal(): Promise<string[]> {
-    const kits = [...this.#superseded, ...this.current.values()].filter(({ invited }) => invited);
-    return Promise.all(kits.map(({ folder, user }) => readFile(join(folder, `${user}.crt`), 'utf8')));
-  }
-
   end(user: string): void {
     const kits = [...this.#superseded, ...this.current.values()].filter((kit) => kit.user === user);
     this.#superseded = this.#superseded.filter((kit) => kit.user !== user);

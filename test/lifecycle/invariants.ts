@@ -108,9 +108,7 @@ async function checkEnded(world: World, kit: EndedKit, { mayBeDown = false } = {
     if (response.outcome !== 'allowed') continue;
     const why = kit.endedWith === 'ca' ? 'its CA was replaced' : 'the user was removed or revoked';
     const what = `a kit of ${kit.invited ? 'the invited ' : ''}${kit.user} works, although ${why}`;
-    if (!world.unrecordedCertificates.has(await readFile(certificate, 'utf8')))
-      throw new Violation('revocation', what, kit.user);
-    world.excused.push('unrecorded-certificate');
+    throw new Violation('revocation', what, kit.user);
   }
 }
 

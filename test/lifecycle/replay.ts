@@ -11,7 +11,6 @@ export function testSequence(needs: Requirement, site: SiteKind, written: Writte
     const sequence = parseSequence(written.text);
     // The previous release has to be built first.
     const builds = sequence.setup.released ? await currentBuilds() : { underTest: main, released: '' };
-    const excuses = written.hasUnrecordedCertificate ? ['unrecorded-certificate'] : [];
-    await expectToPass(t, ownClusters(site, builds), sequence, excuses);
+    await expectToPass(t, ownClusters(site, builds), sequence);
   });
 }

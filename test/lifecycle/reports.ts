@@ -1,7 +1,3 @@
-// Honest results: the store has what the commands have reported, and `user list`, `status` and `doctor` agree with etcdctl.
-
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import pRetry from 'p-retry';
 import type { StatusReport } from '../../wizard/operations/health/report.js';
@@ -48,9 +44,6 @@ async function checkUserList(world: World): Promise<void> {
     users.map(async ({ name, roles, validUntil = '' }) => {
       const [response = ''] = await world.askAsRoot('honesty', ['user', 'get', name, '--write-out=json']);
       expectNames(`user list shows for ${name} the roles`, roles, JSON.parse(response).roles ?? [], name);
-      const kit = clients.current.get(name);
-      if (kit?.invited && world.unrecordedCertificates.has(await readFile(join(kit.folder, `${name}.crt`), 'utf8')))
-        return void world.excused.push('unrecorded-certificate');
       // invariants.ts checks that exactly the current kits work.
       if (name in model.users && Date.parse(validUntil) > Date.now() !== clients.current.has(name))
         throw new Violation(

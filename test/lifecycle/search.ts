@@ -8,11 +8,9 @@ import type { SiteKind } from './site.js';
 import type { Subject } from './trials.js';
 import type { Builds } from './world.js';
 
-export const previousRelease = '0.1.0';
-
 export const currentBuilds = async (): Promise<Builds> => ({
   underTest: main,
-  released: await releasedMain(previousRelease),
+  released: await releasedMain(),
 });
 
 export const engineOf = (seed: number): Engine => (seed % 2 === 0 ? 'etcd' : 'included');

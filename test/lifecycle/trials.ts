@@ -148,18 +148,13 @@ export async function search<Sequence extends HasSteps>(
   );
 }
 
-/** @param excuses - the expected failures that it may have */
 export async function expectToPass<Sequence extends HasSteps>(
   t: ExecutionContext,
   subject: Subject<Sequence>,
   sequence: Sequence,
-  excuses: readonly string[] = [],
 ): Promise<void> {
   const result = await subject.run(sequence);
   if (result.failure !== undefined) t.log(result.failure.transcript);
   t.is(result.failure?.kind, undefined, describeFailure(subject, { sequence, result }));
-  t.deepEqual(
-    result.excused.filter((name) => !excuses.includes(name)),
-    [],
-  );
+  t.deepEqual(result.excused, []);
 }

@@ -52,12 +52,6 @@ export class World {
   /** Keys that the snapshot must have, and keys that it may have: those written while it was saved. */
   inSnapshot: ReadonlySet<string> = new Set();
   lastKeyOfSnapshot = 0;
-  /**
-   * Certificates of invited users when the snapshot was saved, and later ones that the previous release lost in a
-   * restore.
-   */
-  certificatesInSnapshot: readonly string[] = [];
-  readonly unrecordedCertificates = new Set<string>();
   /** Names of expected failures, once for each time. */
   readonly excused: string[] = [];
   keysBeforeRotation: ReadonlyMap<string, string> = new Map();
@@ -134,7 +128,6 @@ export class World {
     const acknowledged = new Set(this.written);
     await this.operator.complete(['snapshot', 'save', this.snapshot, '--force']);
     this.inSnapshot = acknowledged;
-    this.certificatesInSnapshot = await this.clients.certificatesFromPortal();
     this.lastKeyOfSnapshot = this.#keyCount;
   }
 

@@ -1,8 +1,6 @@
 export interface WrittenSequence {
   readonly title: string;
   readonly text: string;
-  /** Whether 0.1.0 loses the record of a certificate in it, which then outlasts its revocation. */
-  readonly hasUnrecordedCertificate?: true;
 }
 
 /** Those that CI runs. */
@@ -62,13 +60,12 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
         revoke cy key-compromise; finish; rotate company new-keys; finish`,
     },
     {
-      title: 'a user whom 0.1.0 pruned does not return with a restore',
+      title: 'a user whom the last release pruned does not return with a restore',
       text: 'included 1 released: prune-user ann; upgrade; restore',
     },
     {
-      title: 'new keys end the certificates that 0.1.0 left unrecorded',
+      title: 'a certificate that the last release renewed stays revoked after a restore and new keys',
       text: 'included 1 portal released: renew-kit bob; restore; revoke bob unspecified; upgrade; rotate new-keys; finish',
-      hasUnrecordedCertificate: true,
     },
   ],
   etcd: [

@@ -125,7 +125,7 @@ for (const hasEdit of [false, true])
       const network = withCommandHost(t, await bootServers(t, 1));
       const [host] = network.servers;
       const { dir } = await folderWithPlan(t, network, { engine: 'etcd' });
-      const released = adminAt(t, network, dir, await releasedMain('0.9.0'));
+      const released = adminAt(t, network, dir, await releasedMain());
       const [key, planFile] = [await createAgeKey(t, 'ann'), join(dir, 'quorate.yaml')];
       await appendFile(planFile, `admins: [${key.entry}]\n`);
       await released.runOk('deploy', '--yes', ...programOf('etcd'));

@@ -114,8 +114,8 @@ withAnsible.serial(
   },
 );
 
-withAnsible.serial(`the playbook of 0.7.0 updates hosts of 0.7.0: ${engine}`, async (t) => {
-  const releasedBin = await releasedMain('0.7.0');
+withAnsible.serial(`the playbook of the last release updates its hosts: ${engine}`, async (t) => {
+  const releasedBin = await releasedMain();
   const manual = await readFile(join(dirname(releasedBin), '../..', page), 'utf8');
   const { network, admin, writeInstallers, play } = await bootSite(t, manual);
   const released = adminAt(t, network, admin.dir, releasedBin);

@@ -4,9 +4,10 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
+import { version } from '../../wizard/version.js';
 import { testEngine } from '../support/engines.js';
 import { execute } from '../support/programs.js';
-import { releasedMain } from '../support/released.js';
+import { lastRelease, releasedMain } from '../support/released.js';
 import { until } from '../support/wait.js';
 import { eventually, nodeAddress, startKubelet } from './node.js';
 import { type Admin, adminAt, adminIn, programOf, withCommandHost } from './quorate.js';
@@ -39,36 +40,40 @@ async function bootHost(t: ExecutionContext, engine: EngineName, run = 'systemd'
 const unit = serviceName({ engine });
 const data = `/var/lib/${unit}`;
 
-onServers.serial(`a host of 0.5.0 takes the installer, and then stays down without its data: ${engine}`, async (t) => {
-  const { network, host, admin, install } = await bootHost(t, engine, 'systemd, filesOnly: true');
-  await install(adminAt(t, network, admin.dir, await releasedMain('0.5.0')));
-  await eventually(() => host.run('curl -fs 127.0.0.1:2381/health'));
-  await admin.runOk('bootstrap', '--yes');
-  const app = await clientOf(t, network, admin, 'app');
-  t.is(await app('put', '/app/a', 'kept'), 'OK');
-  const dropIns = `/etc/systemd/system/${unit}.service.d`;
-  await host.run(`mkdir ${dropIns}; printf '[Service]\\nTasksMax=4000\\n' >${dropIns}/own.conf`);
+onServers.serial(
+  `a host of the last release takes the installer, and then stays down without its data: ${engine}`,
+  async (t) => {
+    const { network, host, admin, install } = await bootHost(t, engine, 'systemd, filesOnly: true');
+    await install(adminAt(t, network, admin.dir, await releasedMain()));
+    await eventually(() => host.run('curl -fs 127.0.0.1:2381/health'));
+    await admin.runOk('bootstrap', '--yes');
+    const app = await clientOf(t, network, admin, 'app');
+    t.is(await app('put', '/app/a', 'kept'), 'OK');
+    const dropIns = `/etc/systemd/system/${unit}.service.d`;
+    await host.run(`mkdir ${dropIns}; printf '[Service]\\nTasksMax=4000\\n' >${dropIns}/own.conf`);
 
-  if (engine === 'included')
-    t.regex((await admin.quorate('plan', '--live')).stdout, /m1 +runs 0\.5\.0, this Quorate is/);
-  t.regex(await install(), /restarting m1.*m1 is healthy/s);
-  t.is(await app('get', '/app/a'), '/app/a\nkept');
-  t.is(await host.run(`systemctl show -P TasksMax ${unit}`), '4000\n');
-  t.notRegex(await admin.runOk('deploy', '--script', join(admin.dir, 'scripts')), /bootstrap/);
+    if (engine === 'included' && version() !== lastRelease.version)
+      t.regex((await admin.quorate('plan', '--live')).stdout, /m1 +runs \S+, this Quorate is/);
+    // The included store is a part of the new release.
+    t.regex(await install(), engine === 'included' ? /restarting m1.*m1 is healthy/s : /m1 needs no restart/);
+    t.is(await app('get', '/app/a'), '/app/a\nkept');
+    t.is(await host.run(`systemctl show -P TasksMax ${unit}`), '4000\n');
+    t.notRegex(await admin.runOk('deploy', '--script', join(admin.dir, 'scripts')), /bootstrap/);
 
-  await host.run(`systemctl stop ${unit}; mv ${data} /root/disk`);
-  await host.stop();
-  await host.boot();
-  await eventually(() => host.run(`journalctl -u ${unit} | grep 'the data of this member is missing'`), 30);
-  const status = await admin.quorate('status');
-  t.is(status.code, 1);
-  t.regex(status.stderr + status.stdout, /journalctl.*not mounted/s);
-  await t.throwsAsync(host.run('sh install.sh'), { message: /the data of m1 is gone/ });
-  t.is(await host.run(`ls -A ${data}`), '');
+    await host.run(`systemctl stop ${unit}; mv ${data} /root/disk`);
+    await host.stop();
+    await host.boot();
+    await eventually(() => host.run(`journalctl -u ${unit} | grep 'the data of this member is missing'`), 30);
+    const status = await admin.quorate('status');
+    t.is(status.code, 1);
+    t.regex(status.stderr + status.stdout, /journalctl.*not mounted/s);
+    await t.throwsAsync(host.run('sh install.sh'), { message: /the data of m1 is gone/ });
+    t.is(await host.run(`ls -A ${data}`), '');
 
-  await host.run(`mount --bind /root/disk ${data}`);
-  await until('the member is back', async () => (await app('get', '/app/a')) === '/app/a\nkept');
-});
+    await host.run(`mount --bind /root/disk ${data}`);
+    await until('the member is back', async () => (await app('get', '/app/a')) === '/app/a\nkept');
+  },
+);
 
 onServers.serial(`both routes roll back settings and unit lines, and status names lost data: ${engine}`, async (t) => {
   const { network, host, admin, install } = await bootHost(t, engine);

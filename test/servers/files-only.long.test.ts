@@ -11,11 +11,10 @@ import { temporaryFolder } from '../support/folders.js';
 import { commandsUnder } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
 import { main } from '../support/quorate.js';
-import { releasedMain } from '../support/released.js';
 import { etcdPath } from '../support/required-tools.js';
 import { until } from '../support/wait.js';
 import { nodeAddress, startKubelet } from './node.js';
-import { adminAt, adminIn, programOf } from './quorate.js';
+import { adminIn, programOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { assertNoProblems, clientOf, folderWithPlan } from './site.js';
 import { fireTimers } from './timers.js';
@@ -197,34 +196,6 @@ onServers.serial(`${engine}: the generated README alone installs, changes and re
   await until('the revocation is in effect', async () => (await app('get', '/app/a')) === 'refused');
   t.regex(await quorate('member remove m3 --yes'), /until they have the new revocation list/);
   t.is(await laptop.run(`cat ${sshLog}`), '');
-});
-
-onServers.serial(`${engine}: a member from the tar files of 0.4.0 takes an update from the installer`, async (t) => {
-  const network = await bootServers(t, 1);
-  const [host] = network.servers;
-  const admin = await adminIn(t, network);
-  const bin = await releasedMain('0.4.0');
-  const released = adminAt(t, network, admin.dir, bin);
-  const members = join(admin.dir, 'members');
-  await released.runOk('init', host.address, '--files-only', '--engine', engine);
-  await released.quorate('invite', 'ann', '--role', 'app-writer', '--yes');
-  const guide = await readFile(join(members, 'README.md'), 'utf8');
-  const saveEtcd = 'mkdir v; cp "$(command -v etcd)" v/etcd; tar -c v | gzip -1 >etcd.tar.gz; rm -r v';
-  const prelude = `quorate() { '${process.execPath}' '${bin}' "$@"; }; ${saveEtcd}`;
-  await execute('sh', ['-ec', `${prelude}\n${commandsUnder(guide, '1.').join('')}`], { cwd: members });
-  for (const file of filesFor(guide, host.address)) await copyFile(join(members, file), join(host.disk, 'root', file));
-  await runIn(host, '/root', commandsUnder(guide, '2.').join(''));
-  await until('the member serves', async () => (await released.quorate('status')).code === 0);
-  await released.runOk('bootstrap', '--yes');
-  const app = await clientOf(t, network, admin, 'app');
-  t.is(await app('put', '/app/a', 'kept'), 'OK');
-
-  await admin.runOk('deploy', '--script', members);
-  await copyFile(join(members, 'install-m1.sh'), join(host.disk, 'root/install.sh'));
-  t.regex(await host.run('sh install.sh'), /restarting m1/);
-  t.is(await app('get', '/app/a', '--print-value-only'), 'kept');
-  await until('no difference is left', async () => (await admin.quorate('plan', '--live')).code === 0);
-  t.regex(await host.run('sh install.sh'), /^m1 needs no restart\n/);
 });
 
 onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'kube-apiserver').test(

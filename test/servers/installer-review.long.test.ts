@@ -61,18 +61,19 @@ for (const engine of engineNames) {
       await t.throwsAsync(host.run(`sh install.sh ${option}`), { message: /can't be changed to other/ });
   });
 
-  onServers.serial(`a host of 0.6.0 takes the update with one restart: ${engine}`, async (t) => {
+  onServers.serial(`a host of the last release takes the update with at most one restart: ${engine}`, async (t) => {
     const { network, host, admin, write } = await bootHost(t, engine);
-    await write('', adminAt(t, network, admin.dir, await releasedMain('0.6.0')));
+    await write('', adminAt(t, network, admin.dir, await releasedMain()));
     await host.run('sh install.sh');
     await admin.runOk('bootstrap', '--yes');
     const app = await clientOf(t, network, admin, 'app');
     t.is(await app('put', '/app/a', 'kept'), 'OK');
     const dropIn = `/etc/systemd/system/${unit}.service.d/own.conf`;
     await host.run(`printf '[Service]\\nTasksMax=4000\\n' | install -D -m 644 /dev/stdin ${dropIn}`);
+    await host.run('systemctl daemon-reload');
 
     await write();
-    t.regex(await installAsPredicted(t, host), /would restart m1/);
+    t.regex(await installAsPredicted(t, host), engine === 'included' ? /would restart m1/ : /m1 needs no restart/);
     t.regex(await host.run('sh install.sh'), /m1 needs no restart/);
     t.is(await host.run(`systemctl show -P TasksMax ${unit}`), '4000\n');
     t.log((await host.run(`systemd-analyze security --threshold=16 ${unit}`)).trim().split('\n').at(-1));

@@ -6,10 +6,9 @@ import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { testEngine } from '../support/engines.js';
 import { recordPlan } from '../support/record.js';
-import { releasedMain } from '../support/released.js';
 import { readState, writeState } from '../support/state.js';
 import { until } from '../support/wait.js';
-import { type Admin, adminAt, programOf, withCommandHost } from './quorate.js';
+import { type Admin, programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
 import { clientOf, copyInstaller, copyOf, folderWithPlan, refused, stateOf } from './site.js';
 
@@ -52,12 +51,14 @@ async function otherClustersAreRefused({ t, engine, network, host }: Site): Prom
   t.is(await stateOf(host), before);
 }
 
-/** On a host without a record. */
-async function revocationsOfEarlierReleaseStay({ t, network, host, admin }: Site, released: Admin): Promise<void> {
+const deleteOwnerRecord = 'find /etc/quorate* -name deployment -delete';
+
+async function revocationsStayWithoutRecord({ t, network, host, admin }: Site): Promise<void> {
   const old = await copyOf(t, network, admin);
   await copyInstaller(old, host, 'old.sh');
-  await released.runOk('user', 'add', 'guest', '--role', 'writer');
-  await released.runOk('user', 'remove', 'guest', '--yes');
+  await admin.runOk('user', 'add', 'guest', '--role', 'writer');
+  await admin.runOk('user', 'remove', 'guest', '--yes');
+  await host.run(deleteOwnerRecord);
   const before = await stateOf(host);
   t.regex(await refused(t, old, 'deploy', '--yes'), /m1: it rejects 1 certificate that this copy has not revoked/);
   t.regex(await refused(t, old, 'bootstrap'), outdated);
@@ -197,10 +198,10 @@ onServersWith('tcsh', 'strace', 'etcdctl').test(
     const network = withCommandHost(t, await bootServers(t, 1));
     const admin = await folderWithPlan(t, network, { engine });
     const site: Site = { t, engine, network, host: network.servers[0], admin };
-    const released = adminAt(t, network, admin.dir, await releasedMain('0.1.0'));
-    await released.runOk('deploy', '--yes', ...programOf(engine));
+    await admin.runOk('deploy', '--yes', ...programOf(engine));
+    await site.host.run(deleteOwnerRecord);
     await otherClustersAreRefused(site);
-    await revocationsOfEarlierReleaseStay(site, released);
+    await revocationsStayWithoutRecord(site);
     await admin.runOk('deploy', '--yes');
     await filesAreRenamedIntoPlace(site);
     await unexpectedRestartIsReported(site);

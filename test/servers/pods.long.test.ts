@@ -17,7 +17,7 @@ for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:
     const { dir, quorate, runOk } = await adminIn(t, servers);
     const plan = `version: 1\ncluster: { name: demo, run: static-pod, ${cluster} }\nmembers: [{ name: M1, host: ${address} }]\n`;
     await writeFile(join(dir, 'quorate.yaml'), plan);
-    const released = adminAt(t, servers, dir, await releasedMain('0.1.0'));
+    const released = adminAt(t, servers, dir, await releasedMain());
     const first = cluster.includes('included') ? released.runOk : runOk;
     t.regex(await first('deploy', '--yes'), /demo is healthy: M1\n/);
     await runOk('deploy', '--yes');

@@ -20,7 +20,7 @@ onServers.test(`a release that fails on a host is not switched to, or is rolled 
   const network = await (engine === 'etcd' ? bootServers(t, 3) : bootServers(t, 1));
   const [h1] = network.servers;
   const admin = await folderWithPlan(t, network, { engine });
-  await adminAt(t, network, admin.dir, await releasedMain('0.1.0')).runOk('deploy', '--yes', ...programOf(engine));
+  await adminAt(t, network, admin.dir, await releasedMain()).runOk('deploy', '--yes', ...programOf(engine));
   const app = await clientOf(t, network, admin, 'app');
 
   const otherEtcd = join(temporaryFolder(t), 'etcd');

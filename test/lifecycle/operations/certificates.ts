@@ -121,11 +121,10 @@ export const certificateOperations = {
     duringOutage: 'may-wait',
     choices: (model) => when(model.rotation !== 'none'),
     next: (model) => ({ ...model, rotation: 'none', copy: 'old' }),
-    async run({ operator, clients, model, keysBeforeRotation, unrecordedCertificates }) {
+    async run({ operator, clients, model, keysBeforeRotation }) {
       await operator.complete(['cert', 'rotate-ca', '--finish', '--yes']);
       clients.endKitsOfOldCa();
       if (model.rotation !== 'begun-with-new-keys') return;
-      unrecordedCertificates.clear();
       // A revoked kit stays as it is. Its key is replaced if the user gets a certificate again.
       const revoked = Object.keys(model.users)
         .filter((user) => !clients.current.has(user))

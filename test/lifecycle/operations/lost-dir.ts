@@ -136,7 +136,6 @@ export const lostDirOperations = {
       await operator.complete(command);
       await world.portal.restart();
       clients.endKitsOfOldCa();
-      world.unrecordedCertificates.clear();
       for (const [name, { invited, revoked }] of Object.entries(target.users))
         if (!revoked) await (invited ? world.enrol(name) : clients.receiveKit(name));
       // The record of removed users is lost too, so an older snapshot would restore them.

@@ -51,9 +51,6 @@ async function restore(world: World, start = world.site.deployArgs): Promise<voi
   await operator.complete(['snapshot', 'restore', world.snapshot, '--yes']);
   if (site.kind === 'local') await operator.complete(start);
   world.rollBack();
-  if (world.model.version === 'released')
-    for (const certificate of await world.clients.certificatesFromPortal())
-      if (!world.certificatesInSnapshot.includes(certificate)) world.unrecordedCertificates.add(certificate);
   await world.forgetOutage();
 }
 

@@ -75,7 +75,7 @@ for (const engine of bothEngines)
 for (const engine of bothEngines)
   test(`${engine}: a cluster of 0.9.0 trusts the root until an apply has asked`, async (t) => {
     const { cluster, pki, outsiders, run, importLine } = await setUp(t, { engine, count: 3 });
-    const released = await releasedMain('0.9.0');
+    const released = await releasedMain();
     // Otherwise the members would restart, to begin compacting.
     cluster.writePlan((text) => `${text}upkeep: { keepHistory: true }\n`);
     for (const line of [importLine, 'apply --live --yes']) {

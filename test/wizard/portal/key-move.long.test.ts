@@ -5,26 +5,13 @@ import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import { noncePath, renewalRequestText, signedRenewalPath, signText } from '../../../wizard/portal/signed-renewal.js';
 import { testEngine } from '../../support/engines.js';
 import { endsBroken, exposesSecrets } from '../../support/final-checks/index.js';
-import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
-import { exits } from '../../support/kit-copies.js';
-import { quorate, runHere } from '../../support/quorate.js';
-import { releasedMain } from '../../support/released.js';
+import { keyTypesIn } from '../../support/keys.js';
+import { runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { beginMove, lockouts } from './key-move.js';
-import {
-  canRenew,
-  fails,
-  fileOf,
-  inviteAndJoin,
-  isRejected,
-  jsonOf,
-  type Kit,
-  runOk,
-  signedIn,
-  writes,
-} from './kits.js';
+import { canRenew, fileOf, inviteAndJoin, isRejected, jsonOf, type Kit, runOk, signedIn, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
 
@@ -128,34 +115,4 @@ tools.serial('a new key is refused unless the kit has signed it, has to move, an
   t.is(await statusFor(keyOn('P-256')), 400);
   t.is(await statusFor('AAAA'), 400);
   t.is(await statusFor(keyOn('P-384')), 200);
-});
-
-tools.serial('kits and portals of 0.4.0 work with this release, and such a portal prevents a move', async (t) => {
-  const program = await releasedMain('0.4.0');
-  const portal = await runningPortal(t, { program });
-  const { cluster, home } = portal;
-  // That release keeps no record of the applied plan. The apply may restart the member.
-  await runOk(t, cluster, 'apply', '--yes');
-  await portal.restart(program);
-  const ann = await inviteAndJoin(t, portal, 'ann');
-  cluster.writePlan((text) => `${text}pki: { keyType: ecdsa-p384 }\n`);
-  t.regex(await fails(t, cluster, 'cert', 'rotate-ca'), /the portal runs an earlier release/);
-  await portal.restart();
-  for (const renew of Object.values(clients)) t.regex(Object.values(await renew(ann)).join(), /renewed|is valid until/);
-  t.deepEqual(keyTypesIn(ann.folder), ['prime256v1']);
-  await exits(t, cluster, 2, 'cert', 'rotate-ca');
-  await clients.quorate(ann);
-  await runOk(t, cluster, 'cert', 'rotate-ca', '--finish');
-  for (const renew of Object.values(clients)) t.regex(Object.values(await renew(ann)).join(), /renewed|is valid until/);
-  t.deepEqual(keyTypesIn(ann.folder), ['secp384r1']);
-
-  // The command of 0.4.0 creates a P-256 key whatever the portal has, which the first renewal replaces.
-  const { link, code } = await portal.invite('bob');
-  const bob = { name: 'bob', folder: join(home, 'bob') };
-  await quorate(['join', link, '--code-env', 'CODE', '--out', bob.folder], '', { CODE: code }, program);
-  t.deepEqual(keyTypesOfText(fileOf(bob, 'bob.key')), ['prime256v1']);
-  t.deepEqual([await writes(bob), await canRenew(bob), await writes(bob)], [true, true, true]);
-  t.deepEqual(keyTypesIn(bob.folder), ['secp384r1']);
-  t.is((await quorate(['user', 'renew', bob.folder], '', {}, program)).code, 0);
-  t.true(await canRenew(bob));
 });

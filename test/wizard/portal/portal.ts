@@ -6,15 +6,8 @@ import { createInterface } from 'node:readline';
 import type { ExecutionContext } from 'ava';
 import { PortalRecords } from '../../../wizard/access/records/invitations.js';
 import { deriveRecordKey, EncryptedStore } from '../../../wizard/access/records/sealed.js';
-import {
-  appliedCluster,
-  type ClusterOptions,
-  plannedCluster,
-  rootClient,
-  type TestCluster,
-} from '../../support/local-cluster.js';
+import { appliedCluster, type ClusterOptions, rootClient, type TestCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
-import { execute } from '../../support/programs.js';
 import { main } from '../../support/quorate.js';
 
 /** What `quorate invite --json` prints. */
@@ -36,7 +29,7 @@ export interface TestPortal {
   /** What the portal said so far. */
   readonly events: readonly { readonly event: string; readonly reason?: string; readonly name?: string }[];
   /** Ends the portal at once, and starts it again. */
-  restart(program?: string): Promise<void>;
+  restart(): Promise<void>;
   /** Ends the portal at once. */
   stop(): Promise<void>;
   pid(): number | undefined;
@@ -61,28 +54,22 @@ type Prepare = (dir: string) => object;
 interface PortalOptions extends ClusterOptions {
   readonly signIn?: SignInOfTest;
   readonly prepare?: Prepare;
-  /** The bin of an earlier release, which then creates DIR, and starts the members and the portal. */
-  readonly program?: string;
 }
 
 export async function runningPortal(
   t: ExecutionContext,
-  { signIn, prepare, program, ...options }: PortalOptions = {},
+  { signIn, prepare, ...options }: PortalOptions = {},
 ): Promise<TestPortal> {
-  const cluster = await (program === undefined ? appliedCluster : plannedCluster)(t, options);
+  const cluster = await appliedCluster(t, options);
   const port = await freePort();
   const settings = { host: 'localhost', port, ...(signIn && { signIn: signIn.settings }), ...prepare?.(cluster.dir) };
   cluster.writePlan((text) => `${text}portal: ${JSON.stringify(settings)}\n`);
   await signIn?.start(`https://localhost:${port}/sign-in/callback`);
-  if (program === undefined) {
-    const up = await cluster.run(['up', '--detach', '--yes']);
-    t.is(up.code, 0, up.stderr);
-  } else
-    for (const words of [['apply'], ['up', '--detach']])
-      await execute(process.execPath, [program, ...words, '--dir', cluster.dir]);
+  const up = await cluster.run(['up', '--detach', '--yes']);
+  t.is(up.code, 0, up.stderr);
   const events: TestPortal['events'][number][] = [];
-  const start = async (bin = main) => {
-    const child = spawn(process.execPath, [bin, 'portal', '--dir', cluster.dir], {
+  const start = async () => {
+    const child = spawn(process.execPath, [main, 'portal', '--dir', cluster.dir], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...signIn?.environment },
     });
@@ -90,7 +77,7 @@ export async function runningPortal(
     for await (const line of createInterface(child.stderr)) if (line.includes(' is open')) return child;
     throw new Error('the portal did not start');
   };
-  let running = await start(program);
+  let running = await start();
   const stop = async () => {
     if (running.signalCode !== null) return;
     const closed = once(running, 'exit');
@@ -112,9 +99,9 @@ export async function runningPortal(
     },
     pid: () => running.pid,
     stop,
-    restart: async (bin) => {
+    restart: async () => {
       await stop();
-      running = await start(bin);
+      running = await start();
     },
   };
 }

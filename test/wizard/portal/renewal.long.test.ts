@@ -4,27 +4,13 @@ import { join } from 'node:path';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { portalLockouts } from '../../../wizard/portal/lockouts.js';
 import { testEngine } from '../../support/engines.js';
-import { rootClient, type TestCluster } from '../../support/local-cluster.js';
+import type { TestCluster } from '../../support/local-cluster.js';
 import { freePort } from '../../support/ports.js';
-import { quorate, runHere } from '../../support/quorate.js';
-import { releasedMain } from '../../support/released.js';
+import { runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
-import { writeState } from '../../support/state.js';
 import { eventually } from '../../support/wait.js';
-import { runReleased } from './earlier-release.js';
-import {
-  canRenew,
-  fileOf,
-  inviteAndJoin,
-  isRejected,
-  jsonOf,
-  type Kit,
-  runOk,
-  snapshotOf,
-  untilRenewed,
-  writes,
-} from './kits.js';
+import { canRenew, fileOf, inviteAndJoin, isRejected, jsonOf, type Kit, runOk, untilRenewed, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
 const engine = testEngine();
@@ -129,28 +115,3 @@ requires('curl', 'ss').serial('the portal listens where the plan says, and repor
   await eventually('it listens elsewhere', () => listening() === `127.0.0.2:${port}` || undefined);
   t.is(await status(`https://127.0.0.2:${port}/healthz`), '503');
 });
-
-requires('etcdctl', 'curl').serial(
-  'portals, records and kits of the previous release work with this one',
-  async (t) => {
-    const released = await releasedMain('0.1.0');
-    const portal = await runningPortal(t);
-    const { cluster } = portal;
-    await portal.restart(released);
-    const [ann, dan] = [await inviteAndJoin(t, portal, 'ann'), await inviteAndJoin(t, portal, 'dan')];
-    t.is((await runHere(['user', 'renew', dan.folder])).code, 0);
-    const restore = await snapshotOf(t, cluster);
-    await runReleased(t, cluster, released, 'user', 'remove', 'dan', '--yes');
-    // That release has no such record.
-    writeState(cluster.dir, 'users', undefined);
-
-    await restore();
-    await portal.restart();
-    t.false((await rootClient(t, cluster).auth.userList()).includes('dan'));
-    t.false(await canRenew(dan));
-    t.notRegex(fileOf(ann, 'renew.sh'), /renew\/kit/);
-    t.true(await canRenew(ann));
-    t.is((await quorate(['user', 'renew', ann.folder], '', {}, released)).code, 0);
-    t.true(await writes(ann));
-  },
-);

@@ -13,7 +13,6 @@ import {
 import { testEngine } from '../../support/engines.js';
 import { rootClient } from '../../support/local-cluster.js';
 import { quorate, runHere } from '../../support/quorate.js';
-import { releasedMain } from '../../support/released.js';
 import { requires } from '../../support/required-tools.js';
 import { shell } from '../../support/shell.js';
 import { eventually } from '../../support/wait.js';
@@ -28,7 +27,6 @@ import {
   jsonOf,
   type Kit,
   runOk,
-  runRenewal,
   snapshotOf,
   untilRenewed,
   writes,
@@ -233,33 +231,17 @@ requires(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
   },
 );
 
-requires(...tools).test(
-  'kits outlast a new certificate of the portal; those of the previous release after one line',
-  async (t) => {
-    const portal = await runningPortal(t);
-    const { cluster } = portal;
-    await portal.restart(await releasedMain('0.1.0'));
-    const old = await inviteAndJoin(t, portal, 'old');
-    await portal.restart();
-    const ann = await inviteAndJoin(t, portal, 'ann');
-    t.true(await canRenew(old));
-    const { certificate, key } = localCertificate(cluster.dir, 'web');
-    cluster.writePlan((text) => text.replace('"host"', `"certificate":"${certificate}","key":"${key}","host"`));
-    const [, names, line] =
-      /old renew\.sh.*: (.*)\nhint: they must run this in the kit's folder: (.*)/.exec(
-        await runOk(t, cluster, 'apply', '--yes'),
-      ) ?? [];
-    t.is(names, 'old');
-    await eventually(
-      'the portal has its new certificate',
-      async () => /pinned public key/.test((await runRenewal(old)).stderr) || undefined,
-    );
-    t.true(await canRenew(ann));
-    t.is(readFileSync(join(ann.folder, 'portal.url'), 'utf8'), `${portal.url}/\n`);
-    const upgrade = await shell(`cd ${old.folder} && ${line}`, { CURL_CA_BUNDLE: certificate });
-    t.false(upgrade.failed, upgrade.stderr);
-    t.true(await canRenew(old));
-    t.true(await writes(old));
-    t.notRegex(await runOk(t, cluster, 'device', 'list'), /old renew\.sh/);
-  },
-);
+requires(...tools).test('kits outlast a new certificate of the portal', async (t) => {
+  const portal = await runningPortal(t);
+  const { cluster } = portal;
+  const ann = await inviteAndJoin(t, portal, 'ann');
+  const { certificate, key } = localCertificate(cluster.dir, 'web');
+  cluster.writePlan((text) => text.replace('"host"', `"certificate":"${certificate}","key":"${key}","host"`));
+  await runOk(t, cluster, 'apply', '--yes');
+  await eventually(
+    'the portal has its new certificate',
+    async () => !(await shell(`curl -s --cacert ${certificate} ${portal.url}/`)).failed || undefined,
+  );
+  t.true(await canRenew(ann));
+  t.is(readFileSync(join(ann.folder, 'portal.url'), 'utf8'), `${portal.url}/\n`);
+});

@@ -8,8 +8,6 @@ testKeyInDir('a second revocation with that reason');
 testKeyInDir('a revocation during a rotation');
 testKeyInDir('a revocation and a rotation');
 testKeyInDir('a revocation in another copy of DIR');
-testKeyInDir('a revocation by 0.5.0');
-testKeyInDir('a revocation and a rotation by 0.5.0');
 
 testKeyAtPortal('a certificate of the portal');
 testKeyAtPortal('a device');

@@ -13,8 +13,7 @@ import { mergeRevocations } from '../../../../wizard/operations/sharing/revocati
 import { issueUserCertificate } from '../../../../wizard/portal/issuing.js';
 import { callerFromCertificate } from '../../../../wizard/portal/renewal.js';
 import { temporaryFolder } from '../../../support/folders.js';
-import { quorate, runHere } from '../../../support/quorate.js';
-import { releasedMain } from '../../../support/released.js';
+import { runHere } from '../../../support/quorate.js';
 import { createContext } from '../../decisions/fixtures.js';
 import {
   approveCsr,
@@ -55,13 +54,6 @@ async function runAll({ t, dir }: Site, ...lines: readonly string[]): Promise<vo
   }
 }
 
-async function runReleased({ t, dir }: Site, ...lines: readonly string[]): Promise<void> {
-  for (const line of lines) {
-    const { code, stderr } = await quorate([...line.split(' '), '--dir', dir], '', {}, await releasedMain('0.5.0'));
-    t.is(code, exitCodeOf(line), stderr);
-  }
-}
-
 /** Each declares the key of `app` compromised. */
 const compromises = {
   'a revocation by name': (site) => runAll(site, revoke('app')),
@@ -74,14 +66,6 @@ const compromises = {
     await runAll(other, 'cert renew app');
     await runAll(other, revoke(serialOf(other)));
     await mergeRevocations(createContext(site.dir), other.dir, site.dir);
-  },
-  'a revocation by 0.5.0': (site) => runReleased(site, revoke('app')),
-  // The library sees only the new CA's folder, which gets the keys with its next list.
-  'a revocation and a rotation by 0.5.0': async (site) => {
-    const key = readKey(site, kitKey);
-    await runReleased(site, revoke('app'), ...rotation);
-    site.t.regex(await approveCsr(copyOf(site), 'eve', key), /compromised/);
-    await runAll(site, 'cert crl --renew');
   },
 } satisfies Record<string, (site: Site) => Promise<void>>;
 

@@ -33,7 +33,7 @@ for (const [row, [title, { edit, commands = [] }]] of Object.entries(states).ent
   for (const engine of [engineOfRow(row), engineOfRow(row + 1)].slice(0, row < 2 ? 2 : 1))
     test(`${engine}: a DIR of 0.9.0 with ${title} opens, and nobody's access changes`, async (t) => {
       const cluster = await plannedCluster(t, { engine });
-      const released = await releasedMain('0.9.0');
+      const released = await releasedMain();
       const exits = async (code: number, line: string, program?: string): Promise<string> => {
         const ended = await quorate([...line.split(' '), '--dir', cluster.dir], '', {}, program);
         t.is(ended.code, code, `${line}: ${ended.stdout}${ended.stderr}`);

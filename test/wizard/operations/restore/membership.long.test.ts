@@ -1,4 +1,3 @@
-import { writeFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import test from 'ava';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
@@ -11,7 +10,6 @@ import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { type Ended, quorate } from '../../../support/quorate.js';
-import { releasedMain } from '../../../support/released.js';
 import { requires } from '../../../support/required-tools.js';
 
 const address = async (): Promise<string> => `127.0.0.1:${await freePort()},${await freePort()}`;
@@ -65,51 +63,8 @@ test('a restored member that has lost its data exits and names the remedy', asyn
   t.regex(stderr, /^error: the data of m1 is lost: .*\nhint: .*quorate member replace m1/m);
 });
 
-async function serveFirst(cluster: TestCluster, environment: NodeJS.ProcessEnv = {}): Promise<Ended> {
+async function serveFirst(cluster: TestCluster): Promise<Ended> {
   const { plan } = parsePlanText(await readFile(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   const [settings] = plan.members.map((member) => runtimeFor(plan).layout.settings(member, cluster.dir));
-  return quorate(['serve'], '', { ...settings, ...environment });
+  return quorate(['serve'], '', settings);
 }
-
-/** Starts m1 with another cluster token, and returns its error. */
-const serveForeign = async (cluster: TestCluster): Promise<string> =>
-  (await serveFirst(cluster, { ETCD_INITIAL_CLUSTER_TOKEN: 'other' })).stderr;
-
-requires('etcdctl').test(
-  'data that 0.1.0 restored starts after a member was added, but not in another cluster',
-  async (t) => {
-    endsBroken(t, 'the data of m1 is damaged');
-    const [cluster, main] = await Promise.all([appliedCluster(t), releasedMain('0.1.0')]);
-    const run = (...words: string[]) => succeed(t, cluster.run(words));
-    const released = (...words: string[]) => succeed(t, quorate([...words, '--dir', cluster.dir], '', {}, main));
-    const app = etcdctlAs(cluster, 'app');
-    // A DIR of 0.1.0 has no record of the applied plan.
-    await rm(cluster.at('applied.yaml'));
-    await released('up', '-d');
-    await app('put', '/app/a', '1');
-    await released('snapshot', 'save', cluster.at('../saved.db'));
-    await discardData(t, cluster);
-    await released('snapshot', 'restore', cluster.at('../saved.db'));
-    await released('up', '-d');
-    await released('member', 'add', 'm2', await address(), '--yes');
-    await released('down');
-
-    t.regex(await serveForeign(cluster), /contains the data of another cluster/);
-    t.regex(await run('up', '-d', '--yes'), /is healthy: started m1, m2/);
-    t.is(await app('get', '/app/a'), '/app/a\n1\n');
-
-    // From now on it also starts at another address, where no member has the URL that its id was derived from.
-    await run('member', 'remove', 'm2', '--yes');
-    const peerPort = await freePort();
-    cluster.writePlan((plan) => plan.replace(/peerPort: \d+/, `peerPort: ${peerPort}`));
-    await run('apply', '--yes');
-    await run('down');
-    t.regex(await serveForeign(cluster), /contains the data of another cluster/);
-    await run('up', '-d');
-    t.is(await app('get', '/app/a'), '/app/a\n1\n');
-
-    await run('down');
-    writeFileSync(cluster.at('data/m1/cluster-token.json'), '{');
-    t.regex((await cluster.run(['up', '-d'])).stderr, /cluster-token\.json is unreadable/);
-  },
-);

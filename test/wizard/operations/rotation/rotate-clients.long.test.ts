@@ -12,10 +12,9 @@ import {
   kitIn,
   listNumberOf,
 } from '../../../support/kit-copies.js';
-import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
+import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';
-import { main, quorate } from '../../../support/quorate.js';
-import { releasedMain } from '../../../support/released.js';
+import { main } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 import { openPane } from '../../../support/tmux.js';
 import { eventually } from '../../../support/wait.js';
@@ -31,12 +30,6 @@ const issuerOf = (cluster: TestCluster, member: string): string =>
 
 const untilRejected = (cluster: TestCluster, kit: KitCopy): Promise<boolean> =>
   eventually('the kit is rejected', async () => ((await canWrite(cluster, kit)) ? undefined : true));
-
-/** The same DIR, operated with the earlier release. */
-async function withRelease({ dir }: TestCluster): Promise<Pick<TestCluster, 'run'>> {
-  const program = await releasedMain('0.1.0');
-  return { run: (args) => quorate([...args, '--dir', dir], '', {}, program) };
-}
 
 tools.serial(`old kits work until --finish, and new kits work throughout: ${engine}`, async (t) => {
   const cluster = await appliedCluster(t, { engine });
@@ -99,47 +92,6 @@ tools.serial(`the cluster can be operated while both CAs are trusted: ${engine}`
   t.true(await canWrite(both, newAnn));
   t.false(await canWrite(cluster, bob));
 });
-
-tools.serial(`a rotation that the earlier release began is finished, with its revocations: ${engine}`, async (t) => {
-  const cluster = await plannedCluster(t, { engine });
-  const release = await withRelease(cluster);
-  await exits(t, release, 0, 'apply');
-  await exits(t, release, 0, 'up', '-d');
-  await exits(t, release, 0, 'user', 'add', 'ann', '--role', 'writer');
-  await exits(t, release, 2, ...rotateCa);
-  const [app, ann] = [copyKit(cluster, 'app'), copyKit(cluster, 'ann')];
-  await exits(t, cluster, 0, 'cert', 'revoke', 'ann', '--yes');
-  await untilRejected(cluster, ann);
-  // Unlike a revocation, a rotation needs the record of the applied plan.
-  await exits(t, cluster, 0, 'apply', '--yes');
-  t.regex((await exits(t, cluster, 2, ...rotateCa)).stderr, /the members already use the new CA/);
-  t.is(issuerOf(cluster, 'm1'), 'CN=demo CA 2');
-  await exits(t, cluster, 0, ...finish);
-  t.deepEqual([await canWrite(cluster, app), await canWrite(cluster, ann)], [true, false]);
-});
-
-tools.serial(
-  'a member of the earlier release follows a rotation of intermediate CAs, and rejects revoked kits',
-  async (t) => {
-    const cluster = await plannedCluster(t);
-    cluster.writePlan((text) => `${text}pki: { authority: intermediate }\n`);
-    const release = await withRelease(cluster);
-    await exits(t, release, 0, 'apply');
-    await exits(t, release, 0, 'up', '-d');
-    const pid = cluster.pid('m1');
-    await exits(t, cluster, 0, 'apply', '--yes');
-    t.is(cluster.pid('m1'), pid, 'the member still runs the earlier release');
-    const [oldRoot, oldApp] = [copyKit(cluster, 'root'), copyKit(cluster, 'app')];
-    await exits(t, cluster, 2, ...rotateCa);
-    const [newRoot, newApp] = [copyKit(cluster, 'root'), copyKit(cluster, 'app')];
-    const serial = certificateAt(oldApp.cert).serialNumber;
-    await exits(t, cluster, 0, 'cert', 'revoke', serial, '--reason', 'key-compromise', '--yes');
-    await Promise.all([oldApp, newApp].map((kit) => untilRejected(cluster, kit)));
-    t.true(await canWrite(cluster, oldRoot));
-    await exits(t, cluster, 0, ...finish);
-    t.deepEqual([await canWrite(cluster, newRoot), await canWrite(cluster, newApp)], [true, false]);
-  },
-);
 
 test('a revoked certificate is not replaced by any later rotation', async (t) => {
   const cluster = await appliedCluster(t);

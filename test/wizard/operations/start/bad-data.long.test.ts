@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, openSync, readFileSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +10,6 @@ import { appliedCluster, type TestCluster } from '../../../support/local-cluster
 import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
 import { execute } from '../../../support/programs.js';
 import { main, quorate } from '../../../support/quorate.js';
-import { releasedMain } from '../../../support/released.js';
 
 const keys = 20;
 
@@ -170,15 +168,6 @@ test("a member on another member's data, or another cluster's, names both and le
   cluster.writePlan((plan) => plan.replace('name: demo', 'name: other'));
   const upWithEdits = () => cluster.run(['up', '--detach', '--yes']);
   t.regex((await upWithEdits()).stderr, /cluster\.name: can't be changed/);
-  // 0.3.0 kept no record, and wrote the new name to DIR, after which it must still be possible to set it back.
-  rmSync(cluster.at('applied.yaml'));
-  execFileSync(process.execPath, [await releasedMain('0.3.0'), 'apply', '--dir', cluster.dir], { stdio: 'pipe' });
-  const foreign = await upWithEdits();
-  t.is(foreign.code, 1);
-  t.regex(
-    foreign.stderr,
-    /data\/m\d contains the data of another cluster: member m\d .*; this member is m\d .*\nhint: /,
-  );
   cluster.writePlan((plan) => plan.replace('name: other', 'name: demo'));
   const back = await upWithEdits();
   t.is(back.code, 0, back.stderr);

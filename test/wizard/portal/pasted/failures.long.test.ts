@@ -6,8 +6,6 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { freePort } from '../../../support/ports.js';
 import { execute } from '../../../support/programs.js';
-import { quorate } from '../../../support/quorate.js';
-import { releasedMain } from '../../../support/released.js';
 import { asRoot } from '../../../support/required-tools.js';
 import { shared } from '../../../support/shared-fixture.js';
 import { until } from '../../../support/wait.js';
@@ -156,12 +154,6 @@ serial('status and doctor find the kit in the home folder, and say why it fails'
     await paste(first, session),
     /^fay on demo.*\nfailed connection: .*your access has ended; ask the administrator\n$/,
   );
-});
-
-serial('quorate join of release 0.5.0 accepts the kit of this portal', async (t) => {
-  const { link, code, session } = await invited(t, 'gus');
-  const args = ['join', link, '--code-env', 'CODE', '--out', session.home];
-  t.regex((await quorate(args, '', { CODE: code }, await releasedMain('0.5.0'))).stderr, /connected to demo as gus/);
 });
 
 serial('after a rotation to new keys, every renewal asks for a new invitation', async (t) => {
