@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { releasedMain } from '../../test/support/released.js';
+import { lastRelease, releasedMain } from '../../test/support/released.js';
 import { type EngineName, quorate } from '../clusters.js';
 import { shown, table } from '../figures.js';
 import type { Section } from '../section.js';
@@ -18,8 +18,6 @@ export interface ToolkitOptions extends Pick<Population, 'rolesEach'> {
   readonly sizes: readonly number[];
   readonly rounds: number;
 }
-
-const lastRelease = '0.9.0';
 
 async function measureInstaller(program: string, dir: string, rounds: number): Promise<Cost> {
   const plan = {
@@ -43,7 +41,14 @@ function growthTable(sizes: readonly number[], measured: readonly Costs[], relea
     const gain = most / (released[name]?.cpuSeconds ?? Number.NaN);
     return [name, list('cpuSeconds'), most / fewest, gain, list('seconds'), list('megabytes')];
   });
-  const head = [`${sizes.join(' / ')} users`, 'CPU, s', 'most ÷ fewest', `most ÷ ${lastRelease}`, 'wall, s', 'peak MB'];
+  const head = [
+    `${sizes.join(' / ')} users`,
+    'CPU, s',
+    'most ÷ fewest',
+    `most ÷ ${lastRelease.version}`,
+    'wall, s',
+    'peak MB',
+  ];
   return table(head, rows);
 }
 
@@ -57,7 +62,7 @@ function comparisonTable(alternative: string, comparisons: readonly Comparison[]
 }
 
 export async function measureToolkit({ folder, sizes, rounds, ...shape }: ToolkitOptions): Promise<Section> {
-  const released = await releasedMain(lastRelease);
+  const released = await releasedMain();
   const population = (name: string, program: string, users = 3, members = 1): Population => ({
     ...shape,
     program,
@@ -77,7 +82,7 @@ export async function measureToolkit({ folder, sizes, rounds, ...shape }: Toolki
   const tables = [
     growthTable(sizes, measured, earlier),
     comparisonTable('by hand', byHand),
-    comparisonTable(lastRelease, [installer]),
+    comparisonTable(lastRelease.version, [installer]),
   ];
   return { table: tables.join('\n\n'), data: { measured, earlier, byHand, installer } };
 }

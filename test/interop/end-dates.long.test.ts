@@ -32,7 +32,10 @@ for (const engine of bothEngines)
     const client = rootClient(t, cluster);
     const statuses = () => Promise.all(client.endpoints.map((endpoint) => client.status(endpoint)));
     if (isMixed) {
-      t.regex(await exits(1, 'user add ann --role writer --until 1h'), /an earlier release of Quorate runs on m2, m3/);
+      t.regex(
+        await exits(1, 'user add ann --role writer --until 1h'),
+        /the version of Quorate on m2, m3 does not end grants/,
+      );
       const [upgraded] = await statuses();
       const asRoot = { ...asUser(cluster, 'root'), endpoints: client.endpoints };
       await etcdctlFor(asRoot)('move-leader', upgraded?.header.memberId.toString(16) ?? '');

@@ -59,7 +59,7 @@ export async function requireEnforcer(workspace: Workspace): Promise<void> {
   if (enforcer === 'store') {
     const names = await findOutdatedMembers(workspace);
     if (names.length > 0)
-      throw refused(`an earlier release of Quorate runs on ${formatNames(names)}`, 'upgrade the members first');
+      throw refused(`the version of Quorate on ${formatNames(names)} does not end grants`, 'upgrade the members first');
   }
   if (enforcer !== 'process' && enforcer !== 'hosts') return;
   const manager = await runtime.driver.manager(dir);
